@@ -19,14 +19,18 @@ import { Replica } from './driver/replica.ts'
 import type { CollectionKind, CollectionMachine, CollectionCommand, CollectionReply } from './machines/index.ts'
 import type { CollectionOptions, Version } from './types/index.ts'
 
-/** How this node takes part, where that is not for the definition to say. */
+/** Options for opening a collection that concern only this node. */
 export interface OpenOptions {
-  /** Instead of the definition's. */
+  /** The log store on this node. Replaces the `storage` of the definition. */
   readonly storage?: LogStore
   /**
-   * What this node decides in the collection. `normal`, the default of writers: it may vote and lead. `observer`, the default of readers: it
-   * never does. `{ reluctant: 3 }`: it votes, and waits three times longer before it leads. Of several handles of a node the most eligible
-   * counts. Not part of the id.
+   * This node's role in the collection's consensus. It is not part of the id.
+   *
+   * - `normal`, the default for writers: the node may vote and lead.
+   * - `observer`, the default for readers: the node never votes or leads.
+   * - `{ reluctant: 3 }`: the node votes, but waits three times as long before it tries to lead.
+   *
+   * If a node has several handles, the preference that is most willing to lead applies.
    */
   readonly preference?: Preference
   /** How much of the collection's log this node keeps, as in `groups.join`. Not part of the id. */
@@ -35,7 +39,7 @@ export interface OpenOptions {
   readonly quorum?: number
 }
 
-/** A collection of this node as it is just now, for people to look at. */
+/** The current state of an open collection, for monitoring. */
 export interface CollectionDescription {
   readonly id: StoreId
   readonly name: string
@@ -45,22 +49,23 @@ export interface CollectionDescription {
   readonly size: number
   readonly version: Version
   readonly isOnline: boolean
-  /** Missing if no merge has displaced a value since this node opened the collection. */
+  /** The values that merges have displaced. Missing if there were none since this node opened the collection. */
   readonly displaced?: DisplacedSummary
-  /** As the definition was given them. */
+  /** The options that were passed to the definition. */
   readonly options: CollectionOptions & { readonly capacity?: number }
 }
 
 /** The collections of a node. */
 export interface Collections extends AsyncDisposable {
   /**
-   * A handle for reading: this node follows the collection, and decides on it only where `preference` says so. Returns at once; `when.online` tells when it is current.
-   * Throws `ERR_INVALID_OPTION`, and `ERR_CLOSED`.
+   * Opens a read-only handle. This node replicates the collection, but does not vote or lead unless `preference` says
+   * so. Returns at once; `when.online` resolves when the replica has caught up. Throws `ERR_INVALID_OPTION` or
+   * `ERR_CLOSED`.
    */
   reader<R, W>(definition: Definition<R, W>, options?: OpenOptions): R
-  /** A handle for reading and writing: this node has a say in the collection, unless it is an `observer`. */
+  /** Opens a handle for reading and writing. This node may vote and lead, unless its `preference` is `observer`. */
   writer<R, W>(definition: Definition<R, W>, options?: OpenOptions): W
-  /** Every collection that this node has open. */
+  /** Describes every collection that this node has open. */
   describe(): readonly CollectionDescription[]
   /** Closes every handle. Idempotent. */
   close(): Promise<void>
@@ -75,12 +80,12 @@ const OPEN = optionNames<OpenOptions>('collections.writer and collections.reader
 const opened = new WeakSet<Groups>()
 
 /**
- * The collections of a node, on top of its groups. Throws `ERR_ALREADY_EXISTS` when the node has collections already. Close it before
- * the groups.
+ * Creates a node's collections on top of its groups. Close them before the groups. Throws `ERR_ALREADY_EXISTS` if the
+ * node already has collections.
  */
 export function createCollections(groups: Groups): Collections {
   if (opened.has(groups)) {
-    throw new MosaikError('ERR_ALREADY_EXISTS', 'these groups have collections already; use those, or close them first')
+    throw new MosaikError('ERR_ALREADY_EXISTS', 'this node has collections already; use those, or close them first')
   }
   opened.add(groups)
   return new NodeCollections(groups)
@@ -93,7 +98,7 @@ interface Shared {
   readonly definition: Definition<unknown, unknown>
   readonly options: CollectionOptions
   readonly replica: Replica<unknown>
-  /** Of the first handle: they hold for all. */
+  /** The schemas or codecs of the first handle, which apply to all handles. */
   readonly types: readonly unknown[]
   handles: number
 }
@@ -159,7 +164,7 @@ class NodeCollections implements Collections {
     warnUnknownOptions(logger, DEFINITION, parts.options)
     warnUnknownOptions(logger, OPEN, options)
     const machine = parts.machine({ id })
-    const shown = { name: parts.options.secret === undefined && name, kind: machine.kind } // a secret hides the collection
+    const shown = { name: parts.options.secret === undefined && name, kind: machine.kind } // a collection with a secret does not publish its name
     const local = {
       ...(storage !== undefined && { storage }),
       ...(retention !== undefined && { retention }),
@@ -185,17 +190,17 @@ class NodeCollections implements Collections {
     return handle
   }
 
-  /** The replica of the member that this handle on a group belongs to: then that one is enough. */
+  /** Returns the existing replica if `group` is a second handle on its group member, and closes that extra handle. */
   #share({ types }: Parts, group: Joined): Shared | undefined {
     const shared = this.#shared.get(group.id)
     if (shared === undefined || shared.replica.group.position !== group.position) return undefined
     if (types.some((type, i) => type !== shared.types[i])) {
       this.#logger().warn(
-        'collection %s: another handle of this node has been opened with other types; those of the first one hold',
+        'collection %s: a further handle on this node was opened with different types; the types of the first handle apply',
         shared.replica.publicName,
       )
     }
-    void group.close() // its preference has counted, and stays
+    void group.close() // the member keeps the preference of this join
     return shared
   }
 
@@ -229,7 +234,7 @@ class NodeCollections implements Collections {
   }
 }
 
-/** What is within `sync` and `consensus` is looked at when the group is joined. */
+/** The option names of a definition. Names inside `sync` and `consensus` are checked when the group is joined. */
 const DEFINITION: OptionNames = optionNames<CollectionOptions & { capacity?: number }>('the definition of a collection', {
   version: true,
   sync: true,
@@ -241,7 +246,10 @@ const DEFINITION: OptionNames = optionNames<CollectionOptions & { capacity?: num
   capacity: true,
 })
 
-/** The second argument of `defineMap` and `definePriorityQueue`, in which options are easily put by mistake. */
+/**
+ * The names allowed in the second argument of `defineMap` and `definePriorityQueue`, where options are easily put by
+ * mistake.
+ */
 const TYPES: OptionNames = optionNames<{ priority?: unknown; key?: unknown; value?: unknown }>(
   'an object of types',
   { priority: true, key: true, value: true },

@@ -26,9 +26,14 @@ import type {
 // prettier-ignore
 
 /**
- * Names a replicated Map and gives its types, in one place for all programs that use it. The same name is the same Map everywhere. Types
- * are Standard Schemas (zod, valibot, arktype …) or codecs of one's own: what does not fit is refused before anything is sent, and what
- * others have sent is held as it came, with a warning. Writes take a schema's input, and reads return its output. Without types anything that can be encoded is taken. All `define…` functions throw `ERR_INVALID_OPTION`.
+ * Defines a replicated Map by its name and types. The name identifies the Map on all nodes, so define it once for all
+ * programs that use it.
+ *
+ * A type is a Standard Schema (zod, valibot, arktype …) or a custom codec. A write that does not fit is refused before
+ * it is sent. A value from another node that does not fit the schema is kept as it is, with a warning. Writes take a
+ * schema's input, and reads return its output. Without types, any value that can be encoded is accepted.
+ *
+ * All `define…` functions throw `ERR_INVALID_OPTION` for invalid arguments.
  */
 export function defineMap<K, V, KeyInput = never, ValueInput = never>(
   name: string,
@@ -44,7 +49,7 @@ export function defineMap<K, V, KeyInput = never, ValueInput = never>(
   })
 }
 
-/** Names a replicated list. */
+/** Defines a replicated list. Names and types work as in `defineMap`. */
 export function defineVec<T, Input = never>(
   name: string,
   type?: DatumWithInput<T, Input>,
@@ -58,7 +63,7 @@ export function defineVec<T, Input = never>(
   })
 }
 
-/** Names a replicated Set. */
+/** Defines a replicated Set. Names and types work as in `defineMap`. */
 export function defineSet<T, Input = never>(
   name: string,
   type?: DatumWithInput<T, Input>,
@@ -72,7 +77,7 @@ export function defineSet<T, Input = never>(
   })
 }
 
-/** Names one replicated value. */
+/** Defines a single replicated value. Names and types work as in `defineMap`. */
 export function defineCell<T, Input = never>(
   name: string,
   type?: DatumWithInput<T, Input>,
@@ -89,7 +94,7 @@ export function defineCell<T, Input = never>(
 /** Another name for `defineCell`. */
 export const defineRegister: typeof defineCell = defineCell
 
-/** Names one replicated value of which the first holds for ever. */
+/** Defines a replicated value that can be written only once. Names and types work as in `defineMap`. */
 export function defineOnce<T, Input = never>(
   name: string,
   type?: DatumWithInput<T, Input>,
@@ -103,7 +108,10 @@ export function defineOnce<T, Input = never>(
   })
 }
 
-/** Names replicated entries ordered by priority. Above `capacity` (from 1; default: unbounded; part of the group's id) the lowest go. */
+/**
+ * Defines replicated entries that are ordered by priority. Above `capacity`, the entries with the lowest priority are
+ * evicted. It is at least 1, unlimited by default, and part of the group's id. Names and types work as in `defineMap`.
+ */
 export function definePriorityQueue<P extends Priority, K, V, PriorityInput = never, KeyInput = never, ValueInput = never>(
   name: string,
   types?: { priority?: DatumWithInput<P, PriorityInput>; key?: DatumWithInput<K, KeyInput>; value?: DatumWithInput<V, ValueInput> },

@@ -6,11 +6,16 @@ import type { HandleContext } from './handles/collection.ts'
 import type { CollectionMachine, MachineOptions } from './machines/index.ts'
 import type { CollectionOptions } from './types/index.ts'
 
-/** Shared by all copies of this package in a process. */
+/**
+ * Key under which a definition stores its parts. It is a registered symbol, so all copies of this package in a process
+ * share it.
+ */
 const PARTS: unique symbol = Symbol.for('mosaik.collection') as never
 const MAX_NAME = 1_024
 
-/** Names a collection and its types: the same on every node. Made by `defineMap` and its siblings. */
+/**
+ * A collection's name and types, which every node must share. Created by `defineMap` and the other `define…` functions.
+ */
 export interface Definition<Reader, Writer> {
   readonly id: StoreId
   readonly name: string
@@ -18,33 +23,33 @@ export interface Definition<Reader, Writer> {
   readonly '~writer'?: Writer
 }
 
-/** What `reader(definition)` gives. */
+/** The type of the handle that `reader(definition)` returns. */
 export type ReaderOf<D> = D extends Definition<infer R, unknown> ? R : never
 
-/** What `writer(definition)` gives. */
+/** The type of the handle that `writer(definition)` returns. */
 export type WriterOf<D> = D extends Definition<unknown, infer W> ? W : never
 
-/** How a kind of collection comes to life on a node. */
+/** Creates the state machine and the handles of one kind of collection. */
 export interface KindFactory<State, Reader, Writer> {
-  /** What values are checked with, part by part. */
+  /** The schema or codec of each part: priority, key and value, as far as the kind has them. */
   readonly types: readonly unknown[]
-  /** The object that names the types, as given. */
+  /** The caller's object of types, for the kinds that take one. Its keys are checked for misplaced options. */
   readonly named?: object | undefined
   machine(options: MachineOptions): CollectionMachine<State>
   reader(context: HandleContext<State>): Reader
   writer(context: HandleContext<State>): Writer
 }
 
-/** What a definition carries beside its name. */
+/** The factories and options of a definition. */
 export interface CollectionDefinitionParts<State, Reader, Writer> extends KindFactory<State, Reader, Writer> {
-  /** As given. */
+  /** The options as the caller passed them. */
   readonly options: CollectionOptions
   readonly joining: Pick<JoinOptions, 'consensus' | 'quorum' | 'requireTicket' | 'storage' | 'sync'> & { readonly key: GroupKey }
 }
 
 /**
- * The id is `uniqueId(name)`, with a version `deriveId(uniqueId(name), 'v' + version)`. Throws `ERR_INVALID_OPTION` for options that can
- * be judged alone; what the group judges is refused when the collection is opened.
+ * Creates a definition. Its id is `uniqueId(name)` or, with a version, `deriveId(uniqueId(name), 'v' + version)`.
+ * Throws `ERR_INVALID_OPTION`; options of the group are validated later, when the collection is opened.
  */
 export function define<State, Reader, Writer>(
   name: string,
@@ -71,13 +76,13 @@ export function define<State, Reader, Writer>(
       ...(sync !== undefined && { sync }),
     },
   }
-  parts.machine({ id }) // types that are none are refused where they were written
+  parts.machine({ id }) // throws now for invalid types, and not at first use
   const definition: Definition<Reader, Writer> = { id, name }
   Object.defineProperty(definition, PARTS, { value: parts })
   return Object.freeze(definition)
 }
 
-/** What `define` was given. Throws `ERR_INVALID_OPTION` for anything else. */
+/** Returns the parts of a definition. Throws `ERR_INVALID_OPTION` unless `define` created it. */
 export function partsOf<Reader, Writer>(definition: Definition<Reader, Writer>): CollectionDefinitionParts<unknown, Reader, Writer> {
   const parts = (definition as { [PARTS]?: CollectionDefinitionParts<unknown, Reader, Writer> } | null | undefined)?.[PARTS]
   if (parts === undefined)
@@ -85,14 +90,20 @@ export function partsOf<Reader, Writer>(definition: Definition<Reader, Writer>):
   return parts
 }
 
-/** Ignored, it would open what should be closed. Other options in this place are warned of. */
+/**
+ * Returns the error for `secret` or `requireTicket` among the types. Ignoring them would leave the collection
+ * unprotected, whereas other misplaced options only cause a warning.
+ */
 function misplaced(guard: string): MosaikError {
   return new MosaikError('ERR_INVALID_OPTION', `${guard} is not a type; give options as the third argument: (name, {}, { ${guard}: … })`)
 }
 
-/** One for each collection, also of those that share a secret: neighbours compare keys to find who is configured differently. */
+/**
+ * Derives the group key. It differs between collections that share a secret, because nodes take equal keys with
+ * different group ids for a configuration mismatch.
+ */
 function keyOf(id: StoreId, secret: string | undefined): GroupKey {
   if (secret === undefined) return groupKey(deriveId(id, 'collection'))
   if (typeof secret === 'string' && secret.length > 0) return groupKey(deriveId(uniqueId(secret), id))
-  throw new MosaikError('ERR_INVALID_OPTION', 'secret must be text that is not empty') // without the value
+  throw new MosaikError('ERR_INVALID_OPTION', 'secret must be a non-empty string') // the error must not include the secret
 }

@@ -1,5 +1,6 @@
 /**
- * Replicated data structures that feel local: read like the ones they resemble, written through consensus.
+ * Replicated data structures. Reads are local and work like those of JavaScript's own collections; writes go through
+ * consensus.
  *
  * ```ts
  * import { createEndpoint } from '@mosaik/libp2p'

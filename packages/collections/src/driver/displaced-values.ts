@@ -2,28 +2,31 @@ import { inspect } from 'node:util'
 import type { Logger } from '@mosaik/core'
 import type { CollectionOptions, Displaced } from '../types/index.ts'
 
-/** Displaced values that a warning and a summary show. */
+/** Most displaced values that a warning or a summary shows. */
 const MAX_SHOWN = 5
 const MAX_TEXT = 100
 const FORMAT = { breakLength: Number.POSITIVE_INFINITY, compact: true, maxArrayLength: 20, maxStringLength: MAX_TEXT }
 
-/** A displaced value, for people to read. Each part is cut to 100 characters. */
+/** A value that a merge displaced, as text for display. Each part is cut to 100 characters. */
 export interface DisplacedText {
-  /** Undefined in a Cell or Once. */
+  /** The entry's key. Undefined in a Cell or Once. */
   readonly key: string | undefined
-  /** Undefined if `value` exceeded a queue's capacity. */
+  /** The value that won the conflict. Undefined if `value` was evicted because a queue exceeded its capacity. */
   readonly kept: string | undefined
   readonly value: string
 }
 
-/** What merges have displaced on a node since it opened the collection. */
+/** The values that merges have displaced on a node since it opened the collection. */
 export interface DisplacedSummary {
   readonly count: number
-  /** The last five, oldest first. Empty for a collection with a secret or tickets. */
+  /** The last five displaced values, oldest first. Empty for a collection with a secret or tickets. */
   readonly latest: readonly DisplacedText[]
 }
 
-/** Warns of displaced values and remembers the latest. Other nodes can read both through inspect, so a protected collection shows no content. */
+/**
+ * Logs a warning for displaced values and remembers the latest. Other nodes can read both through inspect, so the
+ * content is omitted for a collection with a secret or tickets.
+ */
 export class DisplacedLog {
   summary: DisplacedSummary | undefined
   readonly #logger: Logger
@@ -36,7 +39,7 @@ export class DisplacedLog {
     this.#isProtected = secret !== undefined || [requireTicket ?? []].flat().length > 0
   }
 
-  /** Takes the values that one merge displaced. */
+  /** Records the values that one merge displaced. */
   add(displaced: readonly (() => Displaced)[]): void {
     const shown = this.#isProtected ? [] : displaced.slice(-MAX_SHOWN).map((copy) => textsOf(copy()))
     const { count = 0, latest = [] } = this.summary ?? {}
@@ -57,6 +60,6 @@ function textsOf({ key, kept, value }: Displaced): DisplacedText {
 }
 
 function textOf(value: unknown): string {
-  const text = inspect(value, { ...FORMAT, customInspect: false }) // a value's own method could throw while a merge is applied
+  const text = inspect(value, { ...FORMAT, customInspect: false }) // a value's custom inspect method could throw during the merge
   return text.length <= MAX_TEXT ? text : `${text.slice(0, MAX_TEXT - 1).toWellFormed()}…`
 }

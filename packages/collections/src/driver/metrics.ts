@@ -4,7 +4,7 @@ import type { CollectionKind } from '../machines/types.ts'
 
 const PREFIX = 'mosaik.collections'
 
-/** Names of the gauges, as in docs/reference/metrics.md. */
+/** The part of the size gauge's name for each kind of collection, as in docs/reference/metrics.md. */
 const NAMES: Record<CollectionKind, string> = { map: 'map', vec: 'vec', set: 'set', cell: 'cell', once: 'once', 'priority-queue': 'depq' }
 
 export interface ReplicaMetricsInit {
@@ -17,7 +17,7 @@ export interface ReplicaMetricsInit {
   readonly kind: CollectionKind
 }
 
-/** What one replica counts. */
+/** The metrics of one replica. */
 export class ReplicaMetrics {
   readonly #metrics: MetricsScope
   readonly #size: Gauge

@@ -9,9 +9,9 @@ import type { Change, Displaced, Lagged, Version } from '../types/index.ts'
 import type { DisplacedLog, DisplacedSummary } from './displaced-values.ts'
 import type { ReplicaMetrics } from './metrics.ts'
 
-/** Changes kept for readers that fall behind. */
+/** Number of changes kept for a reader that falls behind. */
 const BACKLOG = 4_096
-/** Before it asks again whether it has caught up, when the answer did not come. */
+/** Pause before repeating a failed check of whether the replica has caught up, ms. */
 const ASK_AGAIN_MS = 1_000
 const NO_LINEAGE = '0'.repeat(64) as LineageId
 
@@ -28,15 +28,18 @@ export interface ReplicaInit<State> {
   readonly displaced: DisplacedLog
 }
 
-/** A collection on this node, whatever the number of its handles: the state, what changes it, and how current it is. */
+/**
+ * This node's copy of a collection, shared by all its handles. It owns the state machine and the group member,
+ * publishes changes, and tracks whether the state has caught up.
+ */
 export class Replica<State> {
   readonly machine: CollectionMachine<State>
   readonly group: Group<CollectionCommand, unknown, unknown, CollectionReply>
   readonly #init: ReplicaInit<State>
   readonly #lineages = new LineageGraph()
-  /** Each reader makes its own of a change. */
+  /** Changes are published as functions, so that each reader builds its own copy. */
   readonly #changes: Broadcast<() => Change> = createBroadcast({ backlog: BACKLOG })
-  /** Set whenever something that is waited for may have come true. */
+  /** Changes whenever a condition that a caller waits for may have become true. */
   readonly #wakeups: WatchSource<number>
   readonly #ending = new AbortController()
   readonly #observer: MachineObserver = {
@@ -44,11 +47,14 @@ export class Replica<State> {
     replaced: (dropped, displaced = []) => this.#onReplaced(dropped, displaced),
     misfit: (part, reason) => this.#onMisfit(part, reason),
   }
-  /** What has been warned of: once each. */
+  /** The parts (key, value, priority) for which a schema mismatch has already been logged. */
   readonly #misfits = new Set<Part>()
   #ticks = 0
   #isCaughtUp = false
-  /** Another state is there, and its version not yet. */
+  /**
+   * Whether a snapshot or merge has replaced the state and the `reset`, which needs the new version, is still to be
+   * published.
+   */
   #isReplaced = false
   /** Displaced values that the next reset reports. */
   #displaced: readonly (() => Displaced)[] = []
@@ -64,13 +70,13 @@ export class Replica<State> {
     this.#wakeups.until(() => false).catch((error: unknown) => this.#end(error as Error))
     init.machine.observe(this.#observer)
     void this.#followLineages(init.group.events())
-    this.#keepCurrent(this.#ending.signal).catch(() => {}) // ended with the group, which everyone else is told of
+    this.#keepCurrent(this.#ending.signal).catch(() => {}) // rejects when the group ends, which `#end` reports
   }
 
   get version(): Version {
     const { lineage = NO_LINEAGE, position } = this.group
     const { index } = position.value
-    return { lineage: index === 0 ? NO_LINEAGE : lineage, index } // nothing is the same in every history
+    return { lineage: index === 0 ? NO_LINEAGE : lineage, index } // the empty state is the same in every lineage
   }
 
   get isOnline(): boolean {
@@ -89,30 +95,33 @@ export class Replica<State> {
     return this.#init.logger
   }
 
-  /** Why it is over, if it is. */
+  /** The error with which the replica has ended. Undefined while it runs. */
   get ended(): Error | undefined {
     return this.#ended
   }
 
-  /** `holds` is asked whenever something has happened. Rejects with why the replica has ended, and `signal.reason`. */
+  /**
+   * Resolves when `holds` returns true; it is called after every change. Rejects with the error that ended the replica,
+   * or with `signal.reason`.
+   */
   async until(holds: () => boolean, wait?: WaitOptions): Promise<void> {
     await this.#wakeups.until(holds, wait)
   }
 
-  /** Rejects `ERR_SUPERSEDED`, too. */
+  /** Resolves when the replica includes `version`. Rejects like `until`, and with `ERR_SUPERSEDED` if it never will. */
   async reaches(version: Version, wait?: WaitOptions): Promise<void> {
     const compare = (): 'reached' | 'ahead' | 'never' =>
       this.#lineages.compare(version, { lineage: this.group.lineage, index: this.group.position.value.index })
     for (;;) {
       await this.until(() => compare() !== 'ahead', wait)
       if (compare() === 'reached') return
-      // Where a lineage comes from is told an instant later than that it is there.
+      // The event with a new lineage's parent arrives just after the lineage has changed, so wait for it.
       await sleep(this.#init.clock, 0, wait)
       if (compare() === 'never') throw superseded(version, this.version)
     }
   }
 
-  /** From this call on; `left` must be called once when the reader is gone. */
+  /** Subscribes to the changes from now on. The reader must call `left` once when it stops. */
   changes(wait?: WaitOptions): { readonly changes: AsyncIterableIterator<(() => Change) | Lagged>; readonly left: () => void } {
     if (++this.#readers === 1) this.#observer.applied = (write, context) => this.#onApplied(write, context)
     const left = (): void => {
@@ -128,7 +137,7 @@ export class Replica<State> {
   }
 
   #onApplied(write: () => AppliedWrite, { index }: ApplyContext): void {
-    if (index <= this.group.position.value.index) return // a member that has fetched stamps applies entries again
+    if (index <= this.group.position.value.index) return // already published; a member replays entries after fetching stamps
     this.#publishReset()
     const lineage = this.group.lineage ?? NO_LINEAGE
     this.#changes.publish(() => ({ type: 'write', version: { lineage, index }, ...write() }))
@@ -136,7 +145,7 @@ export class Replica<State> {
 
   #onReplaced(dropped: number, displaced: readonly (() => Displaced)[]): void {
     const { logger, metrics, publicName: name } = this.#init
-    if (dropped > 0) logger.warn('collection %s: %d items of a snapshot or merge did not belong to it and were left out', name, dropped)
+    if (dropped > 0) logger.warn('collection %s: %d items of a snapshot or merge were malformed and were left out', name, dropped)
     if (displaced.length > 0) {
       metrics.displaced(displaced.length)
       this.#init.displaced.add(displaced)
@@ -185,7 +194,10 @@ export class Replica<State> {
     }
   }
 
-  /** A leader may be known long before a newcomer has what the group holds: only who has read what was committed then is current. */
+  /**
+   * Keeps `#isCaughtUp` up to date. A new member may know the leader long before it has the group's state, so it counts
+   * as caught up only after a strong read.
+   */
   async #keepCurrent(signal: AbortSignal): Promise<void> {
     const { group, clock } = this.#init
     while (this.#ended === undefined) {
@@ -221,6 +233,6 @@ export class Replica<State> {
 function superseded({ lineage, index }: Version, here: Version): MosaikError {
   return new MosaikError(
     'ERR_SUPERSEDED',
-    `version ${index} is of lineage ${lineage}, which has ended; the collection continues as ${here.lineage}: look whether the write is there before you repeat it`,
+    `version ${index} is of lineage ${lineage}, which has ended; the collection continues as ${here.lineage}; check whether the write took effect before you repeat it`,
   )
 }

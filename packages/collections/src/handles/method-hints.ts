@@ -1,9 +1,10 @@
-/** Writes of the collections, and what JavaScript's own collections call theirs. */
+/** Matches the names of write methods, both of Mosaik's collections and of JavaScript's own. */
 const WRITES = /^(?:add|clear|compareExchange|delete|extend|insert|pop|push|put|remove|set|shift|swap|truncate|unshift|update|write)/
 
 /**
- * Calls `report` when a program looks up a write that a handle does not have. Node runs TypeScript without checking types, and "is not a function"
- * does not say what to do. The handle still lacks the method, so programs that test for it continue to work.
+ * Calls `report` when a program looks up a write method that a handle does not have. Node runs TypeScript without
+ * checking types, and "is not a function" does not say what to do. The handle still lacks the method, so programs that
+ * test for it continue to work.
  */
 export function watchMissingWrites<Handle>(prototype: object, report: (handle: Handle, method: string) => void): void {
   const get = (target: object, key: string | symbol, handle: Handle): unknown => {

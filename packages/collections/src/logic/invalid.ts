@@ -1,16 +1,22 @@
 import { MosaikError } from '@mosaik/core'
 
-/** Codes of errors whose message says it in other words. */
+/** The frozen refusal text of each error whose message differs from it. */
 const codes = new WeakMap<object, string>()
 
-/** `refusal`: of `REFUSALS`, where what others have sent may be refused with this error. Default: the message. */
+/**
+ * Creates an `ERR_INVALID_DATUM` error. If it can refuse a replicated command, pass the text from `REFUSALS` as
+ * `refusal`; by default the reply contains the message.
+ */
 export function invalidDatum(message: string, datum: unknown, refusal: string = message): MosaikError {
   const error = new MosaikError('ERR_INVALID_DATUM', message, { datum })
   if (refusal !== message) codes.set(error, refusal)
   return error
 }
 
-/** What a reply says of a command that was refused with this error: the same on every member, whatever its version. */
+/**
+ * Returns the text for the reply to a command that this error refused. It is the same on every member and in every
+ * release.
+ */
 export function refusalTextOf(cause: unknown): string {
   return codes.get(cause as object) ?? failureMessage(cause)
 }

@@ -1,24 +1,27 @@
 import type { Index, LineageId } from '@mosaik/raft'
 import type { Version } from '../types/collection.ts'
 
-/** Lineages remembered; a group that loses its majority every hour needs a month for so many. */
+/** Most lineages remembered. A group that loses its majority every hour takes over a month to reach this. */
 const MAX_KNOWN = 1_024
 
 interface Origin {
   readonly parent: LineageId
-  /** The last entry that is of both. */
+  /** Index of the last entry that a lineage shares with its parent. */
   readonly fork: Index
 }
 
-/** Which histories a replica has seen, and how they go on from each other: so it can tell which versions it has. */
+/**
+ * The lineages that a replica has been in, each with its parent. They determine whether the replica's state includes a
+ * given version.
+ */
 export class LineageGraph {
-  /** Undefined for one that goes on from none, as far as was told. */
+  /** The origin of each lineage. Undefined for a lineage with no known parent. */
   readonly #known = new Map<LineageId, Origin | undefined>()
 
-  /** The group has founded or joined a lineage. */
+  /** Records that this member has bootstrapped or joined a lineage. */
   entered(lineage: LineageId, parent?: LineageId, fork?: Index): void {
     const origin = parent === undefined ? this.#known.get(lineage) : { parent, fork: fork ?? 0 }
-    this.#known.delete(lineage) // the newest are kept
+    this.#known.delete(lineage) // moves it to the end, so the oldest is evicted first
     this.#known.set(lineage, origin)
     for (const oldest of this.#known.keys()) {
       if (this.#known.size <= MAX_KNOWN) break
@@ -26,7 +29,10 @@ export class LineageGraph {
     }
   }
 
-  /** Whether a replica that has `here` has `wanted` too; `never`: what is wanted is in another history, which this one does not go on from. */
+  /**
+   * Tells whether a replica at `here` includes the version `wanted`: `reached` if it does, `ahead` if it may later, and
+   * `never` if the current lineage does not continue from that version.
+   */
   compare(wanted: Version, here: { readonly lineage: LineageId | undefined; readonly index: Index }): 'reached' | 'ahead' | 'never' {
     if (wanted.index <= 0) return 'reached'
     if (here.lineage === undefined) return 'ahead'
@@ -36,7 +42,7 @@ export class LineageGraph {
     return here.index >= wanted.index ? 'reached' : 'ahead'
   }
 
-  /** Up to where `lineage` is part of `current`. */
+  /** Returns the last index up to which `lineage` is part of `current`, or undefined if it is not an ancestor. */
   #shared(lineage: LineageId, current: LineageId): Index | undefined {
     let at: LineageId = current
     let shared = Number.POSITIVE_INFINITY

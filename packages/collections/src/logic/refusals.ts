@@ -1,12 +1,12 @@
 /**
- * Why a command was refused. These are codes, although they read like words: replies are part of the replicated state, so every member must write
- * the same, whatever its version. They are those of the first release, to the byte, and never change. What people read is in the messages
- * of errors. Damaged bytes are refused with the message of `decodeCanonical`, which does not change either.
+ * The texts with which members refuse a command. They read like messages, but must be treated as codes: replies are
+ * part of the replicated state, so members of every release must produce the same bytes. Never change them; improve the
+ * error messages instead. Malformed bytes are refused with the message of `decodeCanonical`, which is frozen too.
  */
 export const REFUSALS = {
   method: 'what was sent has no method of this collection',
   arguments: (count: number): string => `what was sent has not ${count} arguments`,
-  /** `length`: undefined for one of any length, or of a range. */
+  /** `length` is the required length, or undefined if more than one length is allowed. */
   list: (name: string, length: number | undefined): string =>
     `what was sent as ${name} is no list${length === undefined ? '' : ` of ${length}`}`,
   integer: (name: string): string => `${name} is a whole number`,

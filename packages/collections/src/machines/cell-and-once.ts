@@ -13,11 +13,13 @@ import { createMachine, method, type Method } from './machine.ts'
 import { type KeyedKind, mergeableKeyed, treeDraft } from './merge/by-key.ts'
 import type { CellState, CollectionKind, CollectionMachine, MachineOptions } from './types.ts'
 
-/** The key of the only item. */
+/** The key of the only snapshot item. */
 const KEY = new Uint8Array()
 const KEY_TEXT = keyTextOfBytes(KEY)
 
-/** A value or none. Throws `ERR_INVALID_OPTION` for a type that is none. */
+/**
+ * Creates the state machine of a Cell, which holds one value or none. Throws `ERR_INVALID_OPTION` for an invalid type.
+ */
 export function cellMachine<T>(options: MachineOptions, type?: Datum<T>): CollectionMachine<CellState<T>> {
   return singleValueMachine('cell', options, elementOf(type), (state, stamper, element) => ({
     write: method([one('value', element)], (value) => write(state, stamper, value, true)),
@@ -32,7 +34,10 @@ export function cellMachine<T>(options: MachineOptions, type?: Datum<T>): Collec
   }))
 }
 
-/** None, then one for good. Throws `ERR_INVALID_OPTION` for a type that is none. */
+/**
+ * Creates the state machine of a Once, which keeps the first value written. Throws `ERR_INVALID_OPTION` for an invalid
+ * type.
+ */
 export function onceMachine<T>(options: MachineOptions, type?: Datum<T>): CollectionMachine<CellState<T>> {
   return singleValueMachine('once', options, elementOf(type), (state, stamper, element) => ({
     write: method([one('value', element)], (value) => {
@@ -43,7 +48,7 @@ export function onceMachine<T>(options: MachineOptions, type?: Datum<T>): Collec
   }))
 }
 
-/** Returns the previous value. */
+/** Stores or clears the value, and returns the previous one. */
 function write<T>(state: CellValue<T>, stamper: Stamper, value: T | undefined, isPlain: boolean): T | undefined {
   const previous = state.value
   stamper.drop(state.stamp)
@@ -96,7 +101,7 @@ function singleValueMachine<T>(
   })
 }
 
-/** A cell merges as a map with one key. */
+/** Adapts a Cell or Once to the merge by key, as a map with a single key. */
 function keyedOf<T>(state: CellValue<T>, element: Element<T>): KeyedKind<T> {
   const tree = (): KeyTree<T> => {
     const entries = createKeyTree<T>()
@@ -142,7 +147,7 @@ function receiverOf<T>(
           value = decodeElement(element, item[1], misfit)
           stamp = next
         } catch {
-          dropped++ // as such a write is refused
+          dropped++ // leave out a malformed item, as such a write would be refused
         }
       }
     },

@@ -1,5 +1,5 @@
 /**
- * The collections as state machines: pure, synchronous, and told what they are by their options.
+ * The deterministic, synchronous state machine of each kind of collection.
  *
  * @module
  */

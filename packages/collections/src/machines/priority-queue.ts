@@ -26,7 +26,10 @@ interface Elements<P, K, V> {
   readonly value: Element<V>
 }
 
-/** `capacity` (default: any number) is part of the group's id. Throws `ERR_INVALID_OPTION` for it, and for types that are none. */
+/**
+ * Creates the state machine of a PriorityQueue. `capacity`, unlimited by default, is part of the group's id. Throws
+ * `ERR_INVALID_OPTION` for an invalid capacity or type.
+ */
 export function priorityQueueMachine<P, K, V>(
   options: MachineOptions & { readonly capacity?: number | undefined },
   types: PriorityQueueTypes<P, K, V> = {},
@@ -61,7 +64,7 @@ export function priorityQueueMachine<P, K, V>(
   })
 }
 
-/** An entry's priority counts as a part of its value. */
+/** Adapts a queue to the merge by key. An entry's priority is treated as part of its value. */
 function keyedOf<P, K, V>(state: TreeQueue<P, K, V>, elements: Elements<P, K, V>): KeyedKind<QueueSlot<P, V>> {
   const { capacity = Number.POSITIVE_INFINITY } = state
   const keyOf = (text: string): K => elements.key.valueOf(keyOfText(text))
@@ -84,7 +87,7 @@ function keyedOf<P, K, V>(state: TreeQueue<P, K, V>, elements: Elements<P, K, V>
   }
 }
 
-/** Changes a queue on behalf of a command. */
+/** Modifies a queue for a command, and keeps the stamps up to date. */
 class QueueWriter<P, K, V> {
   readonly state: TreeQueue<P, K, V>
   readonly stamper: Stamper
@@ -190,7 +193,10 @@ function removeMethods<P, K, V>(writer: QueueWriter<P, K, V>, { priority, key }:
   }
 }
 
-/** Travels as both bounds, each a list of none or one, and whether they are as they are by default. */
+/**
+ * The argument of `removeRange`. It is sent as `[from, to, fromExclusive, toInclusive]`, where each bound is a list of
+ * zero or one value.
+ */
 function range<P>(priority: Element<P>): Argument<RangeArgument<P>> {
   const bound = optionalOne('bound', priority)
   return {
@@ -230,7 +236,7 @@ function decodeSlot<P, K, V>(text: string, bytes: Uint8Array, elements: Elements
   return { priority: received, text, order, value: receiveElement(elements.value, value as CanonicalValue, misfit) }
 }
 
-/** Of entries as results. */
+/** Returns the type of results that are whole entries. */
 function entryElement<P, K, V>({
   priority,
   key,
@@ -246,12 +252,12 @@ function entryElement<P, K, V>({
   }
 }
 
-/** What both trees hold of an entry. Never changed: views share it. */
+/** One entry of a queue, as both indexes store it. It is immutable, because snapshots share it. */
 interface QueueSlot<P, V> {
   readonly priority: P
-  /** Of the key. */
+  /** The key's text. */
   readonly text: string
-  /** Of the priority, with that of the key behind it. */
+  /** The sort key in `byOrder`: the priority's text, followed by the key's. */
   readonly order: string
   readonly value: V
 }
@@ -261,7 +267,7 @@ function orderText(priority: unknown, text: string): string {
   return [priorityText(priority), text].join('')
 }
 
-/** The same slots twice: by their keys, and by their priorities with the keys behind. Only `byKey` has stamps. Of a view nobody changes either. */
+/** Two trees with the same slots: one ordered by key, and one by priority and then key. Only `byKey` has stamps. */
 class QueueIndexes<P, V> {
   readonly byKey: KeyTree<QueueSlot<P, V>>
   readonly byOrder: KeyTree<QueueSlot<P, V>>
@@ -275,14 +281,14 @@ class QueueIndexes<P, V> {
     return new QueueIndexes(this.byKey.clone(), this.byOrder.clone())
   }
 
-  /** Returns what was there. */
+  /** Stores an entry, and returns the slot that it replaces. */
   put(priority: P, text: string, value: V, stamp: PackedStamp): QueueSlot<P, V> | undefined {
     const previous = this.byKey.get(text)
     const order = previous?.priority === priority ? previous.order : orderText(priority, text)
     return this.set({ priority, text, order, value }, stamp)
   }
 
-  /** Like `put`, for a slot that exists. */
+  /** Like `put`, but takes a slot that is already built. */
   set(slot: QueueSlot<P, V>, stamp: PackedStamp): QueueSlot<P, V> | undefined {
     const { text, order } = slot
     const previous = this.byKey.set(text, slot, stamp)
@@ -364,7 +370,7 @@ class TreeQueue<P, K, V> implements PriorityQueueState<P, K, V> {
     })
   }
 
-  /** With the value that the state itself has: not for readers. */
+  /** Returns a slot as an entry without copying its value, so it must not be handed to readers. */
   entry(slot: QueueSlot<P, V> | undefined): QueueEntry<P, K, V> | undefined {
     return slot && [slot.priority, this.#key.valueOf(keyOfText(slot.text)), slot.value]
   }

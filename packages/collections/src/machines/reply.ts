@@ -3,7 +3,7 @@ import type { CanonicalValue, Codec } from '@mosaik/core'
 import type { Element } from '../logic/values/element.ts'
 import type { WriteOutcome, CollectionReply } from './types.ts'
 
-/** Between results and plain data. */
+/** Converts between a write's result and plain data. */
 export type ResultElement = Pick<Element<never>, 'dataOf'> & Pick<Element<unknown>, 'valueOf'> & { copy(value: never): unknown }
 
 export function replyOf(result: unknown): CollectionReply {
@@ -14,7 +14,10 @@ export function outcomeOf(reply: CollectionReply): WriteOutcome {
   return typeof reply === 'object' && reply !== null ? reply : { result: reply }
 }
 
-/** `{}` is no result; numbers and booleans are as they are. */
+/**
+ * Returns the codec of replies. It encodes `{}` for no result, `{ result }` for a number or boolean, `{ value }` for
+ * anything else, and `{ refused }`.
+ */
 export function replyCodec(element: ResultElement): Codec<CollectionReply> {
   return {
     encode: (reply) => {

@@ -9,7 +9,7 @@ import { createMachine, method, type Method } from './machine.ts'
 import { type KeyedKind, mergeableKeyed, treeDraft } from './merge/by-key.ts'
 import type { CollectionMachine, MachineOptions, SetState } from './types.ts'
 
-/** Throws `ERR_INVALID_OPTION` for a type that is none. */
+/** Creates the state machine of a Set. Throws `ERR_INVALID_OPTION` for an invalid type. */
 export function setMachine<T>(options: MachineOptions, type?: Datum<T>): CollectionMachine<SetState<T>> {
   const element = keyElementOf(type, 'value')
   const state = new TreeSet<T>(createKeyTree(), element)
@@ -19,7 +19,7 @@ export function setMachine<T>(options: MachineOptions, type?: Datum<T>): Collect
     draft: () => treeDraft(state.tree, (tree) => (state.tree = tree)),
     encode: () => NO_BYTES,
     decode: (text, _, misfit) => void receiveElement(element, keyOfText(text), misfit),
-    displaced: undefined, // equal keys are equal elements
+    displaced: undefined, // equal keys are equal elements, so nothing can conflict
   }
   return createMachine<SetState<T>>(options, {
     kind: 'set',
@@ -47,7 +47,7 @@ function methodsOf<T>(state: TreeSet<T>, stamper: Stamper, element: Element<T>):
   const text = (value: T): string => keyText(element.dataOf(value))
   const put = keyToPut(element, () => state.tree)
   const found = keyToFind(element, () => state.tree)
-  /** How many elements have come or gone. */
+  /** Runs a change, and returns the number of elements that it added or removed. */
   const changed = (change: () => void): number => {
     const { size } = state.tree
     change()
@@ -79,7 +79,10 @@ function methodsOf<T>(state: TreeSet<T>, stamper: Stamper, element: Element<T>):
   }
 }
 
-/** Elements as the keys of a tree. Iterators go over the state of their call, whatever is written meanwhile. */
+/**
+ * The readable state of a Set, whose elements are the keys of a tree. An iterator sees the state at the time of its
+ * creation, regardless of later writes.
+ */
 class TreeSet<T> implements SetState<T> {
   tree: KeyTree<undefined>
   readonly #element: Element<T>
@@ -121,7 +124,7 @@ class TreeSet<T> implements SetState<T> {
     return new TreeSet(this.tree.clone(), this.#element)
   }
 
-  /** What `extend` takes. */
+  /** Returns the elements in the form that `extend` accepts. */
   toJSON(): T[] {
     return [...this]
   }
@@ -164,7 +167,10 @@ class TreeSet<T> implements SetState<T> {
     return true
   }
 
-  /** Another set's elements, each value once. What can be no element here has a text that no element has. */
+  /**
+   * Returns another set's distinct elements by key text. A value that cannot be an element of this set gets a
+   * placeholder text.
+   */
   #read<U>(other: ReadonlySetLike<U>): Map<string, U> {
     const texts = new Map<string, U>()
     const strange = new Set<U>()

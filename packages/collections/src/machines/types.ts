@@ -3,42 +3,48 @@ import type { ApplyContext, MergingStateMachine } from '@mosaik/raft'
 import type { ReportMisfit } from '../logic/values/element.ts'
 import type { Displaced } from '../types/collection.ts'
 
-/** One write as it travels, and as a `superseded` event of the group hands it back: the method and the arguments of the writer. */
+/** One write: the writer's method and its arguments. A `superseded` event of the group returns it in this form. */
 export interface CollectionCommand {
   readonly method: string
   readonly args: readonly unknown[]
 }
 
-/** `refused`: it is no command of this collection, whatever the schemas, so nothing has changed on any member. Says why. */
+/**
+ * The result of a write. `refused` gives the reason why the command was invalid, regardless of schemas; no member has
+ * changed its state then.
+ */
 export type WriteOutcome = { readonly result: unknown } | { readonly refused: string }
 
-/** The outcome of a command; a result that is no object stands for itself: groups keep that as it is, and objects as bytes. */
+/**
+ * The reply to a command. A result that is not an object is left unwrapped, because groups store such replies as they
+ * are and must encode objects.
+ */
 export type CollectionReply = WriteOutcome | null | boolean | number | bigint | string | undefined
 
-/** What a write did: its method, its arguments by name, and its result as the writer gets it. */
+/** An applied write: its method, its arguments by name, and the result that the writer gets. */
 export interface AppliedWrite {
   readonly method: string
   readonly result: unknown
   readonly [argument: string]: unknown
 }
 
-/** Is told synchronously, once the state has changed. Must not throw. */
+/** Callbacks that a machine calls synchronously after its state has changed. They must not throw. */
 export interface MachineObserver {
   /**
-   * Also of writes that change nothing, but not of refused ones. Several may have the same index: then they came as one batch. `write` returns
-   * what was written, in an object that shares nothing with the state or with that of another call.
+   * Called for each write that is not refused, even if it changed nothing. The writes of one batch share an index. Each
+   * call of `write` returns a new description that shares nothing with the state.
    */
   applied?: ((write: () => AppliedWrite, context: ApplyContext) => void) | undefined
   /**
-   * A value has come that the schema of this member does not take. It is held as it came, as by everyone else. Told once for each value of
-   * a write that was applied, and of each item of a state that is built aside.
+   * Called when this member's schema rejects a received value, which is stored anyway, as on every member. It is called
+   * once for each such value in an applied write or a received state.
    */
   readonly misfit?: ReportMisfit
-  /** Another state begins to be built aside. */
+  /** Called when the machine starts to receive a snapshot. */
   replacing?(): void
   /**
-   * A snapshot or a merge has replaced the state. `dropped` counts the malformed items that were left out. A merge also passes what it
-   * displaced; each function returns a copy.
+   * Called when a snapshot or a merge has replaced the state. `dropped` counts the malformed items that were left out.
+   * A merge also passes the displaced values, as functions that each return a copy.
    */
   replaced(dropped: number, displaced?: readonly (() => Displaced)[]): void
 }
@@ -46,22 +52,26 @@ export interface MachineObserver {
 export type CollectionKind = 'map' | 'vec' | 'set' | 'cell' | 'once' | 'priority-queue'
 
 /**
- * One replica. Its command codec throws `ERR_INVALID_DATUM` for arguments that do not fit, before anything is sent; what arrives and is
- * no command is replied to with `refused`. Nothing that arrives makes it throw, and no schema decides what is applied.
+ * The state machine of one replica. Its command codec throws `ERR_INVALID_DATUM` for invalid arguments before anything
+ * is sent. A malformed command that arrives gets the reply `refused` and never makes the machine throw. Schemas have no
+ * influence on how a command is applied.
  */
 export interface CollectionMachine<State> extends MergingStateMachine<CollectionCommand, unknown, unknown, CollectionReply> {
   readonly kind: CollectionKind
-  /** Reads of what has been applied here; always the same object. */
+  /** Read access to the state that has been applied on this node. It is always the same object. */
   readonly state: State
-  /** Items, for a gauge. */
+  /** Number of entries. */
   readonly size: number
-  /** The result of a decoded reply as the caller of `method` gets it: a stored value looks as it does in a read. */
+  /**
+   * Converts the result in a decoded reply for the caller of `method`, so that a stored value looks as it does in a
+   * read.
+   */
   resultOf(method: string, result: unknown): unknown
-  /** At most one; undefined ends it. */
+  /** Sets the only observer, or removes it if undefined. */
   observe(observer: MachineObserver | undefined): void
 }
 
-/** What every machine is made of. Part of the group's id, with the kind. */
+/** The options of every machine. Together with the kind, they are part of the group's id. */
 export interface MachineOptions {
   readonly id: StoreId
   readonly version?: number | undefined
@@ -77,42 +87,50 @@ export interface PriorityQueueTypes<P, K, V> extends MapTypes<K, V> {
 }
 
 /**
- * Methods: `insert(key, value)`, `extend(entries)`, `remove(key)`, `removeMany(keys)`, `compareExchange(key, expected, next)`, `clear()`.
- * Iteration is in the order of the keys' bytes: text by UTF-8, numbers by value.
+ * The readable state of a Map. It iterates in the order of the keys' bytes: text by UTF-8, numbers by value. Write
+ * methods: `insert(key, value)`, `extend(entries)`, `remove(key)`, `removeMany(keys)`,
+ * `compareExchange(key, expected, next)`, `clear()`.
  */
 export interface MapState<K, V> extends ReadonlyMap<K, V> {
-  /** The state as it is now, for good. O(1). */
+  /** Returns the current state, which later writes do not affect. O(1). */
   snapshot(): ReadonlyMap<K, V>
 }
 
-/** Methods: `insert(value)`, `extend(values)`, `remove(value)`, `removeMany(values)`, `clear()`. */
+/**
+ * The readable state of a Set. Write methods: `insert(value)`, `extend(values)`, `remove(value)`, `removeMany(values)`,
+ * `clear()`.
+ */
 export interface SetState<T> extends ReadonlySet<T> {
   snapshot(): ReadonlySet<T>
 }
 
 /**
- * Methods: `pushBack(value)`, `pushFront(value)`, `insert(index, value)`, `extend(values)`, `popBack()`, `popFront()`, `remove(index)`,
- * `set(index, value)`, `swap(i, j)`, `truncate(length)`, `clear()`.
+ * The readable state of a Vec. Write methods: `pushBack(value)`, `pushFront(value)`, `insert(index, value)`,
+ * `extend(values)`, `popBack()`, `popFront()`, `remove(index)`, `set(index, value)`, `swap(i, j)`, `truncate(length)`,
+ * `clear()`.
  */
 export interface VecState<T> extends Iterable<T> {
   readonly length: number
   readonly isEmpty: boolean
-  /** Undefined for an invalid index. */
+  /** Returns the element at `index`, or undefined for an invalid index. */
   get(index: number): T | undefined
-  /** As of arrays: -1 is the last. */
+  /** Like `Array.prototype.at`: -1 is the last element. */
   at(index: number): T | undefined
   front(): T | undefined
   back(): T | undefined
-  /** By value. */
+  /** Whether an element equals `value` by value. */
   includes(value: T): boolean
-  /** The first that is equal by value, or -1. */
+  /** Returns the index of the first element that equals `value` by value, or -1. */
   indexOf(value: T): number
   slice(from?: number, to?: number): T[]
-  /** An array of its own. O(1); its first use copies the elements. */
+  /** Returns the current elements as a new array. O(1); the elements are copied on its first use. */
   snapshot(): readonly T[]
 }
 
-/** Methods of a cell: `write(value)`, `compareExchange(expected, next)`, `clear()`; of a once: `write(value)`. */
+/**
+ * The readable state of a Cell or Once. Both have the write method `write(value)`; a Cell also has
+ * `compareExchange(expected, next)` and `clear()`.
+ */
 export interface CellState<T> {
   readonly isEmpty: boolean
   get(): T | undefined
@@ -129,9 +147,10 @@ export interface RangeArgument<P> {
 }
 
 /**
- * Methods: `insert(priority, key, value)`, `extend(entries)`, `updatePriority(key, priority)`, `updateValue(key, value)`,
- * `compareExchangeValue(key, expected, next)`, `remove(key)`, `removeMany(keys)`, `removeRange(range)`, `popMin()`, `popMax()`, `clear()`.
- * Entries of one priority are in the order of their keys.
+ * The readable state of a PriorityQueue. Entries with equal priority are ordered by key. Write methods:
+ * `insert(priority, key, value)`, `extend(entries)`, `updatePriority(key, priority)`, `updateValue(key, value)`,
+ * `compareExchangeValue(key, expected, next)`, `remove(key)`, `removeMany(keys)`, `removeRange(range)`, `popMin()`,
+ * `popMax()`, `clear()`.
  */
 export interface PriorityQueueState<P, K, V> extends Iterable<QueueEntry<P, K, V>> {
   readonly size: number
@@ -143,6 +162,6 @@ export interface PriorityQueueState<P, K, V> extends Iterable<QueueEntry<P, K, V
   max(): QueueEntry<P, K, V> | undefined
   ascending(): IterableIterator<QueueEntry<P, K, V>>
   descending(): IterableIterator<QueueEntry<P, K, V>>
-  /** Ascending. O(1); its first use copies the entries. */
+  /** Returns the current entries in ascending order. O(1); the entries are copied on the array's first use. */
   snapshot(): readonly QueueEntry<P, K, V>[]
 }

@@ -11,7 +11,7 @@ import { createMachine, method, type Method } from './machine.ts'
 import { mergeableVec } from './merge/vec.ts'
 import type { CollectionMachine, MachineOptions, VecState } from './types.ts'
 
-/** Throws `ERR_INVALID_OPTION` for a type that is none. */
+/** Creates the state machine of a Vec. Throws `ERR_INVALID_OPTION` for an invalid type. */
 export function vecMachine<T>(options: MachineOptions, type?: Datum<T>): CollectionMachine<VecState<T>> {
   const element = elementOf(type)
   const state = new SequenceVec(element)
@@ -121,7 +121,7 @@ function receiverOf<T>(
         try {
           aside.push(decodeElement(element, item[1], misfit), stamp, stamps.swap)
         } catch {
-          dropped++ // as such a write is refused
+          dropped++ // leave out a malformed item, as such a write would be refused
         }
       }
     },
@@ -132,7 +132,10 @@ function receiverOf<T>(
   }
 }
 
-/** A sequence, read as an array. Iterators go over the state of their call, whatever is written meanwhile. */
+/**
+ * The readable state of a Vec, stored in a `Sequence`. An iterator sees the state at the time of its creation,
+ * regardless of later writes.
+ */
 class SequenceVec<T> implements VecState<T> {
   sequence: Sequence<T> = new Sequence()
   readonly #element: Element<T>
@@ -153,7 +156,7 @@ class SequenceVec<T> implements VecState<T> {
     return Number.isInteger(index) && index >= 0 && index < this.length
   }
 
-  /** What the state itself has there: not for readers. */
+  /** Returns the stored element without copying it, so it must not be handed to readers. */
   held(index: number): T | undefined {
     return this.has(index) ? this.sequence.get(index) : undefined
   }
@@ -215,7 +218,7 @@ class SequenceVec<T> implements VecState<T> {
     })
   }
 
-  /** As `Array.prototype.slice` reads its arguments. */
+  /** Resolves an index as `Array.prototype.slice` does. */
   #place(index: number | undefined, otherwise: number): number {
     if (index === undefined) return otherwise
     const whole = Math.trunc(index) || 0

@@ -2,7 +2,7 @@ import type { WaitOptions } from '@mosaik/core'
 import type { CallOptions } from '@mosaik/raft'
 import type { Collection, DisplacingReset, Lagged, Write, Wrote } from './collection.ts'
 
-/** One replicated value, or none. */
+/** A single replicated value, which may be empty. */
 export interface CellReader<T> extends Collection<T | undefined, CellChange<T>> {
   get(): T | undefined
   /** The same as `get`. */
@@ -11,28 +11,31 @@ export interface CellReader<T> extends Collection<T | undefined, CellChange<T>> 
 }
 
 export interface CellWriter<T, Input = never> extends CellReader<T> {
-  /** Returns the value that it replaces. */
+  /** Sets the value. Returns the previous one. */
   write(value: T | Input, options?: CallOptions): Write<T | undefined>
   /** The same as `write`. */
   set(value: T | Input, options?: CallOptions): Write<T | undefined>
-  /** Puts `next`, or clears when it is undefined, if the value is `expected` (undefined: if there is none). Answers whether it was. */
+  /**
+   * If the current value equals `expected`, replaces it with `next`. For both arguments, undefined stands for an empty
+   * Cell. Returns whether the value matched.
+   */
   compareExchange(expected?: T | Input, next?: T | Input, options?: CallOptions): Write<boolean>
-  /** Returns the value that was there. */
+  /** Empties the Cell. Returns the previous value. */
   clear(options?: CallOptions): Write<T | undefined>
 }
 
-/** One replicated value that never changes once it is there. */
+/** A replicated value that can be written only once. */
 export interface OnceReader<T> extends Collection<T | undefined, OnceChange<T>> {
   get(): T | undefined
   /** The same as `get`. */
   read(): T | undefined
   readonly isEmpty: boolean
-  /** Waits until there is one. */
+  /** Resolves to the value as soon as it has been written. */
   value(options?: WaitOptions): Promise<T>
 }
 
 export interface OnceWriter<T, Input = never> extends OnceReader<T> {
-  /** The first one holds, the others change nothing. Returns whether it was this one. */
+  /** Sets the value unless it is already set. Returns whether this write set it. */
   write(value: T | Input, options?: CallOptions): Write<boolean>
   /** The same as `write`. */
   set(value: T | Input, options?: CallOptions): Write<boolean>

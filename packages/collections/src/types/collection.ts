@@ -1,33 +1,39 @@
 import type { StoreId, TicketValidator, WaitOptions } from '@mosaik/core'
 import type { ConsensusOptions, Group, Index, LineageId, LogStore, SyncOptions } from '@mosaik/raft'
 
-/** What a definition says beside name and types. All members of a collection need the same, but for `storage`. */
+/** The options of a collection's definition. All members need the same ones, except for `storage` and `quorum`. */
 export interface CollectionOptions {
-  /** Raise it for an incompatible change of the types: each version is a separate collection. Part of the id. A whole number from 0. */
+  /**
+   * Version of the collection, an integer from 0. Raise it for an incompatible change of the types: it is part of the
+   * id, so each version is a separate collection.
+   */
   version?: number
-  /** How late members catch up. Part of the group's id. */
+  /** Settings for how members that are behind catch up. Part of the group's id. */
   sync?: SyncOptions
-  /** Only nodes with the same secret can find and join the collection; each member proves that it has it. Default: every node that knows the name may join. */
+  /**
+   * Only nodes with the same secret can find and join the collection; each member proves that it has it. Default: every
+   * node that knows the name may join.
+   */
   secret?: string
-  /** Members must hold valid tickets for all of these. Part of the group's id. */
+  /** Members must hold a valid ticket for each of these validators. Part of the group's id. */
   requireTicket?: TicketValidator | readonly TicketValidator[]
-  /** Part of the group's id. */
+  /** Consensus settings, as in `groups.join`. Part of the group's id. */
   consensus?: 'fast' | ConsensusOptions
-  /** A store of this node, for one collection. Default: `memoryLog()`. */
+  /** The log store on this node, which only this collection may use. Default: `memoryLog()`. */
   storage?: LogStore
   /** Number of members that must confirm each write, as in `groups.join`. Default: that of the node, or 1. Not part of the id. */
   quorum?: number
 }
 
-/** A point in a collection's history: the same version is the same state on every member. */
+/** A position in a collection's log. The same version means the same state on every member. */
 export interface Version {
-  /** 64 zeros while nothing is here. */
+  /** The lineage that the index belongs to. 64 zeros before the replica has applied anything. */
   readonly lineage: LineageId
-  /** Of the log: every write takes one, and so do a few entries of the group's own. */
+  /** The log index. Every write takes one, and so do a few internal entries of the group. */
   readonly index: Index
 }
 
-/** A write that has been applied here. */
+/** The version and result of a write that has been applied on this node. */
 export interface Committed<R> {
   readonly version: Version
   readonly result: R
@@ -35,45 +41,54 @@ export interface Committed<R> {
 
 export type Write<R> = Promise<Committed<R>>
 
-/** A collection's group, for looking at: it is written and closed through the collection. */
+/** A collection's group without the methods to write, query or close it, which the collection provides. */
 export type CollectionGroup = Omit<
   Group<unknown, unknown, unknown, unknown>,
   'execute' | 'executeMany' | 'feed' | 'feedMany' | 'query' | 'close' | typeof Symbol.asyncDispose
 >
 
-/** Each resolves at once when it already holds (`updated` never does), and rejects when the collection ends: `ERR_CLOSED`, or with what ended it. */
+/**
+ * Waits for a state of a collection. Each method except `updated` resolves at once if the state already holds. It
+ * rejects when the collection ends, with `ERR_CLOSED` or the error that ended it.
+ */
 export interface CollectionConditions {
-  /** Writes reach a leader, and what was written before is here. */
+  /** Resolves when writes can reach a leader and this replica has caught up with all earlier writes. */
   online(options?: WaitOptions): Promise<void>
   offline(options?: WaitOptions): Promise<void>
   /** Resolves when `version` next changes. */
   updated(options?: WaitOptions): Promise<void>
   /**
-   * This replica has everything up to there. A version of a history that this one continues from counts as long as it is not behind the
-   * fork; behind it, or in a history that has lost, it never comes: `ERR_SUPERSEDED`.
+   * Resolves when this replica includes every write up to `version`. A version of an earlier lineage counts if the
+   * current lineage forked from it at that index or later. Otherwise, or if its lineage has lost a merge, the call
+   * rejects with `ERR_SUPERSEDED`.
    */
   reaches(version: Version | Committed<unknown> | Write<unknown>, options?: WaitOptions): Promise<void>
 }
 
-/** What all collections have in common. `S` is what `snapshot()` gives, `C` what `changes()` tells. */
+/**
+ * The members that all collections have. `S` is the result of `snapshot()`, and `C` the type that `changes()` yields.
+ */
 export interface Collection<S, C extends Change = Change> extends AsyncDisposable {
   readonly id: StoreId
-  /** Of what is read here now. */
+  /** The version of the state that reads on this node currently return. */
   readonly version: Version
-  /** See `when.online`. Without it reads answer what was last known here, and writes wait. */
+  /**
+   * Whether the state that `when.online` waits for holds. While it is false, reads return the last known state and
+   * writes wait.
+   */
   readonly isOnline: boolean
   readonly group: CollectionGroup
-  /** The state as it is now, for good. O(1). */
+  /** Returns the current state, which later writes do not affect. O(1). */
   snapshot(): S
   readonly when: CollectionConditions
   /**
-   * What each write has changed, in order, from this call on. A reader that falls behind by more than 4 096 gets `lagged`, then the newest. Ends with
-   * the collection; an abort rejects with `signal.reason`.
+   * Yields every change in order, from this call on. A reader that falls more than 4 096 changes behind gets `lagged`,
+   * followed by the newest ones. Ends with the collection; an abort rejects with `signal.reason`.
    */
   changes(options?: WaitOptions): AsyncIterable<C>
   /**
-   * What waits rejects `ERR_CLOSED`. With the last handle the node leaves the group. The last state stays readable; the first read of it is
-   * reported as a warning. Idempotent.
+   * Closes the handle, and rejects its pending waits with `ERR_CLOSED`. When its last handle closes, the node leaves
+   * the group. The last state stays readable, but the first read of it logs a warning. Idempotent.
    */
   close(): Promise<void>
 }
@@ -83,20 +98,26 @@ export type Reset = { readonly type: 'reset'; readonly version: Version }
 
 /** A value that a merge removed, although no caller had removed or overwritten it. It is a copy. */
 export type Displaced<K = unknown, V = unknown> = {
-  /** Undefined in a Cell or Once. */
+  /** The entry's key. Undefined in a Cell or Once. */
   readonly key: K
-  /** The value that won the conflict. Undefined if `value` exceeded a queue's capacity. */
+  /** The value that won the conflict. Undefined if `value` was evicted because a queue exceeded its capacity. */
   readonly kept: V | undefined
   readonly value: V
 }
 
-/** A reset of a kind whose merges can displace values. `displaced` is missing if there are none. Its first use copies the values. */
+/**
+ * The reset of a collection whose merges can displace values. `displaced` is missing if there are none; the values are
+ * copied on its first use.
+ */
 export type DisplacingReset<K, V> = Reset & { readonly displaced?: readonly Displaced<K, V>[] }
 
-/** The reader was too slow for this many changes. */
+/** The reader fell behind and has missed this many changes. */
 export type Lagged = { readonly type: 'lagged'; readonly missed: number }
 
-/** Any collection's change. Every `write` has the `method` of the writer, its arguments by name, and its `result`; also when nothing changed. */
+/**
+ * A change of any collection. A `write` has the writer's `method`, its arguments by name and its `result`, and is
+ * reported even if it changed nothing.
+ */
 export type Change =
   | { readonly type: 'write'; readonly version: Version; readonly [detail: string]: unknown }
   | DisplacingReset<unknown, unknown>

@@ -1,25 +1,31 @@
 import type { CallOptions } from '@mosaik/raft'
 import type { Collection, DisplacingReset, Lagged, Write, Wrote } from './collection.ts'
 
-/** A replicated Map. Keys are equal by value, whatever their type. Iteration is over one state, whatever is written meanwhile. */
+/**
+ * A replicated Map. Keys of any type are compared by value. An iteration sees one state, regardless of later writes.
+ */
 export interface MapReader<K, V> extends Collection<ReadonlyMap<K, V>, MapChange<K, V>>, ReadonlyMap<K, V> {}
 
 /**
- * Each write resolves once it has been applied on this node. `undefined` cannot be stored (`ERR_INVALID_DATUM`). `K` and `V` are the outputs
- * of the schemas; the other parameters are their inputs, where those differ.
+ * A replicated Map that can be written. Each write resolves once it has been applied on this node. `undefined` cannot
+ * be stored (`ERR_INVALID_DATUM`). `K` and `V` are the schemas' output types; the other parameters are their input
+ * types, where those differ.
  */
 export interface MapWriter<K, V, KeyInput = never, ValueInput = never> extends MapReader<K, V> {
-  /** Returns the value that it replaces. */
+  /** Sets a key's value. Returns the previous one. */
   insert(key: K | KeyInput, value: V | ValueInput, options?: CallOptions): Write<V | undefined>
-  /** All of them at once; of equal keys the last. Returns how many were given. */
+  /** Inserts all entries in one write; among equal keys, the last wins. Returns the number of entries given. */
   extend(entries: Iterable<readonly [K | KeyInput, V | ValueInput]>, options?: CallOptions): Write<number>
-  /** Returns the removed value. */
+  /** Removes a key. Returns its value. */
   remove(key: K | KeyInput, options?: CallOptions): Write<V | undefined>
-  /** Returns how many were there. */
+  /** Removes these keys in one write. Returns the number that existed. */
   removeMany(keys: Iterable<K | KeyInput>, options?: CallOptions): Write<number>
-  /** Puts `next`, or removes when it is undefined, if the value is `expected` (undefined: if there is none). Answers whether it was. */
+  /**
+   * If the key's value equals `expected`, replaces it with `next`. For both arguments, undefined stands for a missing
+   * key. Returns whether the value matched.
+   */
   compareExchange(key: K | KeyInput, expected?: V | ValueInput, next?: V | ValueInput, options?: CallOptions): Write<boolean>
-  /** Returns how many there were. */
+  /** Removes all entries. Returns their number. */
   clear(options?: CallOptions): Write<number>
 }
 

@@ -1,12 +1,15 @@
 import type { CallOptions } from '@mosaik/raft'
 import type { Collection, DisplacingReset, Lagged, Write, Wrote } from './collection.ts'
 
-/** What can be ordered: numbers by value, bigints by value, text by its UTF-8 bytes. Mixed: every bigint before every number, and those before text. */
+/**
+ * A priority. Numbers and bigints are ordered by value, and text by its UTF-8 bytes. If types are mixed, all bigints
+ * come first, then numbers, then text.
+ */
 export type Priority = number | bigint | string
 
 export type PriorityEntry<P, K, V> = readonly [priority: P, key: K, value: V]
 
-/** From `from` up to but without `to`, unless told otherwise; what is left out has no bound. */
+/** A range of priorities. By default it includes `from` and excludes `to`. A missing bound leaves that side open. */
 export interface PriorityRange<P> {
   from?: P
   to?: P
@@ -18,7 +21,7 @@ export interface PriorityRange<P> {
 export interface PriorityQueueReader<P, K, V>
   extends Collection<readonly PriorityEntry<P, K, V>[], PriorityQueueChange<P, K, V>>, Iterable<PriorityEntry<P, K, V>> {
   readonly size: number
-  /** Undefined: unbounded. */
+  /** Largest number of entries. Undefined if there is no limit. */
   readonly capacity: number | undefined
   has(key: K): boolean
   get(key: K): V | undefined
@@ -36,30 +39,36 @@ export interface PriorityQueueWriter<P, K, V, PriorityInput = never, KeyInput = 
   K,
   V
 > {
-  /** Puts the key there, wherever it was. Above the capacity the lowest entry goes, which may be this one: answers it. */
+  /**
+   * Adds an entry, or replaces the one with the same key. If that exceeds the capacity, evicts and returns the entry
+   * with the lowest priority, which may be the new one.
+   */
   insert(
     priority: P | PriorityInput,
     key: K | KeyInput,
     value: V | ValueInput,
     options?: CallOptions,
   ): Write<PriorityEntry<P, K, V> | undefined>
-  /** One after the other, in one write. Returns how many were given. */
+  /** Inserts the entries in order, in one write. Returns the number of entries given. */
   extend(entries: Iterable<PriorityEntry<P | PriorityInput, K | KeyInput, V | ValueInput>>, options?: CallOptions): Write<number>
-  /** Returns whether the key is there. */
+  /** Changes a key's priority. Returns whether the key exists. */
   updatePriority(key: K | KeyInput, priority: P | PriorityInput, options?: CallOptions): Write<boolean>
-  /** Returns whether the key is there. */
+  /** Changes a key's value. Returns whether the key exists. */
   updateValue(key: K | KeyInput, value: V | ValueInput, options?: CallOptions): Write<boolean>
-  /** Puts `next`, or removes when it is undefined, if the key's value is `expected`. Returns whether it was. */
+  /**
+   * If the key's value equals `expected`, replaces it with `next`, or removes the entry if `next` is undefined. Returns
+   * whether the value matched.
+   */
   compareExchangeValue(key: K | KeyInput, expected: V | ValueInput, next?: V | ValueInput, options?: CallOptions): Write<boolean>
-  /** Returns what was removed. */
+  /** Removes a key. Returns its entry. */
   remove(key: K | KeyInput, options?: CallOptions): Write<PriorityEntry<P, K, V> | undefined>
-  /** Returns how many were there. */
+  /** Removes these keys in one write. Returns the number that existed. */
   removeMany(keys: Iterable<K | KeyInput>, options?: CallOptions): Write<number>
-  /** Returns how many it removed. */
+  /** Removes the entries whose priority is in the range. Returns their number. */
   removeRange(range: PriorityRange<P | PriorityInput>, options?: CallOptions): Write<number>
   popMin(options?: CallOptions): Write<PriorityEntry<P, K, V> | undefined>
   popMax(options?: CallOptions): Write<PriorityEntry<P, K, V> | undefined>
-  /** Returns how many there were. */
+  /** Removes all entries. Returns their number. */
   clear(options?: CallOptions): Write<number>
 }
 

@@ -1,26 +1,26 @@
 import type { CallOptions } from '@mosaik/raft'
 import type { Collection, Lagged, Reset, Write, Wrote } from './collection.ts'
 
-/** What a set is compared with: read through `keys()`, compared by value. */
+/** The other operand of a set operation. Its elements are read through `keys()` and compared by value. */
 export interface SetLike<T> {
   readonly size: number
   has(value: T): boolean
   keys(): Iterator<T>
 }
 
-/** A replicated Set. Elements are equal by value, whatever their type, also in `union` and its siblings. */
+/** A replicated Set. Elements of any type are compared by value, also in `union` and the other set operations. */
 export interface SetReader<T> extends Collection<ReadonlySet<T>, SetChange<T>>, ReadonlySet<T> {}
 
 export interface SetWriter<T, Input = never> extends SetReader<T> {
-  /** Returns whether it is new. */
+  /** Adds an element. Returns whether it is new. */
   insert(value: T | Input, options?: CallOptions): Write<boolean>
-  /** All of them at once. Returns how many are new. */
+  /** Adds all elements in one write. Returns the number of new ones. */
   extend(values: Iterable<T | Input>, options?: CallOptions): Write<number>
-  /** Returns whether it was there. */
+  /** Removes an element. Returns whether it existed. */
   remove(value: T | Input, options?: CallOptions): Write<boolean>
-  /** Returns how many were there. */
+  /** Removes these elements in one write. Returns the number that existed. */
   removeMany(values: Iterable<T | Input>, options?: CallOptions): Write<number>
-  /** Returns how many there were. */
+  /** Removes all elements. Returns their number. */
   clear(options?: CallOptions): Write<number>
 }
 

@@ -1,42 +1,45 @@
 import type { CallOptions } from '@mosaik/raft'
 import type { Collection, Lagged, Reset, Write, Wrote } from './collection.ts'
 
-/** A replicated list. Elements are equal by value. */
+/** A replicated list. Elements are compared by value. */
 export interface VecReader<T> extends Collection<readonly T[], VecChange<T>>, Iterable<T> {
-  /** Undefined for an invalid index. */
+  /** Returns the element at `index`, or undefined for an invalid index. */
   get(index: number): T | undefined
-  /** As of arrays: -1 is the last. */
+  /** Like `Array.prototype.at`: -1 is the last element. */
   at(index: number): T | undefined
   readonly length: number
   readonly isEmpty: boolean
   front(): T | undefined
   back(): T | undefined
   includes(value: T): boolean
-  /** The first that is equal, or -1. */
+  /** Returns the index of the first element that equals `value`, or -1. */
   indexOf(value: T): number
   slice(from?: number, to?: number): T[]
 }
 
-/** A write with an invalid index has no effect, which its result shows. Inserting and removing in the middle moves what is behind: O(n). */
+/**
+ * A replicated list that can be written. A write with an invalid index changes nothing, which its result shows.
+ * Inserting or removing shifts the indices of later elements, and takes O(log n).
+ */
 export interface VecWriter<T, Input = never> extends VecReader<T> {
-  /** Returns the new length. */
+  /** Appends an element. Returns the new length. */
   pushBack(value: T | Input, options?: CallOptions): Write<number>
-  /** Returns the new length. */
+  /** Prepends an element. Returns the new length. */
   pushFront(value: T | Input, options?: CallOptions): Write<number>
-  /** Before what is there; at the length it appends. False past the end. */
+  /** Inserts before the element at `index`, or appends if `index` is the length. Returns false for an invalid index. */
   insert(index: number, value: T | Input, options?: CallOptions): Write<boolean>
-  /** Appends all of them at once. Returns the new length. */
+  /** Appends all elements in one write. Returns the new length. */
   extend(values: Iterable<T | Input>, options?: CallOptions): Write<number>
   popBack(options?: CallOptions): Write<T | undefined>
   popFront(options?: CallOptions): Write<T | undefined>
-  /** Returns what was there. */
+  /** Removes the element at `index`, and returns it. */
   remove(index: number, options?: CallOptions): Write<T | undefined>
-  /** Replaces, and answers what was there. */
+  /** Replaces the element at `index`. Returns the previous one. */
   set(index: number, value: T | Input, options?: CallOptions): Write<T | undefined>
   swap(i: number, j: number, options?: CallOptions): Write<boolean>
-  /** Keeps the first `length`. Returns how many it removed. */
+  /** Keeps only the first `length` elements. Returns the number removed. */
   truncate(length: number, options?: CallOptions): Write<number>
-  /** Returns how many there were. */
+  /** Removes all elements. Returns their number. */
   clear(options?: CallOptions): Write<number>
 }
 

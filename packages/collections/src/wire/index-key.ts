@@ -1,7 +1,7 @@
 const KEY_BYTES = 8
 const UINT32_RANGE = 2 ** 32
 
-/** An index as the key of an item. It is big-endian, so keys sort as indices do. */
+/** Encodes an index as the key of a snapshot item. It is big-endian, so keys sort like indices. */
 export function indexKey(index: number): Uint8Array {
   const key = Buffer.allocUnsafe(KEY_BYTES)
   key.writeUInt32BE(Math.floor(index / UINT32_RANGE), 0)
@@ -9,7 +9,7 @@ export function indexKey(index: number): Uint8Array {
   return key
 }
 
-/** The first index whose key is not below `from`. */
+/** Returns the first index whose key is not below `from`. */
 export function firstIndex(from: Uint8Array = new Uint8Array()): number {
   const key = new Uint8Array(KEY_BYTES)
   key.set(from.subarray(0, KEY_BYTES))

@@ -5,8 +5,8 @@ import { bytesOfKeyText, keyTextAt } from '../logic/keys/key-text.ts'
 import { MAX_OFFSET, type EntryStamp, type WriteId } from '../logic/stamps/stamp-table.ts'
 import { asArray } from '../logic/values/argument.ts'
 
-// A record is the canonical list [sessions, integers, bytes]; docs/protocol/collections.md has the layout. An item of stamps is a record
-// whose entries have neither keys nor values.
+// A merge record carries a batch of entries with their stamps, as the canonical list [sessions, integers, bytes];
+// docs/protocol/collections.md has the layout. Snapshots store stamps in the same format, without keys and values.
 
 const PLAIN = 1
 const HAS_OFFSET = 2
@@ -20,11 +20,14 @@ const INTEGER_BYTES = 9
 
 export interface RecordEntry {
   readonly stamp: EntryStamp
-  /** The last swap of a Vec's element. */
+  /** The write that last swapped a Vec's element, if any. */
   readonly swap: WriteId | undefined
   /** Text of the key. Undefined in a Vec. */
   readonly key: string | undefined
-  /** Value of the entry's snapshot item. Undefined if the continuing lineage held the entry when the record was abridged. */
+  /**
+   * The value, encoded as in a snapshot item. Undefined if it was omitted because the continuing lineage already held
+   * the entry.
+   */
   readonly value: Uint8Array | undefined
 }
 
@@ -35,7 +38,7 @@ export class RecordWriter {
   #bytes = 0
   #count = 0
 
-  /** Entries so far. */
+  /** Number of entries added so far. */
   get count(): number {
     return this.#count
   }
@@ -75,7 +78,7 @@ export class RecordWriter {
   }
 }
 
-/** Returns undefined for a malformed record. */
+/** Decodes a record. Returns undefined if it is malformed. */
 export function readMergeRecord(record: Uint8Array): RecordEntry[] | undefined {
   try {
     return new RecordReader(record).entries()
@@ -139,7 +142,10 @@ class RecordReader {
   }
 }
 
-/** The number of a content stamp: the first 53 bits of the SHA-256 of the key's length (u32), the key and the value. */
+/**
+ * Returns the number of a content stamp: the first 53 bits of the SHA-256 of the key's length (u32), the key and the
+ * value.
+ */
 export function contentNumber(key: Uint8Array, value: Uint8Array): number {
   const bytes = Buffer.allocUnsafe(4 + key.length + value.length)
   bytes.writeUInt32BE(key.length)

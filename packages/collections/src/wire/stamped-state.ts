@@ -4,7 +4,10 @@ import { type Columns, LeafCursor } from '../logic/structures/cursor.ts'
 import { firstIndex, indexKey } from './index-key.ts'
 import { contentNumber, readMergeRecord, type RecordEntry, RecordWriter } from './merge-records.ts'
 
-/** Entries whose stamps make one item. The item has 80 KiB if each has a session of its own, and usually 6 KiB. */
+/**
+ * Number of entries whose stamps share one snapshot item. Such an item usually has 6 KiB, and 80 KiB if every entry has
+ * its own session.
+ */
 const STAMPS_PER_ITEM = 1_024
 const RECORD_BYTES = 64 * 1024
 
@@ -46,12 +49,15 @@ function entryAt({ stamp, swap }: LeafCursor<unknown>, table: StampTable, key?: 
   return { stamp: table.unpack(stamp), swap: swap === NO_STAMP ? undefined : table.unpack(swap), key, value }
 }
 
-/** Gives each item of a snapshot its stamps, from the items of a `stampSource`. Without those it gives `NO_STAMP`. */
+/**
+ * Returns the stamp of each snapshot item in turn, from the items of a `stampSource`. Without those, every stamp is
+ * `NO_STAMP`.
+ */
 export class StampReader {
   readonly table: StampTable = new StampTable()
   /** Swap stamp of the item that was last passed to `next`. */
   swap: PackedStamp = NO_STAMP
-  /** Items of stamps that were malformed or missing. Their entries get content stamps. */
+  /** Number of stamp items that were malformed or missing. Their entries get content stamps. */
   dropped = 0
   readonly #items: readonly SnapshotItem[] | undefined
   #entries: readonly RecordEntry[] = []
@@ -61,7 +67,7 @@ export class StampReader {
     this.#items = items
   }
 
-  /** Must be called once for every item, including those that are left out. */
+  /** Returns the next item's stamp. It must be called once for every item, including those that are left out. */
   next([key, value]: SnapshotItem): PackedStamp {
     if (this.#items === undefined) return NO_STAMP
     const at = this.#position % STAMPS_PER_ITEM

@@ -6,9 +6,10 @@ import { numberOfText, numberText } from './order.ts'
 import type { SortedTree } from '../structures/sorted-tree.ts'
 import { prefixedBytes, bytesOfLatin1, latin1, utf8Latin1, utf8OfLatin1 } from './latin1.ts'
 
-// The text of a key: what trees are ordered by and compare. Each character is one byte (latin1). Its bytes in a snapshot begin with a
-// letter that says what it is, and order as the texts do. A text is its own, since putting a letter in front of each would cost as much as
-// finding it; so everything else has a mark in front of the letter, which is below all texts but those that begin like it.
+// A key text is the string by which the trees compare and order a key. Each character holds one byte (latin1). In a
+// snapshot, a key's bytes start with a letter for its type, and sort like its key text. In memory, a string key omits
+// the letter, because adding it would cost as much as the lookup. All other keys get `MARK` before the letter, which
+// sorts them below the strings; so do strings that are empty or start with `MARK`.
 const TEXT = 't'
 const NUMBER = 'n'
 const OTHER = 'c'
@@ -16,17 +17,20 @@ const MARK = '\0'
 const TEXT_BYTE = 0x74
 const MARK_BYTE = 0
 const OTHER_HEAD = bytesOfLatin1(MARK + OTHER)
-/** No byte of UTF-8 is as high. */
+/** Sorts after every key text, since UTF-8 never uses this byte. */
 const ABOVE = '\xff'
 
-/** Equal exactly for keys that are the same data. Throws `ERR_INVALID_DATUM` for NaN, and for what is no data. */
+/**
+ * Returns a key's text. Two keys have the same text exactly if they are equal by value. Throws `ERR_INVALID_DATUM` for
+ * NaN and for values that cannot be encoded.
+ */
 export function keyText(key: CanonicalValue): string {
   if (typeof key === 'string') return isPlain(key) ? utf8Latin1(key) : MARK + TEXT + utf8Latin1(key)
   if (typeof key === 'number') return MARK + NUMBER + numberText(key)
-  return latin1(Buffer.concat([OTHER_HEAD, canonical(key)])) // texts that were put together are slow to compare
+  return latin1(Buffer.concat([OTHER_HEAD, canonical(key)])) // a flat string compares faster than a concatenated one
 }
 
-/** The key of a text that `keyText` has made. Throws for others: `ERR_INVALID_DATUM`, `ERR_PROTOCOL`. */
+/** The inverse of `keyText`. Throws `ERR_INVALID_DATUM` or `ERR_PROTOCOL` for a malformed text. */
 export function keyOfText(text: string): CanonicalValue {
   if (isPlain(text)) return utf8OfLatin1(text)
   switch (text.charAt(1)) {
@@ -37,11 +41,11 @@ export function keyOfText(text: string): CanonicalValue {
     case OTHER:
       return decodeCanonical(bytesOfLatin1(text.slice(2)))
     default:
-      throw invalidDatum('what was sent is no key', text)
+      throw invalidDatum('malformed key', text)
   }
 }
 
-/** The key of an item. */
+/** Returns the bytes that stand for this key in a snapshot item. */
 export function bytesOfKeyText(text: string): Uint8Array {
   return isPlain(text) ? prefixedBytes(TEXT_BYTE, text) : bytesOfLatin1(text.slice(1))
 }
@@ -55,7 +59,10 @@ export function writeKeyText(text: string, target: Uint8Array, offset: number): 
   return at
 }
 
-/** The text that orders as these bytes do among those of all keys; of the key of an item, its own. */
+/**
+ * The inverse of `bytesOfKeyText`. For bytes that are not a key, returns a text that sorts among the keys as those
+ * bytes do.
+ */
 export function keyTextOfBytes(bytes: Uint8Array): string {
   return keyTextAt(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length), 0, bytes.length)
 }
@@ -68,7 +75,10 @@ export function keyTextAt(bytes: Buffer, start: number, end: number): string {
   return isText ? bytes.toString('latin1', start + 1, end) : MARK + bytes.toString('latin1', start, end)
 }
 
-/** For reads. A key that is not in `keys` as given stands for the schema's output, as in writes. Undefined for what cannot be a key. */
+/**
+ * Returns the text under which a read looks up a key: that of the key itself if `keys` has it, otherwise that of the
+ * schema's output, as in writes. Undefined for a value that cannot be a key.
+ */
 export function findKeyText<K>({ dataOf, schema }: Element<K>, key: K, keys: { has(text: string): boolean }): string | undefined {
   const text = tryKeyText(key, dataOf)
   if (schema === undefined || (text !== undefined && keys.has(text))) return text
@@ -76,7 +86,9 @@ export function findKeyText<K>({ dataOf, schema }: Element<K>, key: K, keys: { h
   return output === undefined || output === key ? text : tryKeyText(output)
 }
 
-/** Returns the value at `findKeyText`. A key that is stored as given takes one search. */
+/**
+ * Looks up a key as `findKeyText` does, and returns its value. A key that is stored unchanged takes only one search.
+ */
 export function findValue<K, V>(element: Element<K>, key: K, tree: SortedTree<V>): V | undefined {
   const text = tryKeyText(key, element.dataOf)
   const value = text === undefined ? undefined : tree.get(text)
@@ -85,7 +97,9 @@ export function findValue<K, V>(element: Element<K>, key: K, tree: SortedTree<V>
   return other === undefined ? undefined : tree.get(other)
 }
 
-/** Whether `tree` has `findKeyText`. A key that is stored as given takes one search. */
+/**
+ * Whether the tree has a key, looked up as `findKeyText` does. A key that is stored unchanged takes only one search.
+ */
 export function hasKey<K, V>(element: Element<K>, key: K, tree: SortedTree<V>): boolean {
   const text = tryKeyText(key, element.dataOf)
   if (text !== undefined && tree.has(text)) return true
@@ -93,13 +107,16 @@ export function hasKey<K, V>(element: Element<K>, key: K, tree: SortedTree<V>): 
   return other !== undefined && tree.has(other)
 }
 
-/** The text of the schema's output for a key. Undefined unless that is another key. */
+/**
+ * Returns the key text of the schema's output for a key. Undefined if the schema rejects the key or leaves it
+ * unchanged.
+ */
 function outputText<K>({ schema }: Element<K>, key: K): string | undefined {
   const output = schema?.parse(key)
   return output === undefined || output === key ? undefined : tryKeyText(output)
 }
 
-/** Like `keyText`, but returns undefined for what cannot be a key. */
+/** Like `keyText`, but returns undefined for a value that cannot be a key. */
 export function tryKeyText<K>(key: K, dataOf?: (key: K) => CanonicalValue): string | undefined {
   try {
     return keyText(dataOf === undefined ? (key as CanonicalValue) : dataOf(key))
@@ -108,7 +125,7 @@ export function tryKeyText<K>(key: K, dataOf?: (key: K) => CanonicalValue): stri
   }
 }
 
-/** Of a text that stands for itself. */
+/** Whether a string needs no `MARK`: it is not empty and does not start with one. */
 function isPlain(text: string): boolean {
-  return text.charCodeAt(0) > MARK_BYTE // not a number where there is none
+  return text.charCodeAt(0) > MARK_BYTE // NaN, and so false, for the empty string
 }

@@ -1,10 +1,10 @@
 import { invalidDatum } from '../invalid.ts'
 
 const BEYOND_ASCII = /[^\0-\x7f]/
-/** Shorter texts are gone through letter by letter: to call something for them would cost more. */
+/** Strings up to this length are processed in a loop, which is faster for them than a native call. */
 const SHORT = 24
 
-/** A byte per character. */
+/** Converts bytes to a string with one character per byte. */
 export function latin1(bytes: Uint8Array): string {
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString('latin1')
 }
@@ -13,7 +13,7 @@ export function bytesOfLatin1(text: string): Uint8Array {
   return Buffer.from(text, 'latin1')
 }
 
-/** A byte, and one for each character. */
+/** Returns the byte `first`, followed by one byte per character of `text`. */
 export function prefixedBytes(first: number, text: string): Uint8Array {
   const { length } = text
   const bytes = Buffer.allocUnsafe(length + 1)
@@ -23,18 +23,21 @@ export function prefixedBytes(first: number, text: string): Uint8Array {
   return bytes
 }
 
-/** The UTF-8 bytes of a text, as characters. What is ASCII stays what it is. Throws `ERR_INVALID_DATUM` for lone surrogates. */
+/**
+ * Encodes text as UTF-8, with one character per byte. ASCII is returned unchanged. Throws `ERR_INVALID_DATUM` for lone
+ * surrogates.
+ */
 export function utf8Latin1(text: string): string {
   if (isAscii(text)) return text
   if (!text.isWellFormed()) throw invalidDatum('its text has a lone surrogate', text)
   return Buffer.from(text, 'utf8').toString('latin1')
 }
 
-/** The text of UTF-8 bytes as characters. Throws `ERR_INVALID_DATUM` for what is none. */
+/** The inverse of `utf8Latin1`. Throws `ERR_INVALID_DATUM` for invalid UTF-8. */
 export function utf8OfLatin1(text: string): string {
   if (isAscii(text)) return text
   const found = Buffer.from(text, 'latin1').toString('utf8')
-  if (utf8Latin1(found) !== text) throw invalidDatum('what was sent is no UTF-8', text)
+  if (utf8Latin1(found) !== text) throw invalidDatum('malformed UTF-8 in a key', text)
   return found
 }
 

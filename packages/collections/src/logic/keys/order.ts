@@ -2,34 +2,34 @@ import { invalidDatum } from '../invalid.ts'
 import { REFUSALS } from '../refusals.ts'
 import { latin1, utf8Latin1 } from './latin1.ts'
 
-// Texts (a byte per character) that order as what they stand for, and of which none begins with another: so what is appended to them
-// orders what is equal.
+// Order-preserving encodings of priorities, as strings with one byte per character. A key can be appended to one to
+// break ties without disturbing the order.
 
 const NUMBER = 'n'
 const BIGINT = 'i'
 const TEXT = 't'
 const NUMBER_LENGTH = 8
 const SIGN = 0x8000_0000
-/** Largest magnitude: as much as canonical bytes have. */
+/** Largest magnitude of a bigint in bytes, the same as in canonical CBOR. */
 const MAX_BIGINT_BYTES = 64
 const END = '\0'
 const ESCAPED = '\0\xff'
 
 const view = new DataView(new ArrayBuffer(NUMBER_LENGTH))
 
-/** Eight characters that order as the number does; -0 is 0. Throws `ERR_INVALID_DATUM` for NaN. */
+/** Encodes a number as eight characters that sort in numeric order; -0 equals 0. Throws `ERR_INVALID_DATUM` for NaN. */
 export function numberText(value: number): string {
   if (Number.isNaN(value)) throw invalidDatum('NaN cannot be a key or a priority: it has no order', value, REFUSALS.nanOrder)
   view.setFloat64(0, value === 0 ? 0 : value)
   const high = view.getInt32(0)
   const low = view.getUint32(4)
-  // Positive numbers order as their bits do, above the negative ones, whose bits are turned over.
+  // Invert all bits of a negative number, and only the sign bit of a positive one, so that the bytes sort numerically.
   const [a, b] = high < 0 ? [~high, ~low] : [high ^ SIGN, low]
   return String.fromCharCode(a >>> 24, (a >> 16) & 255, (a >> 8) & 255, a & 255, b >>> 24, (b >> 16) & 255, (b >> 8) & 255, b & 255)
 }
 
 export function numberOfText(text: string): number {
-  if (text.length !== NUMBER_LENGTH) throw invalidDatum('what was sent is no number', text)
+  if (text.length !== NUMBER_LENGTH) throw invalidDatum('malformed number in a key', text)
   for (let i = 0; i < NUMBER_LENGTH; i++) view.setUint8(i, text.charCodeAt(i))
   const high = view.getInt32(0)
   if (high < 0) {
@@ -39,11 +39,14 @@ export function numberOfText(text: string): number {
     view.setInt32(4, ~view.getInt32(4))
   }
   const value = view.getFloat64(0)
-  if (Number.isNaN(value)) throw invalidDatum('what was sent is no number', text)
+  if (Number.isNaN(value)) throw invalidDatum('malformed number in a key', text)
   return value
 }
 
-/** Throws `ERR_INVALID_DATUM` for what has no order. */
+/**
+ * Encodes a priority so that the strings sort like the priorities. Throws `ERR_INVALID_DATUM` unless it is a number, a
+ * bigint or text.
+ */
 export function priorityText(value: unknown): string {
   if (typeof value === 'number') return NUMBER + numberText(value)
   if (typeof value === 'bigint') return BIGINT + bigintText(value)
@@ -51,12 +54,15 @@ export function priorityText(value: unknown): string {
   throw invalidDatum('a priority must be a number, a bigint or text', value, REFUSALS.priority)
 }
 
-/** Behind everything that begins with the text of a priority, and before that of any higher one. */
+/** Returns a string that sorts after all entries with this priority, and before those with a higher one. */
 export function afterPriority(value: unknown): string {
   return `${priorityText(value)}\xff`
 }
 
-/** A sign with the length, then the bytes; those of negative ones turned over. */
+/**
+ * Encodes a bigint as one byte for sign and length, followed by the magnitude's bytes, which are inverted if it is
+ * negative.
+ */
 function bigintText(value: bigint): string {
   const isNegative = value < 0n
   const magnitude = isNegative ? -1n - value : value

@@ -1,21 +1,21 @@
-/** The identity of a write: its caller's session and its number in that session. */
+/** Identifies a write by its caller's client session and its sequence number in that session. */
 export interface WriteId {
   readonly session: string
   readonly number: number
 }
 
-/** What an entry keeps of the write that stored it. */
+/** Records which write stored an entry. A merge of two lineages uses it to tell new entries from removed ones. */
 export interface EntryStamp extends WriteId {
-  /** Position of a Vec's element among the values of its command. 0 in other kinds. */
+  /** In a Vec, the element's position among the values of its command. 0 in other collections. */
   readonly offset: number
   /** Whether the write did not depend on the previous value. Such a write wins a conflict. */
   readonly isPlain: boolean
 }
 
-/** A stamp packed into one double. It has a meaning only with its `StampTable`, and never leaves this member. */
+/** A stamp packed into one double. Only its `StampTable` can unpack it, and it is never sent to another member. */
 export type PackedStamp = number
 
-/** The parts of a leaf that hold stamps, by position. */
+/** The stamps of a leaf's entries, by position. */
 export interface StampColumns {
   readonly stamps: readonly PackedStamp[]
   /** Stamp of each element's last swap. Undefined if no element of the leaf was swapped. */
@@ -23,17 +23,19 @@ export interface StampColumns {
 }
 
 export const NO_STAMP: PackedStamp = 0
-/** Session of the stamps that are derived from an entry's content. */
+/**
+ * The pseudo-session of content stamps, which are derived from the key and value of an entry whose write is unknown.
+ */
 export const CONTENT_SESSION = '='
 
 /** Bits of a packed stamp that the number and the offset share. */
 const LOW_BITS = 28
 const BLOCK_RANGE = 2 ** (LOW_BITS + 1)
-/** A command is too small for more values. */
+/** Largest offset in a stamp. No command is large enough to hold more values. */
 export const MAX_OFFSET: number = 2 ** LOW_BITS - 1
-/** Unused blocks that a table may always hold. */
+/** Number of unused blocks that a table may always hold before it is compacted. */
 const SPARE_BLOCKS = 1_024
-/** A table may hold one more unused block for this many entries, which pays for scanning them. */
+/** A table may hold one more unused block per this many entries, which amortizes the scan that compaction needs. */
 const ENTRIES_PER_SPARE_BLOCK = 256
 
 /** The stamps of one session whose numbers differ only in their low bits. */
@@ -59,9 +61,9 @@ export function packContent(number: number): PackedStamp {
 export class StampTable {
   readonly #blocks: (Block | undefined)[] = [NO_BLOCK]
   readonly #byName = new Map<string, Block>()
-  /** Block that each session used last. */
+  /** The block that each session used last. */
   readonly #recent = new Map<string, Block>()
-  /** No id below it is free. */
+  /** Lowest block id that may be free. */
   #nextId = 1
   #maxBlocks = SPARE_BLOCKS
 
@@ -89,7 +91,9 @@ export class StampTable {
     }
   }
 
-  /** Returns a table without the blocks that the leaves do not use. Their stamps keep their meaning. */
+  /**
+   * Returns a new table without the blocks that these leaves do not use. The leaves' packed stamps stay valid in it.
+   */
   compact(leaves: Iterable<StampColumns>): StampTable {
     const isUsed = new Uint8Array(this.#blocks.length)
     let entries = 0

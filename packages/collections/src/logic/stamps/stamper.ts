@@ -2,18 +2,24 @@ import type { Coverage } from '@mosaik/raft'
 import type { KeyTree } from '../structures/key-tree.ts'
 import { NO_STAMP, type PackedStamp, type StampColumns, StampTable } from './stamp-table.ts'
 
-/** Content stamps that one command covers at most. Each takes a range of its own, and a coverage keeps no more ranges. */
+/**
+ * Most content stamps that one command adds to the coverage. Each takes its own range, and a coverage keeps no more
+ * ranges than this.
+ */
 const MAX_CONTENT_STAMPS = 65_536
 
-/** Stamps the entries that a command writes, and covers what it removes. Outside `begin` and `end` it hands out `NO_STAMP`. */
+/**
+ * Stamps the entries that a command writes, and adds the stamps of the entries that it removes to the coverage, the set
+ * of writes that this state has seen. Outside `begin` and `end` it returns `NO_STAMP`.
+ */
 export class Stamper {
   /** Table of the current state's stamps. */
   table: StampTable = new StampTable()
-  /** Undefined for a command without a stamp, and once the command is refused. */
+  /** The coverage to add to. Undefined for a command without a stamp, and after `refuse`. */
   #coverage: Coverage | undefined
   #session = ''
   #number = 0
-  /** Stamp that the command covered last. The session is undefined until it covers its own. */
+  /** Session of the stamp last added to the coverage. Undefined until the command has added its own. */
   #coveredSession: string | undefined
   #coveredNumber = 0
   #contentStamps = 0
@@ -31,7 +37,10 @@ export class Stamper {
     this.#coverage = undefined
   }
 
-  /** Leaves the command's stamp uncovered, since another lineage may have accepted the write. Returns false. */
+  /**
+   * Keeps a refused command's stamp out of the coverage, since another lineage may have accepted the same write.
+   * Returns false.
+   */
   refuse(): false {
     this.#coverage = undefined
     return false
@@ -41,7 +50,7 @@ export class Stamper {
     return this.#coverage === undefined ? NO_STAMP : this.table.pack(this.#session, this.#number, offset, isPlain)
   }
 
-  /** Covers the stamp of an entry that the command removes or overwrites. */
+  /** Adds the stamp of a removed or overwritten entry to the coverage. */
   drop(packed: PackedStamp): void {
     if (this.#coverage === undefined || packed === NO_STAMP) return
     if (packed < 0 && ++this.#contentStamps > MAX_CONTENT_STAMPS) return

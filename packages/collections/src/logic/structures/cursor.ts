@@ -1,21 +1,21 @@
 import { NO_STAMP, type PackedStamp, type StampColumns } from '../stamps/stamp-table.ts'
 
-/** Neighbouring entries of a tree or a sequence, as columns. */
+/** The entries of one leaf of a tree or sequence, as parallel arrays. */
 export interface Columns<V> extends StampColumns {
-  /** Undefined in a sequence. */
+  /** The entries' keys. Undefined in a sequence. */
   readonly keys?: readonly string[] | undefined
   readonly values: readonly V[]
 }
 
 const END: Columns<never> = { values: [], stamps: [] }
 
-/** Walks over the entries of leaves without allocating for each. The leaves must not change meanwhile. */
+/** Iterates over the entries of leaves without allocating per entry. The leaves must not change meanwhile. */
 export class LeafCursor<V> {
   readonly #leaves: Iterator<Columns<V>, undefined>
   #leaf: Columns<V> = END
   #at: number
 
-  /** Begins at the entry with the index `first`. */
+  /** Starts at the entry with index `first`. */
   constructor(leaves: Iterable<Columns<V>, undefined>, first: number = 0) {
     this.#leaves = leaves[Symbol.iterator]()
     this.#at = first

@@ -4,24 +4,24 @@ import { bytesOfKeyText, keyTextOfBytes, writeKeyText } from '../keys/key-text.t
 import { NO_STAMP, type PackedStamp } from '../stamps/stamp-table.ts'
 import { SortedTree } from './sorted-tree.ts'
 
-/** The value of a set's items. */
+/** The empty value of a Set's snapshot items. */
 export const NO_BYTES: Uint8Array = new Uint8Array()
-/** The lengths of the key and the value in front of a packed item. */
+/** Size of the header of a packed snapshot item, which holds the lengths of its key and value. */
 const LENGTHS_BYTES = 8
 
 type Packed = ReturnType<NonNullable<SnapshotSource['packItems']>>
 
-/** Ordered by the texts of keys. */
+/** A tree whose keys are key texts (see `keyText`). */
 export type KeyTree<V> = SortedTree<V>
 
 export function createKeyTree<V>(): KeyTree<V> {
   return new SortedTree<V>()
 }
 
-/** Returns the data whose canonical bytes are an item's value. Undefined in a set, whose items have empty values. */
+/** Converts a value to the data that its snapshot item encodes. Undefined for a Set, whose items have empty values. */
 type DataOf<V> = ((value: V) => CanonicalValue) | undefined
 
-/** The items of a tree as it is now. */
+/** Returns a snapshot of the tree's current entries. */
 export function treeSource<V>(tree: KeyTree<V>, dataOf: DataOf<V>): SnapshotSource {
   const now = tree.clone()
   return {
@@ -62,7 +62,10 @@ function firstText(from: Uint8Array | undefined): string | undefined {
   return from === undefined || from.length === 0 ? undefined : keyTextOfBytes(from)
 }
 
-/** Builds a tree aside. `put` adds one item to it, and throws for one that is none: it is left out, as such a write is refused. */
+/**
+ * Builds a new tree from snapshot items, and passes it to `replace` on commit. `put` adds one item and throws if it is
+ * malformed. Such an item is left out, just as such a write would be refused.
+ */
 export function treeReceiver<V>(
   put: (tree: KeyTree<V>, text: string, bytes: Uint8Array, stamp: PackedStamp) => void,
   replace: (tree: KeyTree<V>, dropped: number) => void,

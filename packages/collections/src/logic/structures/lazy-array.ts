@@ -1,13 +1,13 @@
-/** As `inspect.custom` of `node:util`. */
+/** The symbol `inspect.custom` of `node:util`. */
 const SHOWN = Symbol.for('nodejs.util.inspect.custom')
 
 /**
- * An array whose elements are put into it when it is first looked into: `fill` must do the same whenever that is. Its methods run on the
- * array within, as fast as ever. It belongs to whoever gets it, and may be changed.
+ * Returns an array that `fill` populates on first access, so `fill` must give the same result whenever it runs. Array
+ * methods are bound to the underlying array and run at full speed. The caller owns the array and may modify it.
  */
 export function lazyArray<T>(fill: (array: T[]) => void): T[] {
   const array: T[] = []
-  // `console.log` looks past a proxy, at an array that may be empty yet.
+  // `console.log` bypasses the proxy, and would show the array before it is filled.
   Object.defineProperty(array, SHOWN, { configurable: true, value: () => filled().slice() })
   let isFilled = false
   const filled = (): T[] => {

@@ -1,6 +1,6 @@
 import { NO_STAMP, type PackedStamp } from '../stamps/stamp-table.ts'
 
-/** Neighbouring elements of a `Sequence`, as columns. A leaf never changes. */
+/** An immutable leaf of a `Sequence`: consecutive elements and their stamps, as parallel arrays. */
 class Leaf<T> {
   readonly length: number
   readonly values: readonly T[]
@@ -43,29 +43,28 @@ class Leaf<T> {
   }
 }
 
-/** Unlike `Array.prototype.with`, it keeps the doubles unboxed. */
+/** Returns a copy with one stamp replaced. Unlike `Array.prototype.with`, it keeps the doubles unboxed. */
 function withStamp(column: readonly PackedStamp[], index: number, stamp: PackedStamp): PackedStamp[] {
   const copy = column.slice()
   copy[index] = stamp
   return copy
 }
 
-/** Items or children of a node at most. */
+/** Most elements of a leaf, or children of a branch. */
 const WIDTH = 32
-/** A node with fewer is joined with a neighbour that has room. */
+/** A node with fewer elements or children than this is merged with a neighbour that has room. */
 const FEW = WIDTH / 4
-/** Elements that a builder appends at a time. */
+/** Number of elements that a `SequenceBuilder` appends at a time. */
 const BATCH = WIDTH * WIDTH
 
-/** Elements, or nodes with what is in them up to the end of each. */
 type Node<T> = Leaf<T> | Branch<T>
 
 class Branch<T> {
   readonly length: number
   readonly children: readonly Node<T>[]
-  /** Elements up to the end of each child. */
+  /** For each child, the number of elements in it and all children before it. */
   readonly ends: readonly number[]
-  /** The values of each child, if those are leaves. It saves reads one cache miss. */
+  /** The value arrays of the children, if they are leaves. This saves each read one cache miss. */
   readonly values: readonly (readonly T[])[] | undefined
 
   constructor(children: readonly Node<T>[]) {
@@ -76,7 +75,10 @@ class Branch<T> {
     this.values = children[0] instanceof Leaf ? children.map((leaf) => (leaf as Leaf<T>).values) : undefined
   }
 
-  /** The child with an element, or the last child for an index after the end. Children have similar lengths, so interpolating beats bisecting. */
+  /**
+   * Returns the child that holds an index, or the last child for an index past the end. Children have similar lengths,
+   * so interpolation is faster than binary search.
+   */
   childAt(index: number): number {
     const { ends } = this
     if (index >= this.length) return ends.length - 1
@@ -92,8 +94,8 @@ class Branch<T> {
 }
 
 /**
- * An array that never changes: changing it makes another one, which shares all but a few nodes with it. Any place is found, and any
- * element put in or taken out, in logarithmic time. Indices must be in range.
+ * An immutable array, stored as a tree. Each change returns a new sequence that shares all but a few nodes with the old
+ * one. Access, insertion and removal at any index take logarithmic time. Indices must be in range.
  */
 export class Sequence<T> implements Iterable<T> {
   readonly #root: Node<T>
@@ -133,13 +135,13 @@ export class Sequence<T> implements Iterable<T> {
     return new Sequence(replaced(this.#root, index, (leaf, at) => leaf.with(at, value, stamp, swap)))
   }
 
-  /** Before the element with this index; at the end with the length. */
+  /** Inserts before the element at `index`, or appends if `index` is the length. */
   insert(index: number, value: T, stamp: PackedStamp = NO_STAMP): Sequence<T> {
     const nodes = inserted(this.#root, index, value, stamp)
     return new Sequence(nodes.length === 1 ? (nodes[0] as Node<T>) : new Branch(nodes))
   }
 
-  /** All of them behind the end: whole nodes at a time. */
+  /** Appends many values, building whole nodes at a time. */
   append(values: readonly T[], stamps: readonly PackedStamp[] = values.map(() => NO_STAMP), swaps?: readonly PackedStamp[]): Sequence<T> {
     if (values.length === 0) return this
     let nodes = appended(this.#root, new Leaf(values, stamps, swaps))
@@ -151,7 +153,7 @@ export class Sequence<T> implements Iterable<T> {
     return new Sequence(withoutLevels(removed(this.#root, index)))
   }
 
-  /** The first so many. */
+  /** Returns the first `count` elements. */
   take(count: number): Sequence<T> {
     return count === 0 ? new Sequence() : new Sequence(withoutLevels(taken(this.#root, count)))
   }
@@ -164,7 +166,7 @@ export class Sequence<T> implements Iterable<T> {
     for (const leaf of this.leaves(index)) for (const element of leaf) yield element
   }
 
-  /** The elements a few at a time, which is several times as fast. */
+  /** Yields the elements one leaf at a time, which is several times faster than one by one. */
   *leaves(from = 0): Generator<readonly T[], undefined> {
     for (const { values } of this.columns(from)) yield values
   }
@@ -192,7 +194,7 @@ export class SequenceBuilder<T> {
     if (this.#values.push(value) === BATCH) this.finish()
   }
 
-  /** Returns the elements so far. */
+  /** Returns the sequence of all elements pushed so far. */
   finish(): Sequence<T> {
     this.#sequence = this.#sequence.append(this.#values, this.#stamps, this.#swaps)
     this.#values = []
@@ -219,7 +221,7 @@ function replaced<T>(node: Node<T>, index: number, change: (leaf: Leaf<T>, at: n
   return new Branch(node.children.with(child, replaced(node.children[child] as Node<T>, index - node.startOf(child), change)))
 }
 
-/** One node, or two where it was full. */
+/** Inserts an element below a node. Returns the new node, or two if it had to be split. */
 function inserted<T>(node: Node<T>, index: number, value: T, stamp: PackedStamp): Node<T>[] {
   if (!(node instanceof Branch)) return split(node.insert(index, value, stamp), index)
   const child = node.childAt(index)
@@ -228,7 +230,7 @@ function inserted<T>(node: Node<T>, index: number, value: T, stamp: PackedStamp)
   return children.length <= WIDTH ? [new Branch(children)] : split(children, child === 0 ? 0 : child + 1).map((half) => new Branch(half))
 }
 
-/** Nodes of the same level, all but the last of them full behind what was there. */
+/** Appends elements below a node. Returns the nodes that replace it; all but the last are full. */
 function appended<T>(node: Node<T>, more: Leaf<T>): Node<T>[] {
   if (!(node instanceof Branch)) return inGroups(node.concat(more))
   const last = node.children.length - 1
@@ -246,7 +248,10 @@ function inGroups<S extends Slots<S>>(slots: S): S[] {
   return Array.from({ length: Math.ceil(slots.length / WIDTH) }, (_, n) => slots.slice(n * WIDTH, (n + 1) * WIDTH))
 }
 
-/** Where it grows at an end, what was there stays whole: so what is only appended to fills its nodes. */
+/**
+ * Splits an overfull node. If it grew at one end, the old slots stay together, so that repeated appends leave full
+ * nodes.
+ */
 function split<S extends Slots<S>>(slots: S, grownAt: number): S[] {
   if (slots.length <= WIDTH) return [slots]
   const middle = grownAt === 0 ? 1 : grownAt === slots.length - 1 ? slots.length - 1 : slots.length >> 1
@@ -259,7 +264,10 @@ function removed<T>(node: Node<T>, index: number): Node<T> {
   return new Branch(joined(node.children, child, removed(node.children[child] as Node<T>, index - node.startOf(child))))
 }
 
-/** The children with another one in this place: without it when it is empty, together with a neighbour when that has room for its few. */
+/**
+ * Replaces the child at `at` after a removal. An empty child is dropped, and a small one is merged with a neighbour
+ * that has room.
+ */
 function joined<T>(children: readonly Node<T>[], at: number, child: Node<T>): readonly Node<T>[] {
   const count = slotsOf(child)
   if (count === 0) return children.toSpliced(at, 1)
@@ -276,7 +284,7 @@ function slotsOf<T>(node: Node<T>): number {
   return node instanceof Branch ? node.children.length : node.length
 }
 
-/** Of two nodes of one level. */
+/** Merges two nodes of the same level. */
 function join<T>(a: Node<T>, b: Node<T>): Node<T> {
   if (a instanceof Branch) return new Branch([...a.children, ...(b as Branch<T>).children])
   return a.concat(b as Leaf<T>)
@@ -288,7 +296,7 @@ function taken<T>(node: Node<T>, count: number): Node<T> {
   return new Branch([...node.children.slice(0, child), taken(node.children[child] as Node<T>, count - node.startOf(child))])
 }
 
-/** A root with one child is that child. */
+/** Removes the top levels of the tree while the root has only one child. */
 function withoutLevels<T>(root: Node<T>): Node<T> {
   let node = root
   while (node instanceof Branch && node.children.length <= 1) node = node.children[0] ?? new Leaf([], [])

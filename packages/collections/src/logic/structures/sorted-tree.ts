@@ -3,8 +3,8 @@ import type { Columns } from './cursor.ts'
 import { TreeNode } from './tree-node.ts'
 
 /**
- * A B+ tree of texts with one byte for each character, in their order. A clone costs nothing: what is changed later is copied then. Either all values are
- * undefined, or none is. Likewise, either every entry is given a stamp or none is.
+ * A B+ tree whose keys are strings with one byte per character. Cloning is O(1), because nodes are copied on write.
+ * Either all values are undefined, or none is. Likewise, either every entry is given a stamp or none is.
  */
 export class SortedTree<V> {
   /** Stamp of the entry that the last `set` or `delete` replaced or removed, or `NO_STAMP`. */
@@ -22,7 +22,7 @@ export class SortedTree<V> {
     const clone = new SortedTree<V>()
     clone.#root = this.#root
     clone.#size = this.#size
-    this.#owner = {} // from now on neither may change the nodes
+    this.#owner = {} // both trees must now copy the shared nodes before writing
     return clone
   }
 
@@ -43,7 +43,7 @@ export class SortedTree<V> {
     return stampAt(leaf, leaf?.find(key), key)
   }
 
-  /** Returns the value that was there. */
+  /** Sets a key's value, and returns the previous one. */
   set(key: string, value: V, stamp?: PackedStamp): V | undefined {
     const leaf = this.#leafOf(key)
     const at = leaf?.find(key)
@@ -67,7 +67,7 @@ export class SortedTree<V> {
     return previous
   }
 
-  /** Returns the value that was there. */
+  /** Removes a key, and returns its value. */
   delete(key: string): V | undefined {
     const leaf = this.#leafOf(key)
     const at = leaf?.find(key)
@@ -77,7 +77,7 @@ export class SortedTree<V> {
     let root = this.#editable(this.#root)
     this.#take(root, key)
     while (root.children?.length === 1) root = root.children[0] as TreeNode<V>
-    this.#root = root.keys.length === 0 ? new TreeNode(this.#owner, [], []) : root // one that has been emptied expects keys like those that it had
+    this.#root = root.keys.length === 0 ? new TreeNode(this.#owner, [], []) : root // an emptied root would keep its old prefix length
     this.#size--
     return previous
   }
@@ -94,14 +94,17 @@ export class SortedTree<V> {
     return node.values.at(-1)
   }
 
-  /** Of the tree as it is now: it must not be changed meanwhile. From the first key that is not below `from`. */
+  /**
+   * Yields the entries in order, starting at the first key that is not below `from`. The tree must not be modified
+   * meanwhile.
+   */
   *entries(from?: string): Generator<[key: string, value: V], undefined> {
     for (const [{ keys, values }, first] of this.leaves(from)) {
       for (let i = first; i < keys.length; i++) yield [keys[i] as string, values[i] as V]
     }
   }
 
-  /** As `entries`, many at a time: those of each leaf from a place on. */
+  /** Like `entries`, but yields whole leaves, each with the index of its first entry in range. */
   *leaves(from?: string): Generator<readonly [leaf: Pick<TreeNode<V>, 'keys' | 'values'>, first: number], undefined> {
     let first = from
     for (const leaf of leavesOf(this.#root, from)) {
@@ -110,7 +113,7 @@ export class SortedTree<V> {
     }
   }
 
-  /** The leaves, in order. */
+  /** Yields the leaves in order. */
   columns(): Generator<Columns<V>, undefined> {
     return leavesOf(this.#root)
   }
@@ -127,14 +130,17 @@ export class SortedTree<V> {
     for (const { values } of leavesDown(this.#root)) for (let i = values.length - 1; i >= 0; i--) yield values[i] as V
   }
 
-  /** Where the key is, if it is anywhere. */
+  /** Returns the only leaf that can contain the key, if any. */
   #leafOf(key: string): TreeNode<V> | undefined {
     let node: TreeNode<V> | undefined = this.#root
     while (node?.children !== undefined) node = node.children[node.find(key)]
     return node
   }
 
-  /** Puts an entry below an editable node. Its key and the keys there share their first `common` characters. Returns the upper half if the node was split. */
+  /**
+   * Stores an entry below an editable node. Its key shares the first `common` characters with all keys there. Returns
+   * the upper half if the node was split.
+   */
   #put(node: TreeNode<V>, key: string, value: V, stamp: PackedStamp | undefined, common: number = 0): TreeNode<V> | undefined {
     node.widen(key, common)
     let at = node.find(key)
@@ -158,7 +164,7 @@ export class SortedTree<V> {
     return node.split(at + 1)
   }
 
-  /** Removes a key that is below a node, which may be changed. */
+  /** Removes a key from below an editable node. The key must be present. */
   #take(node: TreeNode<V>, key: string): void {
     const at = node.find(key)
     if (node.children === undefined) return node.remove(at)

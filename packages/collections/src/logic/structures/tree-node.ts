@@ -1,30 +1,31 @@
 import type { PackedStamp } from '../stamps/stamp-table.ts'
 
-/** Keys or children of a node at most. */
+/** Most keys of a node. */
 const WIDTH = 64
-/** A node with fewer is joined with a neighbour that has room. */
+/** A node with fewer keys than this is merged with a neighbour that has room. */
 const FEW = WIDTH / 4
-/** Characters in a head. */
+/** Number of characters in a key's head. */
 const HEAD_LENGTH = 4
-/** Makes the order of signed integers that of unsigned ones. */
+/** Flipping this bit makes signed 32-bit integers sort like unsigned ones. */
 const SIGN = 0x8000_0000
 
 /**
- * A node of a `SortedTree`. Texts lie all over the memory, so that comparing them takes most of the time of a search. Therefore each key has a *head*
- * beside it: four of its characters as a number, behind those that all keys below the node have in common.
+ * A node of a `SortedTree`. Strings are scattered in memory, so comparing them would dominate a search. Each key
+ * therefore has a *head*: the four characters after the prefix that all keys below the node share, packed into an
+ * integer.
  *
- * Of a branch, `keys` are upper bounds: of what is in the child at the same place, and behind what is in the one before.
+ * In a branch, `keys[i]` is an upper bound of the keys in child `i`, and is below all keys in child `i + 1`.
  */
 export class TreeNode<V> {
-  /** Who may change it; for everyone else it stays as it is. */
+  /** Token of the tree that may modify this node in place. Every other tree must copy it first. */
   readonly owner: object
   readonly keys: string[]
-  /** Of a leaf. Stays empty when all are undefined. */
+  /** The values of a leaf. Stays empty in a tree whose values are all undefined. */
   readonly values: V[]
-  /** Undefined in a leaf. */
+  /** The children of a branch. Undefined in a leaf. */
   readonly children: TreeNode<V>[] | undefined
   heads: number[] = []
-  /** Characters that all keys below have in common: it may be more of them. */
+  /** Length of a prefix that all keys below this node share, though not always the longest. Heads start after it. */
   skip = 0
   /** Stamps of a leaf's entries. Stays empty in a tree without stamps. */
   stamps: PackedStamp[] = []
@@ -44,7 +45,10 @@ export class TreeNode<V> {
     return copy
   }
 
-  /** The first place whose key is not below this one; only right for keys below the node, and for those that it has been widened for. */
+  /**
+   * Returns the first index whose key is not below `key`. It compares heads, so `key` must have the node's shared
+   * prefix; `widen` ensures that.
+   */
   find(key: string): number {
     const { heads, keys } = this
     const head = headOf(key, this.skip)
@@ -59,7 +63,7 @@ export class TreeNode<V> {
     return low
   }
 
-  /** As `find`, for any key. */
+  /** Like `find`, but correct for any key. */
   lowerBound(key: string): number {
     const { keys } = this
     let low = 0
@@ -72,7 +76,10 @@ export class TreeNode<V> {
     return low
   }
 
-  /** Before a key is put below the node, which has so many characters in common with it. */
+  /**
+   * Shortens the shared prefix if a key that is about to be inserted lacks it. The key is known to match the first
+   * `common` characters.
+   */
   widen(key: string, common: number): void {
     if (common >= this.skip) return
     const length = commonLength(this.keys[0] as string, key, common, this.skip)
@@ -109,21 +116,24 @@ export class TreeNode<V> {
     if (this.stamps.length > 0) this.stamps.splice(at, 1)
   }
 
-  /** Makes the last key an upper bound of this one. */
+  /** Replaces a branch's last upper bound with a greater key. */
   raise(key: string): void {
     const last = this.keys.length - 1
     this.keys[last] = key
     this.heads[last] = headOf(key, this.skip)
   }
 
-  /** After the child at this place has split. */
+  /** Inserts `right`, the upper half of the child at `at`, after that child has been split. */
   insertBehind(at: number, right: TreeNode<V>): void {
     const children = this.children as TreeNode<V>[]
     this.#insertKey(at, (children[at] as TreeNode<V>).keys.at(-1) as string)
     children.splice(at + 1, 0, right)
   }
 
-  /** Its upper part where it has become too large. Where it grows at an end, what was there stays whole: so what is only appended to fills its nodes. */
+  /**
+   * Splits an overfull node and returns its upper part; otherwise returns undefined. If it grew at the end, the old
+   * keys stay together, so that repeated appends leave full nodes.
+   */
   split(grownAt: number): TreeNode<V> | undefined {
     const { keys, values, children, heads } = this
     const { length } = keys
@@ -133,13 +143,13 @@ export class TreeNode<V> {
     right.heads = heads.splice(middle)
     right.skip = this.skip
     right.stamps = this.stamps.slice(middle)
-    this.stamps = this.stamps.slice(0, middle) // a copy has no spare capacity
+    this.stamps = this.stamps.slice(0, middle) // copying frees the array's spare capacity
     this.#narrow()
     right.#narrow()
     return right
   }
 
-  /** Joins the child at this place, which may be changed, with a neighbour, when it has few keys and that has room. */
+  /** Merges the editable child at `at` with a neighbour, if the child has few keys and the neighbour has room. */
   join(at: number, editable: (node: TreeNode<V>) => TreeNode<V>): void {
     const children = this.children as TreeNode<V>[]
     const { length } = (children[at] as TreeNode<V>).keys
@@ -171,12 +181,14 @@ export class TreeNode<V> {
     heads[at] = headOf(key, this.skip)
   }
 
-  /** Makes the heads anew. */
+  /** Recomputes the shared prefix and all heads. */
   measure(): void {
     this.#skipTo(this.#common())
   }
 
-  /** After a split: looking at all keys again is worth it once half of each head is the same. */
+  /**
+   * Lengthens the shared prefix after a split. Recomputing the heads pays off once half of each head would be the same.
+   */
   #narrow(): void {
     const common = this.#common()
     if (common >= this.skip + HEAD_LENGTH / 2) this.#skipTo(common)
@@ -197,7 +209,7 @@ export class TreeNode<V> {
   }
 }
 
-/** Orders as the characters do, of which each is a byte; behind the end there are zeros. */
+/** Packs the four characters at `from` into an integer that sorts like them. Missing characters count as zero. */
 function headOf(key: string, from: number): number {
   const left = key.length - from
   const first = left > 0 ? key.charCodeAt(from) << 24 : 0
@@ -207,7 +219,7 @@ function headOf(key: string, from: number): number {
   return (first | second | third | fourth) ^ SIGN
 }
 
-/** Of two keys, from a length on that they are known to have in common. */
+/** Returns the length of two keys' common prefix, at most `most`. The first `from` characters are known to match. */
 function commonLength(a: string, b: string, from: number = 0, most: number = Number.POSITIVE_INFINITY): number {
   const end = Math.min(a.length, b.length, most)
   let length = from

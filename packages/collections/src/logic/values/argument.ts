@@ -3,15 +3,20 @@ import type { Element, ReportMisfit } from './element.ts'
 import { invalidDatum } from '../invalid.ts'
 import { REFUSALS } from '../refusals.ts'
 
-/** One argument of a method, between the writer and what travels. Both directions throw `ERR_INVALID_DATUM`. */
+/**
+ * Converts one argument of a write method: `accept` from the caller's value to the data that is sent, and `receive`
+ * back. Both throw `ERR_INVALID_DATUM`.
+ */
 export interface Argument<T> {
   readonly name: string
-  /** `args`: all that the caller gave. `command`: the method's name and the arguments accepted so far. */
+  /**
+   * `args` holds all of the caller's arguments. `command` holds the method's name and the arguments accepted so far.
+   */
   accept(value: unknown, args?: readonly unknown[], command?: readonly CanonicalValue[]): CanonicalValue
   receive(data: CanonicalValue): T
-  /** As of elements. */
+  /** Applies `Element.inspect` to each value in the argument. */
   readonly inspect: ((value: T, report: ReportMisfit) => void) | undefined
-  /** As of elements. */
+  /** Applies `Element.copy` to each value in the argument. */
   copy(value: T): T
 }
 
@@ -20,7 +25,7 @@ export function one<T>(name: string, element: Element<T>): Argument<T> {
   return { name, accept, receive, inspect, copy }
 }
 
-/** Travels as a list of none or one. */
+/** An argument that may be undefined. It is sent as a list of zero or one value. */
 export function optionalOne<T>(name: string, element: Element<T>): Argument<T | undefined> {
   const { inspect } = element
   return {
@@ -46,7 +51,7 @@ export function many<T>(name: string, element: Element<T>): Argument<readonly T[
   }
 }
 
-/** Any number of tuples, each of one value of each element. */
+/** An argument that is a list of tuples, each with one value per element type. */
 export function tuples<T extends readonly unknown[]>(
   name: string,
   ...elements: { readonly [I in keyof T]: Element<T[I]> }
@@ -56,7 +61,7 @@ export function tuples<T extends readonly unknown[]>(
     name,
     accept: (entries) =>
       Array.from(entries as Iterable<unknown>, (entry) => {
-        if (!Array.isArray(entry) || entry.length !== length) throw invalidDatum(`each of the ${name} is an array of ${length}`, entry)
+        if (!Array.isArray(entry) || entry.length !== length) throw invalidDatum(`each of the ${name} must be an array of ${length}`, entry)
         return elements.map((element, i) => element.accept(entry[i]))
       }),
     receive: (data) =>
@@ -71,7 +76,7 @@ export function tuples<T extends readonly unknown[]>(
   }
 }
 
-/** A whole number, in range or not. */
+/** An argument that must be a safe integer. Its range is not checked. */
 export function integerArgument(name: string): Argument<number> {
   const check = (value: unknown): number => {
     if (Number.isSafeInteger(value)) return value as number

@@ -1,14 +1,14 @@
 import { canonical } from '@mosaik/core'
 import type { CanonicalValue } from '@mosaik/core'
 
-// Structural comparisons between stored data and what a schema or a caller has made of it.
+// Structural comparisons between stored data and a schema's output or a caller's copy of it.
 
 type Fields = Record<string, unknown>
 
-/** By tag, since `instanceof` fails for objects of another realm. */
+/** Kinds by `toString` tag, since `instanceof` fails for objects of another realm. */
 const KINDS: Readonly<Record<string, string>> = { '[object Date]': 'date', '[object Map]': 'map', '[object Set]': 'set' }
 
-/** Objects of classes are stored as their fields, so they have the kind `object`. */
+/** Returns a value's kind. Class instances are stored as their fields, so they have the kind `object`. */
 function kindOf(value: unknown): string {
   if (typeof value !== 'object') return typeof value
   if (value === null) return 'null'
@@ -18,8 +18,9 @@ function kindOf(value: unknown): string {
 }
 
 /**
- * `data` with the parts of `output` that it lacks or holds with another type. Parts of the same type stay, so that a transform is not applied twice,
- * and so do fields that `output` lacks. Returns `data` itself if nothing is taken.
+ * Completes stored `data` with the parts of a schema's `output` that it lacks or holds with another type. Parts of the
+ * same type are kept, so that a transform is not applied twice, and so are fields that `output` lacks. Returns `data`
+ * itself if nothing changes.
  */
 export function completed(data: unknown, output: unknown): unknown {
   if (output === undefined) return data
@@ -48,7 +49,10 @@ export function completed(data: unknown, output: unknown): unknown {
   return data
 }
 
-/** `output` with the parts of `input` whose type the schema has changed. It keeps the defaults, and lacks the fields that were stripped. */
+/**
+ * Returns a schema's `output` with its type conversions undone, using the parts of `input`. Defaults are kept, and
+ * stripped fields stay stripped.
+ */
 export function unconverted(output: unknown, input: unknown): unknown {
   if (input === undefined) return output
   const kind = kindOf(output)
@@ -58,7 +62,10 @@ export function unconverted(output: unknown, input: unknown): unknown {
   return Object.fromEntries(Object.entries(output as Fields).map(([name, part]) => [name, unconverted(part, fieldOf(input, name))]))
 }
 
-/** Whether `given` equals `read` by value, or is what JSON makes of it. Maps and Sets, whose content JSON loses, must be equal. */
+/**
+ * Whether `given` equals `read` by value, or is its copy through JSON. Maps and Sets, whose content JSON loses, must be
+ * equal.
+ */
 export function isCopyOf(read: unknown, given: unknown): boolean {
   const kind = kindOf(read)
   if (kind !== kindOf(given)) {
@@ -78,7 +85,7 @@ export function isCopyOf(read: unknown, given: unknown): boolean {
   )
 }
 
-/** Whether both have the same canonical encoding. False if one of them has none. */
+/** Whether two values have the same canonical encoding. False if one of them cannot be encoded. */
 export function isSameData(a: unknown, b: unknown): boolean {
   if (typeof a !== 'object' || a === null) return a === b || Object.is(a, b)
   try {
@@ -94,7 +101,7 @@ export function hasBytes(value: unknown, test: (bytes: unknown) => boolean = () 
   return ArrayBuffer.isView(value) ? test(value) : partsOf(value).some((part) => hasBytes(part, test))
 }
 
-/** Whether decoded data has a part whose type JSON changes, and that `isCopyOf` still recognizes. */
+/** Whether decoded data contains a Date or bytes. JSON changes their type, but `isCopyOf` still recognizes them. */
 export function hasDatesOrBytes(data: unknown): boolean {
   if (typeof data !== 'object' || data === null) return false
   return ArrayBuffer.isView(data) || kindOf(data) === 'date' || partsOf(data).some(hasDatesOrBytes)

@@ -1,15 +1,17 @@
 import type { CanonicalValue } from '@mosaik/core'
 
-// A moment that was given is data like any other; what is not allowed is to ask for the present one.
+// The lint rule forbids `Date` to prevent reading the clock. Copying a stored date does not read it.
 // oxlint-disable-next-line no-restricted-globals
 const Moment = Date
 
 type Container = Exclude<CanonicalValue, null | boolean | number | bigint | string>
 
 /**
- * A copy that shares nothing with decoded data: whoever reads a collection may change what it gets. Scalars are returned as they are, so only
- * containers cost anything, about 50 ns each. Remembering where a collection's values have containers saves a tenth of that, and copying by generated
- * code, half of it: neither is worth its code. Frozen values would cost nothing, but programs sort what they have read.
+ * Returns a deep copy of decoded data, so that readers may modify what they get. Scalars are returned as they are; each
+ * container costs about 50 ns.
+ *
+ * Remembering where values have containers would save a tenth of that, and generated copy code half, which is not worth
+ * the complexity. Freezing values would be free, but programs sort what they have read.
  */
 export function copyOf<T>(data: T): T {
   return isContainer(data) ? (copyOfContainer(data) as T) : data
@@ -26,7 +28,7 @@ function copyOfContainer(data: Container): Container {
     return copy
   }
   if (Object.getPrototypeOf(data) === Object.prototype) {
-    // Not `{ ...data }`: that is slower by up to half as soon as it has seen objects of several shapes, as here.
+    // `{ ...data }` is up to 50 % slower once it has seen objects of several shapes, as it would here.
     const copy = Object.assign({}, data as Record<string, CanonicalValue>)
     for (const name in copy) {
       const value = copy[name]
@@ -34,7 +36,7 @@ function copyOfContainer(data: Container): Container {
     }
     return copy
   }
-  if (Buffer.isBuffer(data)) return Buffer.copyBytesFrom(data) // its slice would be a view
+  if (Buffer.isBuffer(data)) return Buffer.copyBytesFrom(data) // `Buffer.slice` would return a view
   if (ArrayBuffer.isView(data)) return data.slice()
   if (data instanceof Moment) return new Moment(data.getTime())
   if (data instanceof Map) return new Map(Array.from(data, ([key, value]) => [copyOf(key), copyOf(value)]))

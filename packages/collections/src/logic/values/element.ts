@@ -6,40 +6,49 @@ import { priorityText } from '../keys/order.ts'
 import { REFUSALS } from '../refusals.ts'
 import { Schema } from './schema.ts'
 
-/** What a value is in its collection; elements are values, too. */
+/** The role of a value in a collection's entry. The elements of a Vec or Set count as `value`. */
 export type Part = 'key' | 'value' | 'priority'
 
-/** Is told of each value that came and that the schema of this member does not take, and why. */
+/** Called with the reason for each misfit: a received value that this member's schema rejects. */
 export type ReportMisfit = (part: Part, reason: string) => void
 
 /**
- * The type of keys, values, elements or priorities, between what the user holds and the plain data that travels and is compared. A
- * replica holds what it got, whether its own schema takes it or not: so two members with other schemas hold the same.
+ * The type of a collection's keys, values or priorities. It converts between the user's values and the plain data that
+ * is sent and compared. A replica stores received data even if its own schema rejects it, so members with different
+ * schemas keep the same state.
  */
 export interface Element<T> {
-  /** Missing for a codec, and without a type. */
+  /** The schema. Missing if the type is a codec or was not given. */
   readonly schema?: Schema
-  /** For what the user gives: checked. Throws `ERR_INVALID_DATUM`. */
+  /** Validates a caller's value and converts it to data. Throws `ERR_INVALID_DATUM`. */
   accept(value: unknown): CanonicalValue
-  /** For what others have sent. No schema is asked: members with the same codecs refuse the same. Throws `ERR_INVALID_DATUM`. */
+  /**
+   * Converts received data to a value. It ignores the schema, so members with the same codecs refuse the same data.
+   * Throws `ERR_INVALID_DATUM`.
+   */
   receive(data: CanonicalValue): T
-  /** Asks the schema about what has been received. Undefined where there is none. Does not throw. */
+  /**
+   * Checks a received value against the schema, and reports a misfit without throwing. Undefined if there is no schema.
+   */
   readonly inspect: ((value: T, report: ReportMisfit) => void) | undefined
-  /** For what has been received before: not checked again. */
+  /** Converts a stored value to data without validating it. `valueOf` does the reverse. */
   dataOf(value: T): CanonicalValue
   valueOf(data: CanonicalValue): T
-  /** The value as readers get it, with the defaults of the schema. It shares nothing with the state. */
+  /** Returns a value as readers get it: with the schema's defaults, and sharing nothing with the state. */
   copy(value: T): T
 }
 
-/** `isIdentity`: whether the data identifies or orders entries. Throws `ERR_INVALID_OPTION` for what is neither schema nor codec. */
+/**
+ * Creates the `Element` for a schema, a codec or no type. `isIdentity` is true for keys and priorities, whose data
+ * identifies or orders entries. Throws `ERR_INVALID_OPTION` for any other `datum`.
+ */
 export function elementOf<T>(datum: Datum<T> | undefined, part: Part = 'value', isIdentity: boolean = false): Element<T> {
   if (datum === undefined) return unchecked as Element<T>
   if ('~standard' in datum) return ofSchema(new Schema(datum), part, isIdentity)
   if (typeof datum.encode === 'function' && typeof datum.decode === 'function') return ofCodec(datum)
   throw new MosaikError(
     'ERR_INVALID_OPTION',
-    'an element type is a Standard Schema (zod, valibot, arktype …) or a codec with encode and decode',
+    'an element type must be a Standard Schema (zod, valibot, arktype …) or a codec with encode and decode',
   )
 }
 
@@ -49,7 +58,7 @@ const plain = {
   copy: copyOf,
 }
 
-/** Whether it is data at all shows when it is encoded. */
+/** The element type that accepts any value. One that cannot be stored fails later, when it is encoded. */
 const unchecked: Element<unknown> = {
   accept: (value) => present(value, value) as CanonicalValue,
   receive: (data) => data,
@@ -73,7 +82,10 @@ function ofSchema<T>(schema: Schema, part: Part, isIdentity: boolean): Element<T
   }
 }
 
-/** Its bytes stand for the value, so that equal values must have equal bytes, and the same ones again after a way there and back. */
+/**
+ * Creates the element type of a codec. The bytes stand for the value, so equal values must have equal bytes, and
+ * decoding and encoding again must reproduce them.
+ */
 function ofCodec<T>(codec: Codec<T>): Element<T> {
   const receive = (data: CanonicalValue): T => {
     if (!isBytes(data)) throw invalidDatum(REFUSALS.noBytes, data)
@@ -84,7 +96,7 @@ function ofCodec<T>(codec: Codec<T>): Element<T> {
   return {
     accept: (value) => {
       const data = guarded(present(value, value), () => codec.encode(value as T))
-      if (!isBytes(data)) throw invalidDatum('the codec did not answer a Uint8Array', value)
+      if (!isBytes(data)) throw invalidDatum('the codec did not return a Uint8Array', value)
       receive(data)
       return data
     },
@@ -92,12 +104,15 @@ function ofCodec<T>(codec: Codec<T>): Element<T> {
     inspect: undefined,
     dataOf: (value) => codec.encode(value),
     valueOf: (data) => codec.decode(data as Uint8Array),
-    // The codec may return views of the bytes that it is given, and give those that it has.
+    // Copy the bytes in between: `encode` may return the value's own buffer, and `decode` a view of its input.
     copy: (value) => (typeof value === 'object' && value !== null ? codec.decode(new Uint8Array(codec.encode(value))) : value),
   }
 }
 
-/** In words that are the same on every member, whatever the codec throws: they are part of a reply. */
+/**
+ * Decodes data and encodes it again. A failure always has the same message, whatever the codec throws, because it
+ * becomes part of a replicated reply.
+ */
 function readWith<T>(codec: Codec<T>, data: Uint8Array): { readonly value: T; readonly again: Uint8Array } {
   try {
     const value = codec.decode(data)
@@ -107,7 +122,7 @@ function readWith<T>(codec: Codec<T>, data: Uint8Array): { readonly value: T; re
   }
 }
 
-/** Runs code of the user's; what it throws becomes the one error that callers know. */
+/** Runs the user's code, and wraps anything that it throws in `ERR_INVALID_DATUM`. */
 function guarded<R>(datum: unknown, run: () => R): R {
   try {
     return run()
@@ -121,12 +136,12 @@ function present<T>(value: T, datum: unknown): T {
   return value
 }
 
-/** Whether two values of a type are equal by value. False for what is no value of it. */
+/** Whether two values are equal by value. False if `a` cannot be encoded. */
 export function sameElement<T>(element: Element<T>, a: T, b: T): boolean {
   return a === b || sameAs(element, a)(b)
 }
 
-/** Tells whether values are equal to this one, which is looked at once. */
+/** Returns a test for equality with `value`, which is encoded only once. */
 export function sameAs<T>({ dataOf }: Element<T>, value: T): (other: T) => boolean {
   try {
     const wanted = dataOf(value)
@@ -141,29 +156,29 @@ export function sameAs<T>({ dataOf }: Element<T>, value: T): (other: T) => boole
   }
 }
 
-/** -0 is 0, and NaN is itself. */
+/** Compares scalars such that -0 equals 0 and NaN equals NaN. */
 function sameScalar(a: CanonicalValue, b: CanonicalValue): boolean {
   return a === b || (Number.isNaN(a) && Number.isNaN(b))
 }
 
-/** For items. */
+/** Encodes a value for a snapshot item. */
 export function encodeElement<T>(element: Element<T>, value: T): Uint8Array {
   return canonicalPooled(element.dataOf(value))
 }
 
-/** Of an item. Throws `ERR_INVALID_DATUM`. */
+/** Converts data from a snapshot item to a value, and reports a misfit. Throws `ERR_INVALID_DATUM`. */
 export function receiveElement<T>(element: Element<T>, data: CanonicalValue, report: ReportMisfit): T {
   const value = element.receive(data)
   element.inspect?.(value, report)
   return value
 }
 
-/** Of an item. Throws `ERR_INVALID_DATUM` and `ERR_PROTOCOL`. */
+/** Decodes the value of a snapshot item, and reports a misfit. Throws `ERR_INVALID_DATUM` or `ERR_PROTOCOL`. */
 export function decodeElement<T>(element: Element<T>, bytes: Uint8Array, report: ReportMisfit): T {
   return receiveElement(element, decodeCanonical(bytes), report)
 }
 
-/** Of keys, and of the elements of sets: also refuses NaN. */
+/** Creates the type of keys, or of a Set's elements. It also refuses NaN. */
 export function keyElementOf<K>(datum: Datum<K> | undefined, part: Part = 'key'): Element<K> {
   const element = elementOf(datum, part, true)
   const ordered = (data: CanonicalValue): CanonicalValue => {
@@ -173,7 +188,7 @@ export function keyElementOf<K>(datum: Datum<K> | undefined, part: Part = 'key')
   return { ...element, accept: (value) => ordered(element.accept(value)), receive: (data) => element.receive(ordered(data)) }
 }
 
-/** Of priorities: refuses what has no order. */
+/** Creates the type of priorities. It also refuses values that cannot be ordered. */
 export function priorityElementOf<P>(datum: Datum<P> | undefined): Element<P> {
   const element = elementOf(datum, 'priority', true)
   return {

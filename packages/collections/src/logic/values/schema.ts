@@ -10,9 +10,15 @@ import { completed, hasBytes, hasDatesOrBytes, isCopyOf, isSameData, unconverted
  */
 export class Schema {
   readonly #schema: StandardSchemaV1
-  /** Views of stored objects. A default such as a random id must be the same in every read, or no `compareExchange` would succeed. */
+  /**
+   * Caches `view` for stored objects. A default such as a random id must be the same in every read, or no
+   * `compareExchange` would succeed.
+   */
   readonly #views = new WeakMap<object, unknown>()
-  /** Whether this member has stored an output that is not valid input. Rejections of stored data then prove nothing. */
+  /**
+   * Whether this member has stored a schema output that is not valid as input. If so, stored data that the schema
+   * rejects is not reported as a misfit.
+   */
   #storesRejected = false
   #hasRejectedStored = false
   /** Whether the schema may reject a value that a read has returned, or its copy through JSON. */
@@ -27,7 +33,7 @@ export class Schema {
     return this.#hasRejectedStored
   }
 
-  /** The output for `value`. Undefined if the schema rejects it. */
+  /** Returns the schema's output for `value`, or undefined if the schema rejects it. */
   parse(value: unknown): unknown {
     try {
       return validateDecoded(this.#schema, value)
@@ -36,7 +42,7 @@ export class Schema {
     }
   }
 
-  /** Why stored data does not fit. Undefined if it fits. */
+  /** Returns the reason why stored data does not fit the schema, or undefined if it fits. */
   misfit(data: unknown): string | undefined {
     try {
       validateDecoded(this.#schema, copyOf(data)) // a schema may write defaults into its input
@@ -47,7 +53,10 @@ export class Schema {
     }
   }
 
-  /** The data to store for a key or a priority: the output, which decides equality and order. Throws `ERR_INVALID_DATUM`. */
+  /**
+   * Returns the data to store for a key or priority: the schema's output, which decides equality and order. Throws
+   * `ERR_INVALID_DATUM`.
+   */
   storeOutput(value: unknown): unknown {
     const output = this.#output(value)
     if (output !== value && this.parse(output) === undefined) this.#storesRejected = true
@@ -55,14 +64,18 @@ export class Schema {
   }
 
   /**
-   * The data to store for a value: the output. If the schema rejects its own output, the converted parts are stored as they were given, so that
-   * the schema can check the value and add defaults to it later. Throws `ERR_INVALID_DATUM`.
+   * Returns the data to store for a value, which is normally the schema's output. If the schema rejects its own output,
+   * the converted parts are stored as the caller gave them, so that the schema can still check the value and add
+   * defaults later. Throws `ERR_INVALID_DATUM`.
    */
   store(value: unknown): unknown {
     return this.#stored(value, this.#output(value))
   }
 
-  /** Stored data as readers see it: with defaults, converted types and Buffers. Data that does not fit is returned as it is. Callers must copy it. */
+  /**
+   * Returns stored data as readers see it: with defaults, converted types and Buffers. Data that does not fit is
+   * returned as it is. Callers must copy the result.
+   */
   view(data: unknown): unknown {
     if (typeof data !== 'object' || data === null) return this.#viewOf(data)
     let view = this.#views.get(data)
@@ -70,7 +83,10 @@ export class Schema {
     return view
   }
 
-  /** A stored key as readers see it. A default would make it another key, so only its bytes can change, into Buffers. */
+  /**
+   * Returns a stored key as readers see it. Adding a default would make it a different key, so the only change is that
+   * bytes may become Buffers.
+   */
   keyView(data: unknown): unknown {
     return hasBytes(data) && hasBytes(this.parse(copyOf(data)), Buffer.isBuffer) ? withBuffers(data) : data
   }
@@ -84,13 +100,15 @@ export class Schema {
   /** Returns a test like `matches`, for a search through many values. */
   matcher(given: unknown): (data: unknown) => boolean {
     if (typeof given === 'object' || (typeof given === 'string' && isDateJson(given))) return (data) => this.matches(data, given)
-    // A view is the stored scalar itself or has another type. Only as a Date can it match another scalar of the stored type.
+    // Fast path for scalars: a view is either the stored scalar itself or has another type, and only a Date view could
+    // match a different scalar of the stored type.
     return (data) => (typeof data === typeof given ? isSameData(data, given) : this.matches(data, given))
   }
 
   /**
-   * The data that members must compare with, for a caller that expects `given` while this replica holds `current`. Throws `ERR_INVALID_DATUM`
-   * if `given` neither fits nor can come from a read: no retry would succeed.
+   * Returns the data that members must compare with, when a caller expects `given` and this replica holds `current`.
+   * Throws `ERR_INVALID_DATUM` if `given` neither fits the schema nor can come from a read, since no retry would
+   * succeed.
    */
   expected(given: unknown, current: unknown): unknown {
     if (current !== undefined && this.matches(current, given)) return current
@@ -100,7 +118,7 @@ export class Schema {
     return current !== undefined && this.matches(current, output) ? current : this.#stored(given, output)
   }
 
-  /** False for an output that the schema would transform again, as one that doubles numbers does. */
+  /** Whether parsing an output again leaves it unchanged. False for a schema that doubles numbers, for example. */
   isSettled(output: unknown): boolean {
     const again = this.parse(output)
     return again === undefined || isSameData(again, output)
@@ -122,7 +140,7 @@ export class Schema {
 
   #viewOf(data: unknown): unknown {
     const output = this.parse(copyOf(data))
-    if (output === data) return data // a scalar that fits
+    if (output === data) return data // a scalar that the schema leaves unchanged
     const merged = completed(data, output)
     const view = merged === data ? data : asData(merged)
     const again = view === data ? output : this.parse(copyOf(view))
@@ -133,12 +151,12 @@ export class Schema {
   }
 }
 
-/** Whether `text` may be what JSON makes of a Date. */
+/** Whether `text` may be the JSON form of a Date. */
 function isDateJson(text: string): boolean {
   return text.length >= 24 && text.endsWith('Z')
 }
 
-/** `value` as a member would decode it. Undefined if it cannot be stored. */
+/** Returns `value` as a member would decode it, or undefined if it cannot be stored. */
 function asData(value: unknown): unknown {
   try {
     return decodeCanonical(canonical(value as CanonicalValue))

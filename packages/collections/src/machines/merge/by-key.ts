@@ -8,24 +8,27 @@ import type { Displaced } from '../../types/collection.ts'
 import { contentNumber, type RecordEntry } from '../../wire/merge-records.ts'
 import { type MergeContext, type Mergeable, StepBudget } from './context.ts'
 
-/** A kind whose entries have keys. A cell has one key. */
+/**
+ * Adapts a collection to the merge by key, which Map, Set, PriorityQueue, Cell and Once use. A Cell or Once has a
+ * single key.
+ */
 export interface KeyedKind<V> {
-  /** The current entries. */
+  /** Returns the current entries. */
   tree(): KeyTree<V>
   draft(): Draft<V>
   readonly encode: (value: V) => Uint8Array
-  /** Throws for a key or value that is not of this collection. */
+  /** Decodes an incoming entry's value. Throws if the key or value is malformed. */
   decode(text: string, bytes: Uint8Array, misfit: ReportMisfit): V
-  /** Returns copies, for readers. Undefined in a kind without values. */
+  /** Builds a reader's copy of a displaced value. Undefined for a Set, which has no values to displace. */
   readonly displaced: ((text: string, kept: V | undefined, value: V) => Displaced) | undefined
 }
 
-/** A copy of the current entries that can be edited, and then made the state. */
+/** An editable copy of the current entries, which `commit` installs as the state. */
 export interface Draft<V> {
   readonly tree: KeyTree<V>
   set(text: string, value: V, stamp: PackedStamp): void
   delete(text: string): void
-  /** The key to evict next, while the entries exceed a capacity. */
+  /** Returns the next key to evict, or undefined if the entries do not exceed the capacity. */
   excess?(): string | undefined
   commit(): void
 }
@@ -74,14 +77,17 @@ function isSameWrite(a: WriteId, b: WriteId): boolean {
   return a.number === b.number && a.session === b.session
 }
 
-/** Walks over both states in the order of their keys, and edits a draft where the result differs from the continuing state. */
+/**
+ * Merges an incoming lineage's entries ("theirs") into the continuing lineage's ("ours"). It walks both in key order,
+ * and edits a draft wherever the result differs from ours.
+ */
 class KeyedMerge<V> {
   readonly #kind: KeyedKind<V>
   readonly #merge: MergeContext
   readonly #before: KeyTree<V>
   readonly #ours: LeafCursor<V>
   readonly #draft: Draft<V>
-  /** Keys whose entry in the draft differs from the one before. */
+  /** Number of keys whose entry in the draft differs from the state before the merge. */
   #changes = 0
 
   constructor(kind: KeyedKind<V>, merge: MergeContext) {

@@ -12,19 +12,19 @@ const STEP_ENTRIES = 2_000
 const ENTRIES_PER_EDIT = 4
 const STEP_BYTES = 256 * 1024
 
-/** The part of merging that differs between a Vec and the kinds with keys. */
+/** The part of a merge that differs between a Vec (`vec.ts`) and the collections with keys (`by-key.ts`). */
 export interface Mergeable<V> {
   view(): EntryView<V>
-  /** Returns the value of the entry's snapshot item. */
+  /** Encodes a value as in its snapshot item. */
   encode(value: V): Uint8Array
   restamp(): Steps<void>
   /** Returns for each entry whether the current state holds its value under the same stamp. */
   holds(entries: readonly RecordEntry[], table: StampTable): readonly boolean[]
-  /** The result's `commit` only replaces the entries. */
+  /** Prepares a merge in steps. The result's `commit` replaces the entries; `mergingOf` does the rest. */
   merge(records: Iterable<Uint8Array>, merge: MergeContext): Steps<PreparedMerge>
 }
 
-/** Cuts long work into steps. */
+/** Divides a long computation into steps, by counting the entries and bytes processed. */
 export class StepBudget {
   #entries = 0
   #bytes = 0
@@ -43,16 +43,19 @@ export class StepBudget {
   }
 }
 
-/** One merge: its inputs, and what it reports if it is committed. */
+/** The inputs of one merge, and the displaced values and misfits that it reports when it is committed. */
 export class MergeContext {
   readonly budget: StepBudget = new StepBudget()
   readonly table: StampTable
-  /** Each function returns a copy. */
+  /** The displaced values, as functions that each return a copy. */
   readonly displaced: (() => Displaced)[] = []
   readonly #coverages: MergeCoverages
   readonly #misfits = new Map<Part, { readonly reason: string; count: number }>()
   #dropped = 0
-  /** Whether a part of the incoming state could not be read. The absence of an entry then proves no removal. */
+  /**
+   * Whether a part of the incoming state could not be read. If so, an entry's absence from it does not prove that the
+   * entry was removed.
+   */
   #isIncomplete = false
 
   constructor(table: StampTable, coverages: MergeCoverages) {
@@ -60,7 +63,7 @@ export class MergeContext {
     this.#coverages = coverages
   }
 
-  /** Returns no entries for a malformed record. */
+  /** Decodes a record. A malformed one is counted and yields no entries. */
   read(record: Uint8Array): readonly RecordEntry[] {
     const entries = readMergeRecord(record)
     if (entries === undefined) this.leaveOut()
@@ -91,12 +94,18 @@ export class MergeContext {
     return !this.#coverages.theirs.has(session, number)
   }
 
-  /** Whether an entry stays that only the continuing state holds. */
+  /**
+   * Whether to keep an entry that only the continuing state holds. It is dropped only if the incoming lineage has seen
+   * its write and removed it.
+   */
   keepsLone(stamp: WriteId): boolean {
     return this.#isIncomplete || this.isNewToThem(stamp)
   }
 
-  /** Covers the stamp of an entry that the merged state does not hold. */
+  /**
+   * Adds the stamp of an entry that the merged state does not hold to the coverage, so that later merges do not restore
+   * it.
+   */
   drop({ session, number }: WriteId): void {
     this.#coverages.merged.add(session, number)
   }
@@ -113,7 +122,7 @@ export class MergeContext {
   }
 }
 
-/** The methods of `StateMerging` that involve neither commands nor snapshot items. */
+/** Returns the methods of `StateMerging` that involve neither commands nor snapshot items. */
 export function mergingOf<V>(
   entries: Mergeable<V>,
   stamper: Stamper,
@@ -128,7 +137,7 @@ export function mergingOf<V>(
     },
     abridge: (record) => {
       const found = readMergeRecord(record)
-      if (found === undefined) return record // the merge reports it
+      if (found === undefined) return record // malformed: the merge will report it
       const isHeld = entries.holds(found, stamper.table)
       const writer = new RecordWriter()
       found.forEach(({ stamp, swap, key, value }, i) => writer.add({ stamp, swap, key, value: isHeld[i] === true ? undefined : value }))

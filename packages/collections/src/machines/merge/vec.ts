@@ -7,9 +7,12 @@ import { indexKey } from '../../wire/index-key.ts'
 import { contentNumber, type RecordEntry } from '../../wire/merge-records.ts'
 import { type MergeContext, type Mergeable, StepBudget } from './context.ts'
 
-// An element's packed stamp includes its offset, so it serves as the element's key. It also determines the value.
+// Merges two lineages of a Vec. An element's packed stamp includes its offset in its command, so the stamp identifies
+// the element and its value, and serves as its key.
 
-/** What the incoming state says about an element of the continuing one. */
+/**
+ * Marks for an element of the continuing state: the incoming state lacks it, has it too, or has moved it by a new swap.
+ */
 const LONE = 0
 const SHARED = 1
 const SWAPPED = 2
@@ -57,8 +60,8 @@ function* restamp<T>(state: VecStorage<T>, element: Element<T>): Steps<void> {
 }
 
 /**
- * Looks for elements by their keys. A Vec has no index of them, so it scans the stamps, at a few milliseconds for a million. Records arrive in
- * order, so a scan that begins where the last one ended usually ends early.
+ * Checks which keys a Vec contains. There is no index, so it scans the stamps, which takes a few milliseconds per
+ * million. Records arrive in order, so a scan that starts where the last one ended usually finishes early.
  */
 class Finder {
   #start = 0
@@ -100,14 +103,14 @@ class VecMerge<T> {
   readonly #merge: MergeContext
   readonly #ours: Sequence<T>
   readonly #indexByKey = new NumberMap()
-  /** `LONE`, `SHARED` or `SWAPPED`, by index. */
+  /** For each index of the continuing state: `LONE`, `SHARED` or `SWAPPED`. */
   readonly #marks: Uint8Array
   /** Incoming elements that are new or newly swapped, in their order. */
   readonly #placed = new SequenceBuilder<T>()
-  /** Where they go, in ascending order. Those after the last run go to the end. */
+  /** The positions at which `#placed` is inserted, in ascending order. Elements after the last run are appended. */
   readonly #runs: Run[] = []
   #inRuns = 0
-  /** Index after the last of our elements that the incoming state has listed so far. */
+  /** Index after the last element of the continuing state that the incoming state has listed so far. */
   #reached = 0
 
   constructor(state: VecStorage<T>, element: Element<T>, merge: MergeContext) {
@@ -201,12 +204,15 @@ function* differ<T>(first: Sequence<T>, second: Sequence<T>, budget: StepBudget)
 
 const SHARD_BITS = 8
 
-/** Spreads the low 32 bits of an integer over `bits` bits. */
+/** Hashes the low 32 bits of an integer to `bits` bits. */
 function spread(key: number, bits: number): number {
   return Math.imul(key, 0x9e37_79b1) >>> (32 - bits)
 }
 
-/** A map of integers that grows in small steps. One `Map` with a million entries blocks for tens of milliseconds when it doubles. */
+/**
+ * A map of integers, sharded so that it grows in small steps. A single `Map` with a million entries blocks for tens of
+ * milliseconds when it doubles.
+ */
 class NumberMap {
   readonly #shards: (Map<number, number> | undefined)[] = Array.from({ length: 2 ** SHARD_BITS })
 
