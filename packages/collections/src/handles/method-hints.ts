@@ -14,7 +14,10 @@ export function watchMissingWrites<Handle>(prototype: object, report: (handle: H
   Object.setPrototypeOf(prototype, new Proxy({}, { get }))
 }
 
-/** The next step for a program that has called a missing write. A writer's class adds its writes, and nothing else, to the reader's. */
+/**
+ * Returns advice for a program that has called a missing write method. It relies on a writer's class adding only write
+ * methods to the reader's.
+ */
 export function missingWriteHint(handle: object, isWriter: boolean): string {
   if (!isWriter) return 'a reader cannot write, so open it with collections.writer()'
   const writes = Object.getOwnPropertyNames(Object.getPrototypeOf(handle)).filter((name) => name !== 'constructor')
