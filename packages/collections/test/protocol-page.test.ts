@@ -48,7 +48,7 @@ test('the protocol page names every method', () => {
     const { encode: encodeCommand } = datumCodec(codecs?.command)
     const encode = (method: string): unknown => encodeCommand({ method, args: [] })
     for (const method of named) {
-      // It is known when only its arguments are missed.
+      // A known method may fail for its missing arguments, but not for its name.
       try {
         encode(method)
       } catch (error) {

@@ -7,7 +7,7 @@ import { author } from './builders.ts'
 import { closeAll, converged, simNetwork, simNode } from './helpers.ts'
 import type { Node } from './helpers.ts'
 
-test('the front door exports what nodes and the protocols above need', () => {
+test('the entry point exports what nodes and higher protocols need', () => {
   expect(Object.keys(front).toSorted()).toEqual(['PeerContext', 'createDiscovery', 'createPeerRoster'])
 })
 
@@ -57,7 +57,7 @@ test('a start that fails leaves nothing behind', async () => {
   await world.run((await front.createDiscovery(endpoint)).close())
 })
 
-test('a bootstrap address that does not work is reported once, and when it does', async () => {
+test('a failing bootstrap address is logged once, and again when it works', async () => {
   await using world = simWorld({ seed: 11 })
   const b = await simNode(world)
   world.crash(b.endpoint)
@@ -103,7 +103,7 @@ test('arguments are checked', async () => {
   await closeAll(world, [node])
 })
 
-test('entries by hand: self and other networks are ignored, signed entries stay', async () => {
+test('inserted entries: this node and other networks are ignored, and signed entries stay', async () => {
   await using world = simWorld({ seed: 4 })
   const nodes = await simNetwork(world, 2)
   const [a, b] = nodes as [Node, Node]
@@ -114,11 +114,11 @@ test('entries by hand: self and other networks are ignored, signed entries stay'
   const foreign = { peerId: author('f').id, addresses: [], networkId: uniqueId('other') }
   expect(a.discovery.insert(foreign)).toBe(false)
   expect(a.discovery.catalog.value.size).toBe(1)
-  // an entry taken out of a catalog can be put into another one as it is
+  // An entry from one catalog can be inserted into another unchanged.
   const other = await simNode(world)
   const entry = a.discovery.catalog.value.get(b.id)
   expect(entry && other.discovery.insert({ ...entry, tags: [] })).toBe(true)
-  // and gives way to the signed one
+  // The signed entry then replaces it.
   expect(other.discovery.feed(b.discovery.exportMe())).toBe(true)
   expect(other.discovery.catalog.value.get(b.id)?.signed).toBe(true)
   await closeAll(world, [...nodes, other])
@@ -146,7 +146,7 @@ describe('dial', () => {
     await closeAll(world, [a, b])
   })
 
-  test('to nobody is tried again until somebody is there', async () => {
+  test('is retried until a node listens at the address', async () => {
     await using world = simWorld({ seed: 7 })
     const [a, b] = [await simNode(world), await simNode(world)]
     world.crash(b.endpoint)
@@ -162,7 +162,7 @@ describe('dial', () => {
 })
 
 describe('close', () => {
-  test('rejects what waits, ends events, is idempotent and leaves the endpoint usable', async () => {
+  test('rejects pending waits, ends events, is idempotent and leaves the endpoint usable', async () => {
     await using world = simWorld({ seed: 8 })
     const nodes = await simNetwork(world, 2)
     await converged(world, nodes)

@@ -35,7 +35,7 @@ interface Said {
   readonly networkId?: NetworkId
 }
 
-/** What `by` says of itself. */
+/** Returns a statement signed by `by`. */
 export function statement(by: Author, { startedAt, updatedAt, tags, departed, networkId }: Said): Statement {
   const said = departed === true ? undefined : encodeDetails(details(tags === undefined ? {} : { tags }))
   const parts = { peerId: by.id, startedAt: startedAt ?? 0, updatedAt, details: said }

@@ -27,7 +27,7 @@ test.each([
   const warnings = first.log.filter((line) => line.includes(wrong.id))
   expect(warnings).toHaveLength(1)
   expect(warnings[0]).toContain(direction)
-  // said of it the other way round where the clock is wrong
+  // the node with the wrong clock blames its peer
   expect(wrong.log.some((line) => line.includes(first.id))).toBe(true)
 
   const error = await world.run(first.discovery.syncWith(wrong.address).catch((cause: unknown) => cause))
@@ -36,7 +36,7 @@ test.each([
   await closeAll(world, [...nodes, wrong])
 })
 
-test('a clock that jumps ten minutes ahead and is set right again: everyone has everyone back', async () => {
+test('all catalogs recover after a clock jumps ten minutes ahead and is corrected', async () => {
   await using world = simWorld({ seed: 'jump' })
   const nodes = await simNetwork(world, 4, { announceInterval: '5s' })
   await converged(world, nodes)
@@ -55,7 +55,7 @@ test('a clock that jumps ten minutes ahead and is set right again: everyone has 
   await closeAll(world, nodes)
 })
 
-test('a clock that jumps ahead: what is stale by it goes within an announce interval or two, also when nobody looks', async () => {
+test('after a clock jumps ahead, stale entries expire within two announce intervals, even without a read', async () => {
   await using world = simWorld({ seed: 'unseen' })
   const nodes = await simNetwork(world, 2)
   await converged(world, nodes)
@@ -94,7 +94,7 @@ test.each([5000, 60_000])('a restart with the same key and a clock set back by %
   const isNew = ({ discovery }: Node): Promise<unknown> => discovery.catalog.until((catalog) => catalog.get(c.id)?.hasTag('new') === true)
   await world.run(Promise.all([isNew(a), isNew(b)]), { within: step < 10_000 ? 5000 : step + 30_000 })
   expect(a.discovery.catalog.value.get(c.id)?.hasTag('old')).toBe(false)
-  // and its later corrections win, too
+  // The new run's later changes win too.
   again.addTags('corrected')
   await world.run(
     a.discovery.catalog.until((catalog) => catalog.get(c.id)?.hasTag('corrected') === true),

@@ -18,8 +18,8 @@ test('a graceful departure is seen at once by everyone', async () => {
   await closeAll(world, rest)
 })
 
-test('a change of the last moment does not outlive the goodbye', async () => {
-  // two statements of one version would be told apart by their digests: sixteen tries, so that some fall the wrong way
+test('a last-moment change does not supersede the departure', async () => {
+  // Two statements with equal dates would be ordered by digest. Try sixteen seeds, so that some order them wrongly.
   for (let seed = 0; seed < 16; seed++) {
     await using world = simWorld({ seed: `last moment ${seed}` })
     const nodes = await simNetwork(world, 3)
@@ -33,7 +33,7 @@ test('a change of the last moment does not outlive the goodbye', async () => {
   }
 })
 
-test('who joins minutes later hears nothing of wrong clocks, though departures are kept for longer than entries', async () => {
+test('a node that joins minutes later logs no clock warning for old departures', async () => {
   await using world = simWorld({ seed: 'late' })
   const nodes = await simNetwork(world, 3)
   await converged(world, nodes)
@@ -61,7 +61,7 @@ test('it is prompt also right after the departing node was pinged', async () => 
   await closeAll(world, [b])
 })
 
-test('nothing resurrects who has departed: not its old entry, fed or synced', async () => {
+test('an old entry does not bring back a departed peer, whether fed or synced', async () => {
   await using world = simWorld({ seed: 'replay' })
   const nodes = await simNetwork(world, 3)
   await converged(world, nodes)
@@ -74,7 +74,7 @@ test('nothing resurrects who has departed: not its old entry, fed or synced', as
     { within: 1000 },
   )
   expect(a.discovery.feed(old)).toBe(false)
-  // b has not heard of it and brings the old entry along
+  // b has missed the departure, and still has the old entry.
   expect(b.discovery.catalog.value.has(c.id)).toBe(true)
   world.heal()
   await world.run(b.discovery.syncWith(a.address))

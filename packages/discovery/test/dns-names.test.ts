@@ -14,7 +14,7 @@ class Cluster {
   readonly world: SimWorld = simWorld({ seed: 1 })
   readonly warnings: string[] = []
   readonly dialled: string[] = []
-  /** Last bytes of the name's addresses, or what the resolver rejects with. */
+  /** The last byte of each address that the name resolves to, or the error with which the resolver rejects. */
   records: readonly number[] | Error = []
   /** Extra time that a dial of an address takes, ms. */
   readonly delays = new Map<string, number>()

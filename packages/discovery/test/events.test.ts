@@ -8,7 +8,7 @@ import type { Node } from './helpers.ts'
 
 const ADDRESS = '/ip4/127.0.0.1/udp/9/quic-v1'
 
-/** Takes what is there now, without waiting for more. */
+/** Reads the next `count` events. */
 async function take(events: AsyncIterator<DiscoveryEvent>, count: number): Promise<DiscoveryEvent[]> {
   const taken: DiscoveryEvent[] = []
   while (taken.length < count) {
@@ -90,7 +90,7 @@ test('a reader that fell behind is told how much it missed, then gets the newest
   await closeAll(world, [node])
 })
 
-test('the catalog is an immutable picture, one per turn, and its size is what it iterates', async () => {
+test('the catalog is an immutable snapshot, one per event-loop iteration, whose size matches its iterator', async () => {
   await using world = simWorld({ seed: 'picture' })
   const nodes = await simNetwork(world, 5)
   const [a] = nodes as [Node]
@@ -143,7 +143,7 @@ test('mutators act on me at once; a no-op changes nothing and sends nothing', as
   await closeAll(world, nodes)
 })
 
-test('changes in quick succession are announced together: the last one arrives, gossip is not filled', async () => {
+test('changes in quick succession share an announcement, and the last one arrives', async () => {
   await using world = simWorld({ seed: 'storm' })
   const nodes = await simNetwork(world, 2, { announceInterval: '60m' })
   await converged(world, nodes)

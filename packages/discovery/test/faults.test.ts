@@ -12,7 +12,7 @@ const FAULTS = 12
 
 interface Member {
   discovery: Discovery
-  /** The bootstrap addresses it was given, to be given again after a restart. */
+  /** The node's bootstrap addresses, which it gets again after a restart. */
   readonly bootstrap: readonly string[]
   state: 'up' | 'crashed' | 'left'
   tags: number
@@ -23,7 +23,7 @@ function pick<T>(items: readonly T[], prng: Prng): T {
 }
 
 async function grow(world: SimWorld, members: Member[], prng: Prng): Promise<void> {
-  // The first member stays: whoever knows only somebody who goes could not be helped.
+  // Everyone knows the first member, which never leaves. A node whose only contact has left could not join.
   const known = members.filter(({ state }, i) => i === 0 || (state === 'up' && prng.float() < 0.3))
   const bootstrap = known.map(({ discovery }) => discovery.endpoint.addresses[0] as string)
   const endpoint = await world.endpoint('net')
@@ -77,7 +77,7 @@ async function fault(world: SimWorld, members: Member[], prng: Prng): Promise<vo
   }
 }
 
-/** Everyone who is up has exactly everyone else who is up, as they describe themselves now. */
+/** Whether each running node's catalog holds exactly the current entries of the other running nodes. */
 function agree(members: readonly Member[]): boolean {
   const up = members.filter(({ state }) => state === 'up')
   return up.every(({ discovery }) => {
@@ -105,7 +105,7 @@ test.each([1, 2, 3])(
       waited++
     }
     expect(agree(members), `not after ${waited} s`).toBe(true)
-    // and it stays so: nobody comes back who has left
+    // The catalogs stay correct: no departed node comes back.
     await world.run('30s')
     expect(agree(members)).toBe(true)
   },

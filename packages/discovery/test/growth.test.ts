@@ -7,7 +7,7 @@ function total(nodes: readonly Node[], name: string): number {
   return nodes.reduce((sum, { metrics }) => sum + metric(metrics, `mosaik.discovery.sync.${name}`), 0)
 }
 
-/** What one more node costs a network of this size, all nodes together. */
+/** Measures the traffic of all nodes together when one more joins a network of this size. */
 async function costOfJoining(size: number): Promise<{ bytes: number; messages: number }> {
   await using world = simWorld({ seed: `growth ${size}` })
   const nodes = await simNetwork(world, size, { announceInterval: '60m' })
@@ -33,7 +33,7 @@ test(
   LONG,
 )
 
-test('a network at rest says little: equal catalogs are compared in two short messages', async () => {
+test('an idle network sends little: equal catalogs are compared in two short messages', async () => {
   await using world = simWorld({ seed: 'rest' })
   const nodes = await simNetwork(world, 5, { announceInterval: '2s', announceJitter: 0 })
   await converged(world, nodes)
@@ -66,7 +66,7 @@ test(
   LONG,
 )
 
-/** Per node and minute, of nodes that know each other and have nothing to do. */
+/** Measures the activity of an idle, converged network, per node and minute. */
 async function idling(size: number): Promise<{ connections: number; comparisons: number; renewals: number; messages: number }> {
   await using world = simWorld({ seed: `idle ${size}` })
   const nodes = await simNetwork(world, size)

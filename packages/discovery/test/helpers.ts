@@ -5,7 +5,7 @@ import { TIME_FACTOR } from '../../../tools/test/time.ts'
 import { createDiscovery } from '../src/index.ts'
 import type { Discovery, DiscoveryOptions } from '../src/index.ts'
 
-/** For tests that simulate much: they have time also on a busy machine. */
+/** Timeout for long simulations, which suffices on a busy machine too. */
 export const LONG: number = 180_000 * TIME_FACTOR
 
 export interface Node {
@@ -18,7 +18,7 @@ export interface Node {
   readonly log: string[]
 }
 
-/** A logger that keeps what it is told. */
+/** Returns a logger that appends to `lines`. */
 export function recordingLogger(lines: string[]): Logger {
   const write = (...args: unknown[]): void => void lines.push(args.map(String).join(' '))
   const logger: Logger = { debug() {}, info: write, warn: write, error: write, forComponent: () => logger }
@@ -38,7 +38,7 @@ export async function simNode(
   return { endpoint, discovery, id: endpoint.id, address: endpoint.addresses[0] as string, metrics, log }
 }
 
-/** Nodes that know the first one's address. */
+/** Starts nodes that bootstrap through the first one. */
 export async function simNetwork(world: SimWorld, count: number, options: DiscoveryOptions = {}): Promise<Node[]> {
   const nodes = [await simNode(world, options)]
   const bootstrap = (nodes[0] as Node).address
@@ -46,7 +46,7 @@ export async function simNetwork(world: SimWorld, count: number, options: Discov
   return nodes
 }
 
-/** Everyone has everyone else in the catalog. */
+/** Runs until every node has all others in its catalog. */
 export async function converged(world: SimWorld, nodes: readonly Node[], within: number = 120_000): Promise<void> {
   await world.run(
     Promise.all(

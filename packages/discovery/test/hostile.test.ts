@@ -19,7 +19,7 @@ interface Scene extends AsyncDisposable {
   readonly attacker: Endpoint
 }
 
-/** Two honest nodes, and an endpoint of the same network that says what it likes. */
+/** Starts two honest nodes, and an endpoint of the same network that can send arbitrary messages. */
 async function scene(seed: string): Promise<Scene> {
   const world = simWorld({ seed })
   const nodes = await simNetwork(world, 2, { announceInterval: '1s' })
@@ -47,7 +47,7 @@ function ended({ world }: Scene, link: Link, within = 15_000): Promise<CloseReas
   return world.run(link.closed, { within })
 }
 
-/** The victim keeps announcing itself to its friend. */
+/** Checks that the victim's announcements still reach its friend. */
 async function undisturbed({ world, victim, friend }: Scene): Promise<void> {
   const before = friend.discovery.catalog.value.get(victim.id)?.updatedAt ?? 0
   await world.run(
@@ -65,7 +65,7 @@ test.each([SYNC_PROTOCOL, PING_PROTOCOL])('a silent dialer on %s is cut off afte
   await undisturbed(s)
 })
 
-test('a silent answerer: syncWith rejects naming it, within 10 s and a little', async () => {
+test('syncWith rejects after about 10 s, naming a responder that stays silent', async () => {
   await using s = await scene('silent answer')
   s.attacker.handle(SYNC_PROTOCOL, (stream) => void createLink(stream, { clock: s.attacker.clock, firstMessageMs: 0 }))
   const before = s.world.now
@@ -125,7 +125,7 @@ test('sync: a message above the limit ends with ProtocolViolation', async () => 
   await undisturbed(s)
 })
 
-test('sync: more exchanges than one peer may have are turned away, the others are served', async () => {
+test('sync: exchanges above the limit of one peer are refused, and other peers are served', async () => {
   await using s = await scene('many')
   const links = await Promise.all(Array.from({ length: 12 }, () => open(s, SYNC_PROTOCOL)))
   await s.world.run('1s')
@@ -158,7 +158,7 @@ test('sync: forged statements are dropped and counted, the genuine ones beside t
   expect(s.victim.discovery.feed(encodeStatement(genuine).fill(0, 10, 20))).toBe(false)
 })
 
-test('sync: somebody who sends a page now and then is cut off after a minute', async () => {
+test('sync: a peer that trickles pages is cut off after a minute', async () => {
   await using s = await scene('slow')
   const link = await open(s, SYNC_PROTOCOL)
   const page = encodeSync({
@@ -176,7 +176,7 @@ test('sync: somebody who sends a page now and then is cut off after a minute', a
   expect(await ended(s, link, 70_000)).toMatchObject({ code: CloseReasons.Timeout.code })
 })
 
-test('gossip: what cannot be read or is not signed is rejected and counted; untimely heads are ignored', async () => {
+test('gossip: malformed and unsigned heads are rejected and counted; misdated ones are ignored', async () => {
   await using s = await scene('gossip')
   await s.world.run(s.attacker.connect(s.victim.address))
   const topic = s.attacker.gossip.join(announceTopic(s.attacker.networkId), () => 'ignore')
@@ -197,7 +197,7 @@ test('gossip: what cannot be read or is not signed is rejected and counted; unti
   expect(s.victim.discovery.catalog.value.has(alice.id)).toBe(false)
 })
 
-test('gossip: a known head under a false signature is rejected by whoever knows it, not passed on', async () => {
+test('gossip: a known head with a false signature is rejected and not forwarded', async () => {
   await using s = await scene('resigned')
   await s.world.run(s.attacker.connect(s.victim.address))
   const topic = s.attacker.gossip.join(announceTopic(s.attacker.networkId), () => 'ignore')
@@ -210,7 +210,7 @@ test('gossip: a known head under a false signature is rejected by whoever knows 
   expect(metric(s.friend.metrics, 'mosaik.discovery.entries.refused')).toBe(0)
 })
 
-test('gossip: a known head with false details is rejected by whoever knows it, not passed on', async () => {
+test('gossip: a known head with false details is rejected and not forwarded', async () => {
   await using s = await scene('false details')
   await s.world.run(s.attacker.connect(s.victim.address))
   const topic = s.attacker.gossip.join(announceTopic(s.attacker.networkId), () => 'ignore')
@@ -270,7 +270,7 @@ test.each([
   await undisturbed(s)
 })
 
-test('two nodes that use one key do not drown the network', async () => {
+test('two nodes that share a key do not flood the network', async () => {
   await using world = simWorld({ seed: 'clones' })
   const nodes = await simNetwork(world, 2)
   await converged(world, nodes)

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import type { DiscoveryOptions } from '../src/index.ts'
 import { converged, metric, type Node, simNetwork, simNode } from './helpers.ts'
 
-/** Entries of nodes that nobody can ask: who is fed one is the only one to know it. */
+/** Returns entries of unreachable nodes, so that only a node that is fed one knows it. */
 async function strangers(world: SimWorld, count: number): Promise<Uint8Array[]> {
   const entries: Uint8Array[] = []
   while (entries.length < count) {
@@ -21,7 +21,7 @@ async function pair(world: SimWorld, options: DiscoveryOptions): Promise<[Node, 
   return nodes as [Node, Node]
 }
 
-/** Comparisons that the node begins while it discovers these, ten a second. */
+/** Counts the syncs that the node starts while it discovers these entries, ten per second. */
 async function comparisonsWhile(world: SimWorld, { discovery, metrics }: Node, entries: readonly Uint8Array[]): Promise<number> {
   const before = metric(metrics, 'mosaik.discovery.catalog.syncs')
   for (const entry of entries) {
@@ -40,7 +40,7 @@ test('no catalogs are compared while many peers arrive, unless that never ends',
   expect(await comparisonsWhile(world, node, entries.slice(145))).toBeGreaterThan(0)
 })
 
-test('what gossip has lost of a rush arrives within a second after it', async () => {
+test('announcements lost in a join burst arrive within a second after it', async () => {
   await using world = simWorld({ seed: 'after' })
   const [node, neighbour] = await pair(world, { announceInterval: '2m' })
   for (const entry of await strangers(world, 40)) node.discovery.feed(entry)
@@ -58,7 +58,7 @@ test('nodes of a growing network dial few neighbours, and the others when it has
     late.push(await simNode(world, { ...options, bootstrap: (nodes[0] as Node).address }))
     await world.run('700ms')
   }
-  // The bootstrap node, and the next node on the ring unless that is the same one.
+  // Each node dials the bootstrap node, and its ring successor if that is another node.
   const dials = late.map(({ metrics }) => metric(metrics, 'mosaik.discovery.dials'))
   expect([Math.max(...dials), dials.filter((count) => count === 2).length > 10]).toEqual([2, true])
   await world.run('3s')

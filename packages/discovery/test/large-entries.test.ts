@@ -29,7 +29,7 @@ test('500 tags and a ticket of 16 KiB converge, and renewals do not carry them a
   const version = entry?.updatedAt ?? 0
   const renewedAfter = (ms: number): Promise<unknown> =>
     world.run((rest[0] as Node).discovery.catalog.until((catalog) => (catalog.get(first.id)?.updatedAt ?? 0) > version + ms))
-  await renewedAfter(0) // comparisons that were under way when it arrived have ended
+  await renewedAfter(0) // lets the syncs that were in progress finish
   const before = sent()
   await renewedAfter(40_000)
   expect(sent() - before).toBeLessThan(16 * 1024)

@@ -36,7 +36,7 @@ describe('round-trip times (RFC 6298, section 2)', () => {
     expect(table.get(p0, 1002)).toBeUndefined()
   })
 
-  test('who is never asked about again is forgotten, too', () => {
+  test('are evicted even if they are never read again', () => {
     const table = new RttTable(1000)
     for (const [i, id] of ids.entries()) table.sample(id, 1, i)
     expect(table.size).toBe(ids.length)
@@ -70,7 +70,7 @@ test('a catalog is a Map whose old versions stay (property)', () => {
   )
 })
 
-test('catalogChanges tells what is new, changed and gone, also of catalogs that are not ours', () => {
+test('catalogChanges lists new, changed and removed entries, for any implementation of Catalog', () => {
   const entry = (peerId: PeerId): PeerEntry => ({ peerId }) as PeerEntry
   const [a, b, newer] = [entry(p0), entry(p1), entry(p1)]
   const ours = Snapshot.alone(entry(p2)).next(entry(p2), [[p0, a], [p1, b]]) // prettier-ignore
@@ -94,7 +94,10 @@ describe('neighbours on the ring', () => {
   const peersOf = (count: number): { peerId: PeerId; key: string }[] =>
     Array.from({ length: count }, (_, i) => ({ peerId: `peer ${i}` as PeerId, key: uniqueId(`peer ${i}`).slice(0, 32) }))
 
-  /** Who has dialled whom, as nodes dial whom they want and give up what they have dialled and do not want, in turn, until nothing changes. */
+  /**
+   * Lets each node in turn dial the neighbours that it wants and drop the others that it dialled, until nothing
+   * changes.
+   */
   function settle(count: number, dialled: (readonly [number, number])[], inUse: (readonly [number, number])[] = []): Set<PeerId>[] {
     const peers = peersOf(count)
     const index = new Map(peers.map(({ peerId }, i) => [peerId, i]))
@@ -142,7 +145,7 @@ describe('neighbours on the ring', () => {
   const star = (count: number): [number, number][] => Array.from({ length: count - 1 }, (_, i) => [i + 1, 0])
   const circle = (count: number): [number, number][] => Array.from({ length: count }, (_, i) => [i, (i + 1) % count])
 
-  test.each([2, 3, 7, 50, 200])('%d nodes that have dialled one of them settle, with few connections and short ways', (count) => {
+  test.each([2, 3, 7, 50, 200])('%d nodes that have dialled one of them settle, with few connections and short paths', (count) => {
     const links = settle(count, star(count))
     expect(Math.max(...links.map(({ size }) => size))).toBeLessThanOrEqual(12)
     expect(Math.min(...links.map(({ size }) => size))).toBeGreaterThanOrEqual(Math.min(count - 1, 3))
@@ -156,7 +159,7 @@ describe('neighbours on the ring', () => {
     expect(steps(links)).toBeLessThanOrEqual(7)
   })
 
-  test('who cannot be reached is replaced by the next one', () => {
+  test('an unreachable peer is replaced by the next one', () => {
     const peers = peersOf(20)
     const [first] = wantedNeighbours('00'.repeat(16), peers, () => false, new Set())
     const others = wantedNeighbours('00'.repeat(16), peers, (peer) => peer === first, new Set())
@@ -165,7 +168,7 @@ describe('neighbours on the ring', () => {
   })
 })
 
-describe('the address book', () => {
+describe('the redial book', () => {
   const address = (port: number, peer?: PeerId): string => `/ip4/127.0.0.1/udp/${port}/quic-v1${peer === undefined ? '' : `/p2p/${peer}`}`
   const everyone = (): boolean => true
 
@@ -179,7 +182,7 @@ describe('the address book', () => {
     expect(book.lost(everyone)).toEqual({ bootstrap: [address(1)], known: [], heardOf: [] })
   })
 
-  test('knows who answered where, and looks only for those who are missing', () => {
+  test('records which peer has each address, and returns only missing peers', () => {
     const book = new RedialBook([address(1)])
     book.remember(undefined, [address(3)])
     book.answered(address(1), p1)
@@ -197,7 +200,7 @@ describe('the address book', () => {
     expect(known).not.toContain(address(36))
   })
 
-  test('who was met is not pushed out by many who were only heard of', () => {
+  test('former neighbours are not evicted by many peers known only from entries', () => {
     const book = new RedialBook([])
     book.neighbourAdded(p1)
     book.expired(p1, [address(1)])
@@ -225,7 +228,7 @@ test('an allowance: a burst, then one at a time; what is not used comes back up 
   expect(open(60_000)).toBe(false)
 })
 
-describe('pulls', () => {
+describe('fetches', () => {
   const said = (i: number, updatedAt = 1): ReturnType<typeof statement>['head'] => statement(author(`peer ${i}`), { updatedAt }).head
 
   test('gather what one source has, one fetch per source at a time', () => {
@@ -295,7 +298,7 @@ describe('schedules', () => {
     expect(renewAfter(500, 300, 1000)).toBe(500)
   })
 
-  test('large networks renew together: twice in a lifetime, up to 8 nodes at one moment', () => {
+  test('large networks renew in slots: twice per lifetime, up to 8 nodes at once', () => {
     const [interval, purgeAfter, period] = [15_000, 300_000, 150_000]
     for (const peers of [50, 64, 640]) {
       const moments = new Map<number, number>()
@@ -313,12 +316,12 @@ describe('schedules', () => {
     }
   })
 
-  test('small networks and long intervals have no turns', () => {
+  test('small networks and long intervals have no renewal slots', () => {
     expect(nextRenewalSlot(0, 15, 300, 10, 0)).toBeUndefined()
     expect(nextRenewalSlot(0, 60, 300, 1000, 0)).toBeUndefined()
   })
 
-  test('catalogs are compared less and less often while there are no news', () => {
+  test('syncs become less frequent while nothing changes', () => {
     const calm = new SyncBackoff()
     const times = (count: number): number[] => Array.from({ length: count }, (_, i) => i + 1).filter(() => calm.tick())
     expect(times(24)).toEqual([1, 2, 4, 8, 16, 24])

@@ -16,7 +16,7 @@ test('the cache keeps eight results per peer and evicts those of a forgotten pee
   expect(keys.flatMap((key) => cache.get(key) ?? [])).toEqual([0])
 })
 
-test('a loss whose statement never arrives is removed after ten minutes', () => {
+test('a suspicion whose statement never arrives is removed after ten minutes', () => {
   const losses = new Suspicions((key) => (key === 'known' ? 'ab' : undefined))
   for (const key of ['known', 'unknown']) losses.add({ key, statement: 'ab', since: 0 }, 0)
   losses.prune(9 * 60_000)

@@ -11,7 +11,7 @@ import { closeAll, converged, metric, type Node, simNetwork } from './helpers.ts
 
 const SYBILS = 200
 
-/** Genuine entries of peers that do not exist, all of them said to be at the address of somebody else. */
+/** Returns validly signed entries of invented peers, which all list another node's address. */
 function sybils(now: number, address: string, tag: string): Statement[] {
   return Array.from({ length: SYBILS }, (_, i) => {
     const { key, id } = author(`sybil ${i}`)
@@ -38,7 +38,7 @@ test('a member that invents peers at the address of another one does not make ev
   await world.run('60s')
   expect(dials() - before).toBeLessThan(16 + 60 + 8)
 
-  // nor by announcing news of them that must be fetched from somebody
+  // Announcing changes whose details must be fetched does not cause dials either.
   const asked = new Set<string>()
   const { endpoint } = dialQueue
   const open = endpoint.open.bind(endpoint)

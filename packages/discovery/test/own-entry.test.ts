@@ -12,7 +12,7 @@ function own(now = 1000): OwnEntry {
   })
 }
 
-describe('the own entry', () => {
+describe('the entry of this node', () => {
   test('begins with its tags, dated at its start', () => {
     expect(own(1000.7).entry).toMatchObject({ startedAt: 1000, updatedAt: 1000, signed: true })
     expect(own().entry.hasTag('initial')).toBe(true)
@@ -88,7 +88,7 @@ describe('the own entry', () => {
     expect(me.entry).toBe(before)
   })
 
-  test('unseen changes never run further ahead of the clock than a second; seen ones still get a version each', () => {
+  test('unsigned changes run at most a second ahead of the clock; signed ones each get a version', () => {
     const me = own(0)
     for (let i = 0; i < 3000; i++) me.addTags([`${i}`], 0)
     expect(me.entry.updatedAt).toBe(1000)
@@ -103,7 +103,7 @@ describe('the own entry', () => {
     expect(me.entry).toMatchObject({ startedAt: 1000, updatedAt: 1000 })
   })
 
-  test('overtakes another run, as far as others allow', () => {
+  test('supersedes another run, as far as peers accept the date', () => {
     const me = own(1000)
     expect(me.overtake(900, 1000, 1010)).toBe(true)
     expect(me.entry.updatedAt).toBe(1000)

@@ -10,7 +10,7 @@ function endpoints(nodes: readonly Node[]): Node['endpoint'][] {
   return nodes.map(({ endpoint }) => endpoint)
 }
 
-/** Everyone in `nodes` has forgotten everyone in `others`. */
+/** Runs until no node in `nodes` has any of `others` in its catalog. */
 async function forgotten(world: SimWorld, nodes: readonly Node[], others: readonly Node[]): Promise<void> {
   const work = nodes.map(({ discovery }) => discovery.catalog.until((catalog) => others.every(({ id }) => !catalog.has(id))))
   await world.run(Promise.all(work), { within: 120_000 })
@@ -85,7 +85,7 @@ test('a crashed node is not announced as departed; its entry goes when it is sta
   await closeAll(world, [a, b])
 })
 
-test('one new connection between two halves is enough: news of each reaches everyone of the other within seconds', async () => {
+test('one new connection between two halves spreads all entries within seconds', async () => {
   await using world = simWorld({ seed: 'bridge' })
   const nodes = await simNetwork(world, 10, { announceInterval: '60m', purgeAfter: '240m' })
   await converged(world, nodes)

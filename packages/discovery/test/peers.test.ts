@@ -11,7 +11,7 @@ test('a follower is told of each peer, change and departure once', async () => {
   const told: string[] = []
   const roster = createPeerRoster(discovery, {
     onEntry: (peerId, entry, before) => told.push(`${before === undefined ? 'new' : entry === undefined ? 'gone' : 'changed'} ${peerId}`),
-    onOwnEntry: (entry, before) => entry.tags === before.tags || told.push(`own ${before.tags.size} ${entry.tags.size}`), // else only renewed
+    onOwnEntry: (entry, before) => entry.tags === before.tags || told.push(`own ${before.tags.size} ${entry.tags.size}`), // ignores renewals
     onConnected: (peerId) => told.push(`connected ${peerId}`),
   })
   const end = new AbortController()
@@ -38,7 +38,7 @@ test('a follower is told of each peer, change and departure once', async () => {
   await world.run(discovery.close())
 })
 
-test('callers share a sync; it ends in time, and so many run at once', async () => {
+test('callers share a sync, which has a timeout and a concurrency limit', async () => {
   await using world = simWorld({ seed: 'syncs' })
   const nodes = await simNetwork(world, 2)
   const [a, b] = nodes as [Node, Node]

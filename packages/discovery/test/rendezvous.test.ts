@@ -5,7 +5,7 @@ import { createDiscovery } from '../src/index.ts'
 import type { Node } from './helpers.ts'
 import { closeAll, converged, simNetwork, simNode } from './helpers.ts'
 
-test('ten nodes given only a name and one table address find each other', async () => {
+test('ten nodes given only a name and one DHT address find each other', async () => {
   await using world = simWorld({ seed: 'table' })
   const server = await simNode(world, { dht: { bootstrap: [], serve: true } }, {}, 'elsewhere')
   const nodes: Node[] = []
@@ -35,7 +35,7 @@ test('the id of a peer is enough to dial it when its addresses are known', async
   await closeAll(world, [a, b, c])
 })
 
-test('a peer that is shown is dialled unless the catalog has it at that address', async () => {
+test('a peer found by rendezvous is dialled unless the catalog has it at that address', async () => {
   await using world = simWorld({ seed: 'shown' })
   const others = await simNetwork(world, 14)
   await converged(world, others)

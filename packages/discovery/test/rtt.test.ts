@@ -19,7 +19,7 @@ test('measureRtt measures once, then the background does', async () => {
   world.shapePath(a.endpoint, b.endpoint, { latency: 90 })
   await world.run('60s')
   expect(a.discovery.rtt(b.id)).toBeGreaterThan(150)
-  expect(b.discovery.rtt(a.id)).toBeUndefined() // nobody there has asked
+  expect(b.discovery.rtt(a.id)).toBeUndefined() // b has not requested a measurement
   await closeAll(world, nodes)
 })
 
@@ -33,7 +33,7 @@ test('without a rule nobody is pinged', async () => {
   b.endpoint.handle(PING_PROTOCOL, (stream) => (pings++, stream.abort()))
   await world.run('30s')
   expect(pings).toBe(0)
-  await world.run(a.discovery.measureRtt(b.id)) // now somebody asks
+  await world.run(a.discovery.measureRtt(b.id)) // The first request starts the pings.
   expect(pings).toBe(1)
   await closeAll(world, nodes)
 })
@@ -59,7 +59,7 @@ test('maxRtt hides slow peers, rtt still answers, and they come back when they a
   await closeAll(world, [a, b, c])
 })
 
-test('a new picture comes with every new sample', async () => {
+test('each new sample publishes a new snapshot', async () => {
   await using world = simWorld({ seed: 'picture' })
   const nodes = await simNetwork(world, 2, { announceInterval: '60m' })
   const [a, b] = nodes as [Node, Node]

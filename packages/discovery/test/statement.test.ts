@@ -165,7 +165,7 @@ describe('a head', () => {
   })
 })
 
-test('no bytes at all do anything to the decoders but a typed error', () => {
+test('arbitrary bytes cause nothing but a typed error in the decoders', () => {
   fc.assert(
     fc.property(fc.uint8Array({ maxLength: 400 }), (bytes) => {
       for (const decode of [decodeStatement, decodeAnnouncement, (b: Uint8Array) => decodeDetails(b, alice.id)]) {
@@ -181,7 +181,7 @@ test('no bytes at all do anything to the decoders but a typed error', () => {
   )
 })
 
-test('versions are totally ordered: later first of all, then the later run, then the digest', () => {
+test('versions are totally ordered by updatedAt, then startedAt, then digest', () => {
   const version = fc.record({ startedAt: fc.nat(2), updatedAt: fc.nat(2), id: fc.constantFrom('a', 'b') })
   fc.assert(
     fc.property(version, version, version, (a, b, c) => {

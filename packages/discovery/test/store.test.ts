@@ -16,7 +16,7 @@ function store(rules: Partial<typeof RULES> = {}, me = self): Store {
   return new Store(me.id, NETWORK, { ...RULES, ...rules })
 }
 
-/** As the gateway does it. */
+/** Checks and stores a statement, as `StatementIngress` does. */
 function offer(into: Store, said: Statement, now: number): StoreChange | undefined {
   const verdict = into.check(said.head, now)
   if (verdict !== 'new' && verdict !== 'newer') return undefined
@@ -48,7 +48,7 @@ describe('admission', () => {
     expect(catalog.entryOf(alice.id)?.hasTag('new')).toBe(true)
   })
 
-  test('what others say of this node is never taken', () => {
+  test('statements about this node are never stored', () => {
     const catalog = store({}, alice)
     expect(catalog.check(statement(alice, { updatedAt: 100 }).head, 100)).toBe('own')
   })
@@ -77,30 +77,30 @@ describe('departures', () => {
     offer(catalog, statement(alice, { updatedAt: 50 }), 50)
     expect(offer(catalog, statement(alice, { updatedAt: 60, departed: true }), 60)).toEqual({ type: 'departed', peerId: alice.id })
     expect(catalog.check(statement(alice, { updatedAt: 50 }).head, 60)).toBe('older')
-    expect(catalog.check(statement(alice, { updatedAt: 60 }).head, 60)).toMatch(/older|newer/) // a tie: by digest
+    expect(catalog.check(statement(alice, { updatedAt: 60 }).head, 60)).toMatch(/older|newer/) // the digest breaks the tie
     expect(catalog.livePeers).toBe(0)
     expect(catalog.purge(170)).toEqual([])
     expect(catalog.get(alice.id)).toBeDefined()
     catalog.purge(171)
     expect(catalog.get(alice.id)).toBeUndefined()
-    // by now the rule on age does the same
+    // now it is refused for its age
     expect(catalog.check(statement(alice, { updatedAt: 60 }).head, 171)).toBe('stale')
   })
 
-  test('of somebody unknown are remembered without an event', () => {
+  test('of an unknown peer are remembered without an event', () => {
     const catalog = store()
     expect(offer(catalog, statement(alice, { updatedAt: 60, departed: true }), 60)).toBeUndefined()
     expect(catalog.check(statement(alice, { updatedAt: 59 }).head, 60)).toBe('older')
   })
 
-  test('do not bar who comes back', () => {
+  test('do not keep a peer from returning', () => {
     const catalog = store()
     offer(catalog, statement(alice, { updatedAt: 60, departed: true }), 60)
     expect(offer(catalog, statement(alice, { startedAt: 61, updatedAt: 61 }), 61)).toMatchObject({ type: 'discovered' })
   })
 })
 
-describe('entries by hand', () => {
+describe('inserted entries', () => {
   test('never replace a signed one, and give way to it', () => {
     const catalog = store()
     expect(catalog.insert(unsigned(alice.id))).toMatchObject({ type: 'discovered' })
@@ -123,7 +123,7 @@ describe('entries by hand', () => {
   })
 })
 
-/** What peers may say, by index: few peers and few moments, so that everything collides. */
+/** Random statements of few peers with few dates, so that they often collide. */
 const saying = fc.record({
   who: fc.nat(peers.length - 1),
   startedAt: fc.nat(2),
@@ -136,7 +136,7 @@ function said({ who, ...rest }: { who: number; startedAt: number; updatedAt: num
   return statement(peers[who] as (typeof peers)[0], rest)
 }
 
-test('in any order it holds what a twin finds that keeps everything and looks for the latest (property)', () => {
+test('matches a simple reference model for any order of statements (property)', () => {
   const now = 100
   fc.assert(
     fc.property(sayings, (list) => {
@@ -199,7 +199,7 @@ test('details travel only where they are missing', () => {
   )
 })
 
-test('purge drops what is older than purgeAfter and says when to look again', () => {
+test('purge removes statements older than purgeAfter and sets the next expiry', () => {
   const catalog = store()
   offer(catalog, statement(alice, { updatedAt: 10 }), 10)
   offer(catalog, statement(bob, { updatedAt: 50 }), 50)

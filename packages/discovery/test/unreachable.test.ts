@@ -9,10 +9,10 @@ import { decodeHead, decodeStatement, networkMark } from '../src/wire/statement.
 import { encodeSuspicions } from '../src/wire/suspicions.ts'
 import { converged, LONG, metric, type Node, simNetwork, simNode } from './helpers.ts'
 
-/** What the issue of a killed process promises, ms. */
+/** Time within which a killed process must be shown as unreachable, ms. */
 const SHOWN_MS = 10_000
 
-/** Everyone whom anybody shows as unreachable, for every node that is asked. */
+/** Returns the peers that any of these nodes shows as unreachable. */
 function shown(nodes: readonly Node[]): Set<PeerId> {
   const peers = nodes.flatMap(({ discovery }) =>
     [...discovery.catalog.value].filter(({ unreachableSince }) => unreachableSince !== undefined),
@@ -31,13 +31,13 @@ function allShow(nodes: readonly Node[], peer: PeerId, isUnreachable: boolean): 
   )
 }
 
-/** Id of what a node says of itself now. */
+/** Returns the id of a node's current statement. */
 function statementOf({ discovery }: Node): string {
   const [bytes, signature] = decodeStatement(discovery.exportMe())
   return decodeHead([bytes, signature], networkMark(discovery.endpoint.networkId)).head.id
 }
 
-/** What a member of ill will may say. */
+/** Sends suspicions to a node, as a hostile peer could. */
 async function tell(world: SimWorld, from: Endpoint, to: string, losses: readonly ReportedSuspicion[]): Promise<void> {
   const link = createLink(await world.run(from.open(to, LOSS_PROTOCOL)), { clock: from.clock, firstMessageMs: 0 })
   link.send(encodeSuspicions(losses))
@@ -71,7 +71,7 @@ describe('a process that is killed', () => {
       await world.run('20s')
       expect(shown(nodes)).toEqual(new Set([victim.id]))
 
-      // Who comes later learns it with everything else.
+      // A node that joins later learns of it too.
       const newcomer = await simNode(world)
       await world.run(newcomer.discovery.syncWith((nodes[0] as Node).address))
       await world.run(allShow([newcomer], victim.id, true), { within: 100 })
@@ -112,22 +112,22 @@ describe('a process that is killed', () => {
   })
 })
 
-describe('a node that is there', () => {
-  test('is not made to look unreachable by a member that says so without end', async () => {
+describe('a live node', () => {
+  test('is not marked unreachable by a peer that suspects it endlessly', async () => {
     await using world = simWorld({ seed: 'liar' })
     const nodes = await network(world, 12)
     const [victim] = nodes as [Node]
     const liar = await world.endpoint('net', { secretKey: secretKey('liar') })
     const renewals = metric(victim.metrics, 'mosaik.discovery.gossip.announced')
     for (let i = 0; i < 50; i++) {
-      // The latest thing that the victim has said, as any member can know it.
+      // Name the victim's latest statement, which any peer can know.
       const statement = statementOf(victim).slice(0, 16)
       for (const { address } of nodes.slice(1, 5))
         await tell(world, liar, address, [{ key: keyOf(victim.id), statement, since: 0, age: 1e6 }])
       await world.run('300ms')
       expect(shown(nodes)).toEqual(new Set())
     }
-    // It has to speak up, but not at the pace of the liar.
+    // The victim has to refute, but less often than it is accused.
     expect(metric(victim.metrics, 'mosaik.discovery.gossip.announced') - renewals).toBeLessThan(60)
   })
 
@@ -172,7 +172,7 @@ test('a process that is stopped is unreachable, and is not when it goes on', asy
   expect(shown([victim, ...nodes])).toEqual(new Set())
 })
 
-test.each([1, 2, 3])('each side of a partition sees the other one so, and none when it is healed (seed %d)', async (seed) => {
+test.each([1, 2, 3])('each side of a partition marks the other unreachable until it heals (seed %d)', async (seed) => {
   await using world = simWorld({ seed: `halves ${seed}` })
   const nodes = await network(world, 12)
   const [left, right] = [nodes.slice(0, 7), nodes.slice(7)]
@@ -217,7 +217,7 @@ test(
   LONG,
 )
 
-/** Messages on one loss that each node receives. */
+/** Returns the number of messages that each node receives about one suspicion. */
 async function costOfLoss(size: number): Promise<number> {
   await using world = simWorld({ seed: `cost ${size}` })
   const nodes = await network(world, size)

@@ -59,7 +59,7 @@ describe.each(['wait', 'drop', 'disconnect'] as const)('under %s', (lagging: Lag
         expect(new Set(got).size).toBe(got.length)
         expect(got.filter((n) => !taken.includes(n))).toEqual([])
         expect(producer.stats.datums).toBe(taken.length)
-        expect(downstream?.state).toBe('connected') // it is the only one that matches: it never lags while others go on
+        expect(downstream?.state).toBe('connected') // as the only match, it never lags behind another consumer
         expect(got.length).toBe(taken.length)
         expect([producer.stats.dropped, downstream?.stats.dropped, inlet?.stats.dropped, all.stats.dropped]).toEqual([0, 0, 0, 0])
         expect([downstream?.stats.datums, inlet?.stats.datums, all.stats.datums]).toEqual([got.length, got.length, got.length])

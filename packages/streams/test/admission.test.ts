@@ -7,7 +7,7 @@ import { range, scenario, take } from './support/world.ts'
 
 const Numbers = defineStream<number>('numbers')
 
-/** Tickets whose text is when they expire. */
+/** Accepts tickets whose text is their expiry time. */
 const Pass: TicketValidator = {
   class: uniqueId('pass'),
   signature: uniqueId('pass, any'),
@@ -18,7 +18,7 @@ const Pass: TicketValidator = {
   },
 }
 
-/** The end of the channel that is there now. */
+/** Resolves when the consumer's current channel ends. */
 function ending(consumer: Consumer<unknown>): Promise<unknown> {
   return consumer.producers[0]?.closed ?? Promise.resolve('no channel')
 }
@@ -60,7 +60,7 @@ describe('a subscription is refused', () => {
       expect(a.endpoint.clock.monotonic() - before).toBeLessThan(100)
     }))
 
-  test('news that the producer has not heard are fetched before it refuses', () =>
+  test('the producer syncs an outdated entry before it refuses', () =>
     scenario(async ({ world, a, b }) => {
       a.streams.produce(Numbers, { require: (peer) => peer.hasTag('trader') })
       const consumer = b.streams.consume(Numbers)
@@ -72,7 +72,7 @@ describe('a subscription is refused', () => {
       expect(b.endpoint.clock.monotonic() - before).toBeLessThan(200)
     }))
 
-  test('a rule that throws says no', () =>
+  test('a rule that throws refuses the peer', () =>
     scenario(async ({ world, a, b }) => {
       a.streams.produce(Numbers, {
         require: () => {
@@ -156,7 +156,7 @@ describe('an unknown caller', () => {
 })
 
 describe('the round trip', () => {
-  test('is measured once before a rule is first asked, and later samples ask it again', () =>
+  test('is measured once before a rule is first checked, and later samples check it again', () =>
     scenario(async ({ a, b }) => {
       const seen: (number | undefined)[] = []
       a.discovery.measure = async () => 12
@@ -185,7 +185,7 @@ describe('the round trip', () => {
       expect(await channel?.closed).toMatchObject({ code: 10403 })
     }))
 
-  test('nobody waits for it where no rule asks', () =>
+  test('is not waited for if there is no rule', () =>
     scenario(async ({ a, b }) => {
       a.discovery.measure = b.discovery.measure = () => Promise.reject(new Error('no answer'))
       const producer = a.streams.produce(Numbers, { requireTicket: [] })
@@ -194,7 +194,7 @@ describe('the round trip', () => {
       expect([...a.discovery.measured, ...b.discovery.measured]).toEqual([])
     }))
 
-  test('a ping that fails does not keep a rule from being asked', () =>
+  test('a failed ping does not keep a rule from being checked', () =>
     scenario(async ({ a, b }) => {
       a.discovery.measure = () => Promise.reject(new Error('no answer'))
       const producer = a.streams.produce(Numbers, { require: ({ rtt }) => rtt === undefined })

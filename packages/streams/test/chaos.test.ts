@@ -13,7 +13,7 @@ interface Item {
 const Items = defineStream<Item>('items')
 const RUNS = range(1, 7)
 
-/** What one consumer has seen of each run of each producer: nothing twice, nothing out of order. */
+/** Checks that a consumer receives the items of each producer run once and in order. */
 class Watcher {
   readonly consumer: Consumer<Item>
   readonly faults: string[] = []
@@ -40,7 +40,7 @@ class Watcher {
   }
 }
 
-/** Producers that send without pause, consumers that watch, and faults in between, all from one seed. */
+/** Runs busy producers, checking consumers and random faults, all from one seed. */
 async function storm(seed: number, lagging: Lagging): Promise<void> {
   const world = new TestWorld(seed)
   const { sim } = world
@@ -92,7 +92,7 @@ async function storm(seed: number, lagging: Lagging): Promise<void> {
           }
           await world.pass(`${Math.floor(chance.float() * 3000)}ms`)
         }
-        // After the faults everyone reaches everyone again, and data flow.
+        // After the faults, all nodes reconnect and data flow again.
         sim.heal()
         for (const node of nodes) node.discovery.removeTags('banned')
         await world.pass('90s')

@@ -192,7 +192,7 @@ describe('Web streams', () => {
       expect((await consumer.readable.getReader().read()).value).toBe(2)
     }))
 
-  test('end when their end is closed', () =>
+  test('end when their producer or consumer is closed', () =>
     scenario(async ({ a, b }) => {
       const producer = a.streams.produce(Numbers)
       const consumer = b.streams.consume(Numbers)
@@ -207,7 +207,7 @@ describe('Web streams', () => {
 })
 
 describe('includeLocal', () => {
-  test('a consumer hears a producer of its own node only when it asks to', () =>
+  test('a consumer receives from a producer on its own node only if it is set', () =>
     scenario(async ({ world, a }) => {
       const producer = a.streams.produce(Numbers)
       const deaf = a.streams.consume(Numbers)
@@ -238,12 +238,12 @@ describe('includeLocal', () => {
       for (let i = 0; i < 5; i++) {
         const got = await consumer.receive()
         expect(got).toEqual(Uint8Array.of(1))
-        got.fill(9) // the reader's own
+        got.fill(9) // the reader has its own copy
       }
       expect(bytes).toEqual(Uint8Array.of(1))
     }))
 
-  test('a producer and a consumer that feed each other leave turns to others', () =>
+  test('a producer and a consumer that feed each other do not starve the event loop', () =>
     scenario(async ({ a }) => {
       const producer = a.streams.produce(Numbers)
       const consumer = a.streams.consume(Numbers, { includeLocal: true })

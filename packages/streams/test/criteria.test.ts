@@ -4,7 +4,7 @@ import { describe, expect, test } from 'vitest'
 import { compileCriteria } from '../src/logic/criteria.ts'
 import { readWhere, resolveWhere } from '../src/wire/criteria.ts'
 
-/** As a producer sees it, after a trip over the wire. */
+/** Evaluates criteria as a producer does, after encoding and decoding them. */
 function matches(where: unknown, datum: unknown): boolean {
   const resolved = resolveWhere(where)
   return resolved === undefined || (readWhere(resolved.bytes)?.(datum) ?? true)
@@ -40,7 +40,7 @@ describe('criteria', () => {
     [{ a: { b: { c: 1 } } }, { a: { b: { c: 1, d: 2 } } }, false],
     [{ a: {} }, { a: {} }, true],
     [{ a: {} }, { a: { b: 1 } }, false],
-    [{ a: { gt: 1, b: 2 } }, { a: { gt: 1, b: 2 } }, true], // not only operators: a value
+    [{ a: { gt: 1, b: 2 } }, { a: { gt: 1, b: 2 } }, true], // a key that is not an operator makes it a plain value
     [{ a: Uint8Array.of(1, 2) }, { a: Uint8Array.of(1, 2) }, true],
     [{ a: Uint8Array.of(1, 2) }, { a: Uint8Array.of(1, 3) }, false],
     [{ a: Uint8Array.of(1, 2) }, { a: [1, 2] }, false],
@@ -104,7 +104,7 @@ describe('criteria', () => {
     { a: [[[[[[[[[[[[1]]]]]]]]]]]] },
     { a: 'x'.repeat(17_000) },
     { a: Array.from({ length: 1100 }, () => 1) },
-  ])('what cannot be evaluated is refused with the option’s name (%#)', (where) => {
+  ])('criteria that cannot be evaluated are refused with the option’s name (%#)', (where) => {
     expect(() => resolveWhere(where)).toThrow(
       expect.objectContaining({ code: 'ERR_INVALID_OPTION', message: expect.stringContaining('where') }),
     )

@@ -21,7 +21,7 @@ describe('defineStream', () => {
     [() => defineStream('x', undefined, { consumer: { backoff: { factor: 0.5 } } }), 'backoff.factor'],
     [() => defineStream('x', undefined, { onlineWhen: { minimumOf: -1 } }), 'onlineWhen.minimumOf'],
     [() => defineStream('x', undefined, null as never), 'defaults'],
-  ])('refuses what cannot hold, naming it (%#)', ([define, name]) => {
+  ])('refuses an invalid option, naming it (%#)', ([define, name]) => {
     expect(define).toThrow(expect.objectContaining({ code: 'ERR_INVALID_OPTION', message: expect.stringContaining(name) }))
   })
 })
@@ -30,7 +30,7 @@ describe('options', () => {
   const Numbers = defineStream<number>('numbers')
   const Objects = defineStream<{ n: number }>('objects')
 
-  test('are refused by name, with what came and what is allowed', () =>
+  test('are refused with their name, the value and the allowed values', () =>
     scenario(async ({ a }) => {
       const { streams } = a
       const bad: [() => unknown, string][] = [

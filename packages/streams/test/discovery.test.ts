@@ -17,7 +17,7 @@ interface Node {
   readonly streams: Streams
 }
 
-/** Nodes as users have them, on simulated endpoints. */
+/** Starts a node with real discovery on a simulated endpoint. */
 async function node(world: SimWorld, bootstrap: readonly string[], options: { readonly maxRtt?: number } = {}): Promise<Node> {
   const endpoint = await world.endpoint('streams-on-discovery')
   const discovery = await createDiscovery(endpoint, { bootstrap, ...options })

@@ -10,7 +10,7 @@ import type { Node } from './support/world.ts'
 
 const Numbers = defineStream<number>('numbers')
 
-/** A link to a producer without anything of a consumer behind it. */
+/** Opens a raw link to a producer's node, without a consumer. */
 async function dial(from: Node, to: Node): Promise<Link> {
   const stream = await from.endpoint.open(to.endpoint.addresses[0] ?? '', STREAMS_PROTOCOL)
   return createLink(stream, { clock: from.endpoint.clock, maxMessageBytes: 1024 * 1024 })
@@ -82,7 +82,7 @@ describe('a hostile consumer', () => {
     }),
   )
 
-  test('that opens many and says nothing is turned away, and so is nobody else', () =>
+  test('that opens many silent streams is refused, while other peers are served', () =>
     scenario(async ({ world, a, b, c }) => {
       const producer = a.streams.produce(Numbers)
       await world.pass('100ms')
@@ -117,7 +117,7 @@ describe('a hostile consumer', () => {
       expect([...reasons]).toEqual([429])
     }))
 
-  test('that subscribes to the same again takes its own old place, and no other', () =>
+  test('that repeats a subscription replaces only its own', () =>
     scenario(async ({ world, a, b, c }) => {
       const producer = a.streams.produce(Numbers, { maxConsumers: 2 })
       const honest = b.streams.consume(Numbers)
@@ -146,7 +146,7 @@ describe('a hostile consumer', () => {
       link.onMessage((message) => got.push(message.length))
       await producer.send(1)
       await world.pass('1s')
-      expect(got).toEqual([2]) // the start, and nothing else
+      expect(got).toEqual([2]) // only the start message
     }))
 })
 
@@ -189,13 +189,13 @@ describe('a hostile producer', () => {
       expect((await ended.promise).code).toBe(code)
       await producer.send(5)
       const first = await consumer.receive()
-      expect([1, 5]).toContain(first) // what came within credit counts
+      expect([1, 5]).toContain(first) // items within the credit are delivered
       await world.pass('1s')
       expect(consumer.producers.find(({ peerId }) => peerId === a.endpoint.id)?.state).toBe('connected')
     }),
   )
 
-  test('drops that a producer claims are counted, without more', () =>
+  test('drops that a producer claims are counted, and have no other effect', () =>
     scenario(async ({ b, c, world }) => {
       await c.streams.close()
       c.endpoint.handle(STREAMS_PROTOCOL, (stream) => {

@@ -54,7 +54,7 @@ async function counted(world: TestWorld): Promise<Node & { readonly timers: () =
   return { endpoint, discovery, streams: createStreams(discovery), timers: () => open.size, gauges }
 }
 
-test('ends that come and go leave no timers, listeners or gauges behind', () =>
+test('closed producers and consumers leave no timers, listeners or gauges behind', () =>
   scenario(async ({ world }) => {
     const a = await counted(world)
     const b = await counted(world)

@@ -17,7 +17,7 @@ test.for([10, 1_000, 100_000, 300_000])('what a consumer on the own node does to
     await Promise.all([...local, remote].map((consumer) => consumer.when.subscribed()))
     const sent = new Uint8Array(size).fill(7)
     await producer.send(sent)
-    await producer.send(sent) // waits in the queue of the remote one
+    await producer.send(sent) // stays queued for the remote consumer
     for (const consumer of local) (await consumer.receive()).fill(9)
     for (const consumer of local) {
       const bytes = await consumer.receive()

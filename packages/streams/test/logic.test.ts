@@ -36,7 +36,7 @@ describe('ring', () => {
 })
 
 describe('window', () => {
-  test('both ends keep the same account, and it never goes below nothing', () => {
+  test('both ends keep the same account, which is never negative', () => {
     const here = new CreditWindow()
     const there = new CreditWindow()
     const whole = { items: 8, bytes: 1000 }
@@ -70,13 +70,13 @@ describe('window', () => {
           expect([here.items, here.bytes]).toEqual([there.items, there.bytes])
           expect(here.items + queued).toBeLessThanOrEqual(whole.items)
           expect(here.bytes + queuedBytes).toBeLessThanOrEqual(whole.bytes)
-          if (queued === 0) expect(there.allows(500)).toBe(true) // whoever has taken everything gets more
+          if (queued === 0) expect(there.allows(500)).toBe(true) // a consumer that has read everything gets more credit
         }
       }),
     )
   })
 
-  test('the fastest reader decides, the slowest one where everyone is waited for', () => {
+  test('the fastest reader sets the capacity, or the slowest under wait', () => {
     const rooms = [
       { items: 3, bytes: 10 },
       { items: 0, bytes: 70 },
@@ -114,7 +114,7 @@ describe('retry', () => {
     expect(retry.failed(101, undefined)).toBe(1)
   })
 
-  test('forgets the past after a stable connection, not after a short one', () => {
+  test('resets after a stable connection, not after a short one', () => {
     const retry = new RetrySchedule(delays, 1e9)
     retry.failed(0, undefined)
     expect(retry.failed(1000, 1)).toBe(2)
@@ -138,7 +138,7 @@ describe('entries', () => {
     ...more,
   })
 
-  test('a newer date is no news; content and a new run are', () => {
+  test('a renewal has the same content; a change or a restart does not', () => {
     const base = entry('a')
     expect(sameContent(base, entry('a', { updatedAt: 9, addresses: ['y', 'x'] }))).toBe(true)
     for (const more of [

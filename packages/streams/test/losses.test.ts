@@ -5,7 +5,7 @@ import { defineStream } from '../src/index.ts'
 import { MAX_WAITING } from '../src/driver/producer/fanout.ts'
 import { collect, range, scenario, take } from './support/world.ts'
 
-// What is lost is told where the loop runs, and nothing piles up without end.
+// Lost items are reported on the consumer's node, and waiting sends are bounded.
 
 const Numbers = defineStream<number>('numbers')
 const Bytes: Codec<Uint8Array> = { encode: (bytes) => bytes, decode: (bytes) => bytes }

@@ -51,7 +51,7 @@ test('items are counted once, gauges count what is open', () =>
     for (const metrics of [here, there]) expect(metrics.text()).not.toContain('stream=')
   }))
 
-/** `a.b.c`, `.d` → a.b.c and a.b.d, `a.b.c`, `.d.e` → a.b.c and a.d.e */
+/** Expands abbreviated names: `a.b.c`, `.d` gives a.b.c and a.b.d; `a.b.c`, `.d.e` gives a.b.c and a.d.e. */
 function names(cell: string): string[] {
   const [first = '', ...more] = Array.from(cell.matchAll(/`([^`]+)`/g), ([, name]) => name ?? '')
   const parts = first.split('.')
@@ -123,7 +123,7 @@ test('refused tickets are counted by reason and logged, once for each change of 
     await world.pass('30s')
     expect(counts()).toEqual({ missing: 1 })
     expect(refusals()).toBe(1)
-    b.discovery.announce() // says nothing new
+    b.discovery.announce() // a renewal without changes
     await world.pass('30s')
     expect(counts()).toEqual({ missing: 1 })
     b.discovery.replaceTicket(createTicket('pass', 'forged'))

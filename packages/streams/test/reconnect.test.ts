@@ -34,7 +34,7 @@ describe('a consumer comes back', () => {
       expect(consumer.producers[0]?.state).toBe('connected')
     }))
 
-  test('with growing delays, until it gives up; then at a sign of life', () =>
+  test('with growing delays until it gives up, and again after a change', () =>
     scenario(async ({ world, a, b }) => {
       let attempts = 0
       a.streams.produce(Numbers, { require: () => (attempts++, false) })
@@ -48,7 +48,7 @@ describe('a consumer comes back', () => {
       expect(consumer.producers).toEqual([])
       await world.pass('60s')
       expect(attempts).toBe(total)
-      a.discovery.announce() // no news in it
+      a.discovery.announce() // a renewal without changes
       await world.pass('5s')
       expect(attempts).toBe(total)
       a.discovery.addTags('new')
@@ -167,7 +167,7 @@ describe('nothing is delivered twice', () => {
     }, seed),
   )
 
-  test('when a node subscribes anew before its producer has noticed the loss, the old subscription makes place', () =>
+  test('a new subscription replaces the old one whose loss the producer has not noticed', () =>
     scenario(async ({ world, a, b }) => {
       const producer = a.streams.produce(Numbers, { maxConsumers: 1 })
       const first = b.streams.consume(Numbers)

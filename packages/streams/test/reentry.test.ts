@@ -7,16 +7,16 @@ import { isPending, range, scenario, take } from './support/world.ts'
 
 const Numbers = defineStream<number>('numbers')
 
-test('a producer that stops offering its stream and keeps the subscription is still judged', () =>
+test('a producer that withdraws its stream but keeps the subscription is still checked', () =>
   scenario(async ({ world, a, b }) => {
     a.discovery.addTags('good')
     a.streams.produce(Numbers)
     const consumer = b.streams.consume(Numbers, { require: (peer) => peer.hasTag('good') })
     await consumer.when.subscribed()
     const [inlet] = consumer.producers
-    a.discovery.advertise({ stream: Numbers.id })() // withdraws what the producer offers
+    a.discovery.advertise({ stream: Numbers.id })() // withdraws the producer's advertisement
     await world.pass('100ms')
-    expect(inlet?.state).toBe('connected') // what was sent still comes
+    expect(inlet?.state).toBe('connected') // items in flight still arrive
     a.discovery.removeTags('good')
     await world.pass('100ms')
     expect(inlet?.state).toBe('terminated')

@@ -6,7 +6,7 @@ import type { Node } from './support/world.ts'
 
 const Numbers = defineStream<number>('numbers', undefined, { producer: { lagging: 'wait' } })
 
-/** Reads at its own pace, at times not at all. What it has read is a run of the producer's numbers without a gap. */
+/** Reads with random pauses until the consumer ends, and returns the numbers that it has read. */
 async function read(world: TestWorld, consumer: Consumer<number>, pauseMs: number): Promise<number[]> {
   const got: number[] = []
   try {
@@ -20,7 +20,7 @@ async function read(world: TestWorld, consumer: Consumer<number>, pauseMs: numbe
   return got
 }
 
-/** One fault of up to 12 s between the producer and a consumer node, or all of them. */
+/** Injects one fault of up to 12 s between the producer and one or all consumer nodes. */
 async function fault(world: TestWorld, producer: Node, consumer: Node): Promise<void> {
   const { sim } = world
   const kind = sim.prng.uint32() % 5

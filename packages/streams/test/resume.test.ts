@@ -9,7 +9,10 @@ import type { Node, Scene } from './support/world.ts'
 
 const Numbers = defineStream<number>('numbers', undefined, { producer: { lagging: 'wait' } })
 
-/** Both ways between two nodes are cut until what this returns is called, and both have noticed. What `before` does has no answer. */
+/**
+ * Cuts both directions between two nodes, and waits until both have noticed. `before` runs right after the cut. Returns
+ * a function that heals it.
+ */
 async function cut({ world }: Scene, a: Node, b: Node, before?: () => Promise<void>): Promise<() => void> {
   const heal = world.sim.partition(a.endpoint, b.endpoint)
   await before?.()
@@ -41,7 +44,7 @@ describe('a consumer of a producer that waits', () => {
       ])
     }))
 
-  test('is connected within 3 s of the way being open, and what was sent meanwhile arrives', () =>
+  test('is connected within 3 s after the path is restored, and gets the data sent meanwhile', () =>
     scenario(async (scene) => {
       const { world, a, b } = scene
       const producer = a.streams.produce(Numbers, { bufferSize: 8 })
@@ -55,7 +58,7 @@ describe('a consumer of a producer that waits', () => {
       const [inlet] = consumer.producers
       expect([downstream?.state, inlet?.state]).toEqual(['connecting', 'connecting'])
       expect([downstream?.stats.uptime, inlet?.stats.uptime]).toEqual([undefined, undefined])
-      // More than its queue takes when it does not read: the node may have been killed, and the others must not wait for it.
+      // A suspended queue takes more than `bufferSize`: its node may have been killed, and must not block the others.
       expect(producer.isOnline).toBe(true)
       for (const n of range(0, 65_536)) await producer.send(n)
       await world.pass('1s')
@@ -160,7 +163,7 @@ describe('a consumer of a producer that waits', () => {
     }))
 })
 
-describe('while its connection is away', () => {
+describe('while its connection is down', () => {
   test('a consumer that closes is closed at once; its producer gives it up after 30 s', () =>
     scenario(async (scene) => {
       const { world, a, b } = scene
@@ -247,7 +250,7 @@ describe('while its connection is away', () => {
       expect(await downstream?.closed).toMatchObject({ code: 10403 })
     }))
 
-  test('a consumer node that restarts is given up as soon as it is heard of', () =>
+  test('a consumer node that restarts is given up as soon as its new entry arrives', () =>
     scenario(async (scene) => {
       const { world, a, b } = scene
       const producer = a.streams.produce(Numbers)
@@ -338,7 +341,8 @@ describe('with a node of the first release, which cannot resume, a lost connecti
       expect(await inlet?.closed).toMatchObject({ code: 103 })
       expect(await take(consumer, 3)).toEqual(range(0, 3))
       await world.pass('100ms')
-      // A subscribe, a credit of nothing, and one for what was taken: each of a length that it knows.
+      // The consumer sends a subscribe, a zero credit and a credit for the items read, each in a length that the first
+      // release knows.
       const conversation = [
         [1, 81],
         [3, 9],

@@ -70,7 +70,7 @@ describe('send', () => {
       await expect(producer.send(1, { signal: AbortSignal.abort(new Error('before')) })).rejects.toThrow('before')
     }))
 
-  test('trySend says why not, and hands the datum back', () =>
+  test('trySend returns the reason and the datum', () =>
     scenario(async ({ a, b }) => {
       const producer = a.streams.produce(Numbers)
       expect(producer.trySend(1)).toEqual({ ok: false, reason: 'offline', datum: 1 })
@@ -150,7 +150,7 @@ describe('lagging', () => {
       expect(await downstream?.closed).toMatchObject({ code: 10413, name: 'TooSlow' })
       expect(await inlet?.closed).toMatchObject({ code: 10413, name: 'TooSlow' })
       expect(slow.stats.datums).toBe(0)
-      expect(await take(slow, 16)).toEqual(range(0, 16)) // what had arrived is still there
+      expect(await take(slow, 16)).toEqual(range(0, 16)) // items that had arrived can still be read
       await world.pass('1s')
       expect(got.length).toBe(33)
     }))
@@ -167,7 +167,7 @@ describe('lagging', () => {
       expect(downstream?.state).toBe('connected')
       await world.pass('2s')
       expect(await downstream?.closed).toMatchObject({ code: 10413 })
-      await waiting // for the next subscription, which has a queue of its own
+      await waiting // goes to the next subscription, which has a new queue
       expect(await take(consumer, 3)).toEqual([0, 1, 4])
     }))
 
@@ -249,7 +249,7 @@ describe('criteria', () => {
 })
 
 describe('undelivered', () => {
-  test('gets what matched nobody, never what found full queues or nobody to wait for', () =>
+  test('gets data that matched no consumer, never data that met full queues or an offline producer', () =>
     scenario(async ({ world, a, b }) => {
       const lost: number[] = []
       const producer = a.streams.produce(Numbers, {

@@ -69,7 +69,7 @@ describe('consumers of one stream on one node', () => {
         expect(await channel?.closed).toMatchObject({ code: 10413, name: 'TooSlow' })
         await world.pass('5s')
         expect(producer.consumers.length).toBe(1)
-        expect(idle.producers[0]?.state).toBe('connected') // back behind the same subscription, with what it had
+        expect(idle.producers[0]?.state).toBe('connected') // It has rejoined the same subscription, and kept its queue.
       }
       expect(await take(idle, 8)).toEqual(range(0, 8))
     }),

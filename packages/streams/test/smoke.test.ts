@@ -45,7 +45,7 @@ describe('one producer and one consumer', () => {
       ).toBe('first')
       await first.send(1)
       expect([await here.receive(), await there.receive(), await other.receive()]).toEqual([1, 1, 1])
-      expect(second.isOnline).toBe(false) // one subscription: c's two consumers share it, and b does not hear itself
+      expect(second.isOnline).toBe(false) // c's two consumers share one subscription, and b does not consume from itself
       expect(second.consumers.length).toBe(1)
     }))
 })

@@ -1,4 +1,4 @@
-// Compiled, never run: what must not compile does not compile.
+// Type tests, which are compiled but never run.
 import type { Codec, StandardSchemaV1, Watch } from '@mosaik/core'
 import type { Discovery } from '@mosaik/discovery'
 import { z } from 'zod'

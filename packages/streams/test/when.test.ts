@@ -52,7 +52,7 @@ describe('when', () => {
       expect(producer.consumers.length).toBe(2)
     }))
 
-  test('a condition is live, fires again and again, and ends with its end', () =>
+  test('a condition is live, fires repeatedly, and ends with its producer or consumer', () =>
     scenario(async ({ world, a, b }) => {
       const producer = a.streams.produce(Numbers)
       const two = producer.condition({ minimumOf: 1, tags: 'x' })
@@ -118,7 +118,7 @@ describe('when', () => {
       expect(producer.trySend(2)).toMatchObject({ reason: 'offline' })
     }))
 
-  test('a hundred idle ends do nothing at all', () =>
+  test('a hundred idle producers and consumers do no work', () =>
     scenario(async ({ world, a, b }) => {
       const defs = range(0, 50).map((n) => defineStream<number>(`stream ${n}`))
       const producers = defs.map((def) => a.streams.produce(def))

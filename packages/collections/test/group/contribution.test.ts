@@ -10,9 +10,9 @@ import type { Node } from './world.ts'
 
 const Files = defineMap<string, string>('files', undefined, { consensus: 'fast' })
 const Lines = defineVec<string>('lines', undefined, { consensus: 'fast' })
-/** The log forgets almost at once, so that only a merge of states can bring the writes. */
+/** The log is compacted almost at once, so only a merge of states can deliver the writes. */
 const retention = { entries: 8, resubmitBytes: 0 }
-/** A state of `FILES` values has as many pieces, and needs four seconds on a narrow link. */
+/** A state with this many values is sent in as many pieces, and takes four seconds on a slow link. */
 const FILES = 40
 const VALUE = 'x'.repeat(70_000)
 const NARROW = { bandwidth: 700_000 }
@@ -54,7 +54,9 @@ async function forked(
   return { continuing, ending }
 }
 
-/** Waits until `member` has joined the lineage of `continuing`, and that has appended a quarter of the pieces. */
+/**
+ * Waits until `member` has joined the lineage of `continuing`, and that lineage has appended a quarter of the pieces.
+ */
 async function halfway(world: CollectionWorld, continuing: Collection<unknown>, member: Collection<unknown>): Promise<void> {
   await world.until(
     () => member.group.lineage === continuing.group.lineage,

@@ -9,8 +9,8 @@ const consensus = 'fast'
 const Lines = defineSet<string>('lines', undefined, { consensus })
 const Prices = defineMap('prices', { key: z.string(), value: z.number() }, { consensus })
 
-describe('a write that comes to nothing', () => {
-  it('hands back what it was given, when there is no leader', async () => {
+describe('a write that fails', () => {
+  it('carries its input in the error when there is no leader', async () => {
     await using world = new CollectionWorld('offline')
     const [a, b, c] = await world.some(3)
     const [one, two, three] = [a!, b!, c!].map(({ collections }) => collections.writer(Prices))
@@ -53,7 +53,7 @@ describe('a write that comes to nothing', () => {
     expect([writer.size, writer.version]).toEqual([0, version])
   })
 
-  it('is told why, when the handle, the collections or the groups are closed', async () => {
+  it('gets the reason when the handle, the collections or the groups are closed', async () => {
     await using world = new CollectionWorld('closed')
     const [a] = await world.some(1)
     const writer = a!.collections.writer(Lines)
@@ -101,7 +101,7 @@ describe('a write that comes to nothing', () => {
   })
 })
 
-describe('what cannot be opened', () => {
+describe('a collection that cannot be opened', () => {
   it('is refused at once', async () => {
     await using world = new CollectionWorld('refused')
     const [a] = await world.some(1)

@@ -30,7 +30,7 @@ describe('handles of one collection on a node', () => {
     expect(() => writer.version).not.toThrow()
   })
 
-  it('begin anew when the last one was closed', async () => {
+  it('start a new member after the last one was closed', async () => {
     await using world = new CollectionWorld(2)
     const [a, b] = await world.some(2)
     const stays = b!.collections.writer(Ages)
@@ -46,7 +46,7 @@ describe('handles of one collection on a node', () => {
     expect(second.group.members.value.map(({ standing }) => standing).sort()).toEqual(['observer', 'voter'])
   })
 
-  it('tell how current they are', async () => {
+  it('report whether they have caught up', async () => {
     await using world = new CollectionWorld(3)
     const [a, b] = await world.some(2)
     const writer = a!.collections.writer(Ages)
@@ -99,7 +99,7 @@ describe('changes', () => {
     ])
   })
 
-  it('are bounded: who is too slow is told how many it has missed', async () => {
+  it('are bounded: a slow reader gets the number that it missed', async () => {
     await using world = new CollectionWorld(6)
     const [a] = await world.some(1)
     const writer = a!.collections.writer(Ages)
@@ -111,7 +111,7 @@ describe('changes', () => {
     expect(oldest).toMatchObject({ type: 'write', key: '904', value: 0 })
   })
 
-  it('begin with a reset for who comes late', async () => {
+  it('start with a reset on a node that joins late', async () => {
     await using world = new CollectionWorld(7)
     const [a, b] = await world.some(2)
     const writer = a!.collections.writer(Ages)
@@ -134,7 +134,7 @@ describe('changes', () => {
   })
 })
 
-it('what is closed leaves the metrics, however many come and go', async () => {
+it('closed collections leave no metrics behind', async () => {
   await using world = new CollectionWorld('rooms')
   const [a] = await world.some(1)
   const namesOf = (): string[] => [...a!.endpoint.metrics.text().matchAll(/^mosaik_(?:collections|groups_raft)\w*\{.*\}/gm)].map(String)
@@ -165,7 +165,7 @@ describe('a Cell and a Once', () => {
     expect((await world.run(cell.compareExchange(undefined, undefined))).result).toBe(true)
   })
 
-  it('the first of two writers wins, and who waits for the value gets it', async () => {
+  it('the first of two writers wins, and a waiting reader gets the value', async () => {
     await using world = new CollectionWorld(10)
     const Chosen = defineOnce<string>('chosen', undefined, { consensus })
     const [a, b, c] = await world.some(3)

@@ -5,7 +5,7 @@ import { CollectionWorld } from './world.ts'
 
 const consensus = 'fast'
 
-/** Two writers and a reader, each on a node of its own. */
+/** Opens two writers and a reader, each on its own node. */
 async function three<R extends Collection<unknown>, W extends Collection<unknown>>(
   world: CollectionWorld,
   definition: Definition<R, W>,
@@ -66,7 +66,7 @@ describe('over three nodes', () => {
     expect((await world.run(one.clear())).result).toBe(1)
   })
 
-  it('each job of a PriorityQueue goes to one of those who ask', async () => {
+  it('each job of a PriorityQueue goes to exactly one caller', async () => {
     await using world = new CollectionWorld(3)
     const { one, two, reader } = await three(world, definePriorityQueue<number, string, number>('jobs', {}, { consensus, capacity: 4 }))
     expect((await world.run(one.extend([[3, 'c', 30], [1, 'a', 10], [2, 'b', 20]]))).result).toBe(3) // prettier-ignore

@@ -11,11 +11,11 @@ async function gather<T>(from: AsyncIterable<T>, into: T[]): Promise<void> {
   for await (const one of from) into.push(one)
 }
 
-describe('a history that has lost', () => {
-  it('takes its writes with it, says so, and hands them over', async () => {
+describe('a lineage that loses a merge', () => {
+  it('reports its versions as superseded, and hands its writes over', async () => {
     await using world = new CollectionWorld('superseded')
     const [a, b, c] = await world.some(3)
-    // Two that cannot see each other make two histories; more has happened in the one of a and c.
+    // The partition creates two lineages. That of a and c gets more writes.
     const heal = world.partition(b!)
     const one = a!.collections.writer(Prices)
     const three = c!.collections.writer(Prices)
@@ -47,7 +47,7 @@ describe('a history that has lost', () => {
 })
 
 describe('the only writer', () => {
-  it('comes back as somebody else, with what its readers have', async () => {
+  it('restarts with a new key, and gets the state from its readers', async () => {
     await using world = new CollectionWorld('lone')
     const [a, b, c] = await world.some(3)
     const writer = a!.collections.writer(Prices)
@@ -85,15 +85,15 @@ describe('the only writer', () => {
   })
 })
 
-describe('who is alone with its disk', () => {
-  it('knows after a restart what its history goes on from', async () => {
+describe('a sole member with a log on disk', () => {
+  it('knows the ancestors of its lineage after a restart', async () => {
     await using world = new CollectionWorld('ancestors')
     const disk = world.sim.disk('disk')
     const storage = (): LogStore => fileLog('/log', { disk: disk.mount({ clock: world.sim.clock }) })
     const kept = await world.node()
     let survivor = kept.collections.writer(Prices, { storage: storage() })
     const versions: Version[] = []
-    // Each time the majority is lost with all that it had, and another history goes on.
+    // Each round loses the majority with its logs, so a new lineage continues.
     for (let i = 0; i < 3; i++) {
       const others = await world.some(2)
       const writers = others.map(({ collections }) => collections.writer(Prices))
@@ -118,7 +118,7 @@ describe('who is alone with its disk', () => {
       () => `all versions, and there are ${[...reached].join(', ')}`,
     )
     const { index } = versions[1]!
-    // In the first history, behind its end.
+    // This version is in the first lineage, past its end.
     expect(await world.run(errorOf(survivor.when.reaches({ ...versions[0]!, index: index + 1 })))).toMatchObject({ code: 'ERR_SUPERSEDED' })
   })
 })

@@ -24,7 +24,7 @@ describe('a Map over three nodes', () => {
     expect('insert' in reader).toBe(false)
   })
 
-  it('gives a late reader what is there when it is online', async () => {
+  it('gives a late reader the current state once it is online', async () => {
     await using world = new CollectionWorld(2)
     const [a, b] = await world.some(2)
     const writer = a!.collections.writer(Prices)

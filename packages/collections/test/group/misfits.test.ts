@@ -8,7 +8,7 @@ import { CollectionWorld, errorOf } from './world.ts'
 import type { Node } from './world.ts'
 
 const consensus = 'fast'
-/** A snapshot after twice as many entries. */
+/** A snapshot is taken after twice this many entries. */
 const retention = { entries: 8 }
 const WRITES = 60
 
@@ -34,12 +34,12 @@ function metric({ endpoint }: Node, name: string): number {
   return Number(new RegExp(`^mosaik_${name}\\S* (\\d+)`, 'm').exec(endpoint.metrics.text())?.[1] ?? 0)
 }
 
-/** What is told of values that do not fit. */
+/** Returns a member's warnings about values that do not fit. */
 function told({ warnings }: Member): string[] {
   return warnings.filter((each) => each.includes('does not fit the types of this node'))
 }
 
-/** Every member has compared its state with the others' more than once, and none was alone with its own. */
+/** Waits until the members have compared their states several times, and checks that none has diverged. */
 async function agree(world: CollectionWorld, nodes: readonly Member[]): Promise<void> {
   await world.until(
     () => nodes.every((node) => metric(node, 'groups_snapshots_taken') > 2),
@@ -49,7 +49,7 @@ async function agree(world: CollectionWorld, nodes: readonly Member[]): Promise<
 }
 
 describe.each([2, 3])('%i members of which one has other types', (count) => {
-  it('hold the same through snapshots, and that one says what does not fit it', async () => {
+  it('keep equal states through snapshots, and that member reports the misfits', async () => {
     await using world = new CollectionWorld(`misfits ${count}`)
     const nodes = await members(world, count)
     const strict = nodes.at(-1)!.collections.writer(Strict)
@@ -87,7 +87,7 @@ describe.each([2, 3])('%i members of which one has other types', (count) => {
     expect(nodes.map((node) => metric(node, 'collections_misfits'))).toEqual([...loose.map(() => 0), WRITES / 10 + WRITES / 3 + 1])
   })
 
-  it('refuse what they write themselves by their own types only', async () => {
+  it('check only their own writes against their own types', async () => {
     await using world = new CollectionWorld(`own types ${count}`)
     const nodes = await members(world, count)
     const strict = nodes.at(-1)!.collections.writer(Strict)
@@ -101,7 +101,7 @@ describe.each([2, 3])('%i members of which one has other types', (count) => {
   })
 })
 
-it('who comes late and takes a snapshot holds what does not fit it, and says so', async () => {
+it('a late member keeps the misfits in its snapshot, and reports them', async () => {
   await using world = new CollectionWorld('late')
   const [a, b, c] = await members(world, 3)
   const [one, two] = [a!, b!].map(({ collections }) => collections.writer(Loose))
@@ -115,7 +115,7 @@ it('who comes late and takes a snapshot holds what does not fit it, and says so'
   expect([told(c!).length, metric(c!, 'collections_misfits')]).toEqual([1, 20])
   for (let i = 0; i < WRITES; i++) {
     await world.run(two!.insert(`${i}`, 'more'))
-    await world.pass(10) // snapshots are begun by the clock
+    await world.pass(10) // a timer starts the snapshot
   }
   await world.level(two!, one!, late)
   await agree(world, [a!, b!, c!])

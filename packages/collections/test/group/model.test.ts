@@ -114,7 +114,7 @@ function stepsOf({ methods }: Subject, seed: number): Step[] {
   return fc.sample(step, { seed, numRuns: WRITES })
 }
 
-/** Writes one after the other. What fails may or may not have been applied. */
+/** Runs writes in sequence. A failed write may or may not have been applied. */
 async function write(handle: Any, steps: readonly Step[], now: () => number, into: Acknowledged[]): Promise<void> {
   for (const step of steps) {
     const calledAt = now()
@@ -133,7 +133,7 @@ async function gather(from: AsyncIterable<Change>, into: Change[]): Promise<void
   for await (const change of from) into.push(change)
 }
 
-/** One trouble after the other: a node cut off, or stopped and gone on, never two at once. */
+/** Injects one fault at a time: a node is cut off, or paused and resumed. */
 async function trouble(world: CollectionWorld, nodes: readonly Node[], draw: Prng): Promise<void> {
   for (let i = 0; i < 3; i++) {
     const { endpoint } = nodes[draw.uint32() % nodes.length] as Node
@@ -144,7 +144,10 @@ async function trouble(world: CollectionWorld, nodes: readonly Node[], draw: Prn
   }
 }
 
-/** What was told of each write, in order, makes the same results and the same state as a plain structure; whatever was answered is in it. */
+/**
+ * Replays the reported changes on a plain structure, and checks the results, the final state, and that every
+ * acknowledged write is among them.
+ */
 function verify(subject: Subject, changes: readonly Change[], acknowledged: readonly Acknowledged[], handles: readonly Any[]): void {
   const twin = subject.twin()
   const told = new Map<number, Change & { readonly type: 'write' }>()
@@ -169,7 +172,7 @@ function verify(subject: Subject, changes: readonly Change[], acknowledged: read
 }
 
 describe.each(Object.keys(subjects))('a %s under faults', (kind) => {
-  it.each(SEEDS)('does what a plain one does, once for each write (seed %i)', async (seed) => {
+  it.each(SEEDS)('behaves like a plain structure, and applies each write once (seed %i)', async (seed) => {
     const subject = subjects[kind] as Subject
     await using world = new CollectionWorld(`${kind} ${seed}`)
     const nodes = await world.some(4)

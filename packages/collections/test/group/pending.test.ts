@@ -5,7 +5,7 @@ import { CollectionWorld, errorOf, outcome } from './world.ts'
 const Prices = defineMap<string, number>('prices', undefined, { consensus: 'fast' })
 
 describe('a write that is under way', () => {
-  it('at a leader that is cut off hands back what it was given', async () => {
+  it('fails with its input at a leader that is cut off', async () => {
     await using world = new CollectionWorld('cut off')
     const nodes = await world.some(5)
     const writers = nodes.map(({ collections }) => collections.writer(Prices))

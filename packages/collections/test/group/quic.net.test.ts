@@ -82,7 +82,7 @@ describe('over QUIC', () => {
     ])
   })
 
-  it('who has no ticket, or not the secret, is not in it', async () => {
+  it('a node without the ticket or the secret cannot join', async () => {
     const requireTicket: TicketValidator = {
       class: createTicket('pass', '').class,
       signature: createTicket('pass', 'signature').class,

@@ -9,7 +9,7 @@ import type { Groups, JoinOptions } from '@mosaik/raft'
 import { createCollections } from '../../src/index.ts'
 import type { Collection, Collections } from '../../src/index.ts'
 
-/** One run of a node, from the bottom up to its collections. */
+/** One run of a node, with all layers up to its collections. */
 export interface Node {
   readonly id: PeerId
   readonly endpoint: Endpoint
@@ -20,7 +20,7 @@ export interface Node {
 
 export interface NodeOptions {
   readonly logger?: Logger
-  /** What the groups of its collections keep of their logs. Small numbers make snapshots often. */
+  /** The log retention of the node's collections. Small numbers cause frequent snapshots. */
   readonly retention?: JoinOptions['retention']
 }
 
@@ -46,19 +46,19 @@ export class CollectionWorld implements AsyncDisposable {
     return this.nodes.slice(-count)
   }
 
-  /** Killed: no goodbye. */
+  /** Kills a node without a goodbye. */
   crash(node: Node): void {
     this.sim.crash(node.endpoint)
     this.nodes.splice(this.nodes.indexOf(node), 1)
   }
 
-  /** Another life of a node, with the same key. */
+  /** Restarts a node with the same key. */
   async restart(node: Node): Promise<Node> {
     if (this.nodes.includes(node)) this.crash(node)
     return this.#started(await this.sim.restart(node.endpoint))
   }
 
-  /** Cuts these off from everyone else. */
+  /** Cuts these nodes off from all others. Returns a function that heals the partition. */
   partition(...nodes: readonly Node[]): () => void {
     return this.sim.partition(nodes.map(({ endpoint }) => endpoint))
   }
@@ -79,7 +79,7 @@ export class CollectionWorld implements AsyncDisposable {
     }
   }
 
-  /** All of them are online, in one history. */
+  /** Runs until these collections are online in one lineage. */
   async together(...collections: readonly Collection<unknown>[]): Promise<void> {
     const facts = ({ group, isOnline }: Collection<unknown>): string => `${isOnline} ${group.lineage}`
     await this.until(
@@ -88,7 +88,7 @@ export class CollectionWorld implements AsyncDisposable {
     )
   }
 
-  /** Everyone has what the first one has. */
+  /** Runs until the others have reached the first collection's version. */
   async level(first: Collection<unknown>, ...others: readonly Collection<unknown>[]): Promise<void> {
     await this.run(Promise.all(others.map(({ when }) => when.reaches(first.version))).then(() => {}))
   }
@@ -108,13 +108,13 @@ export class CollectionWorld implements AsyncDisposable {
   }
 }
 
-/** The same groups, each of which keeps so much. */
+/** Wraps the groups so that each is joined with this retention. */
 function keeping(groups: Groups, retention: NonNullable<NodeOptions['retention']>): Groups {
   const join = (options: JoinOptions): unknown => groups.join({ ...options, retention })
   return { endpoint: groups.endpoint, join, close: () => groups.close() } as unknown as Groups
 }
 
-/** How a promise ended: `done`, or the code of its error. */
+/** Returns `done` if the promise resolves, otherwise its error's code. */
 export async function outcome(what: Promise<unknown>): Promise<string> {
   return what.then(
     () => 'done',
@@ -122,7 +122,7 @@ export async function outcome(what: Promise<unknown>): Promise<string> {
   )
 }
 
-/** What a promise rejects with. */
+/** Returns the error with which a promise rejects. */
 export async function errorOf(what: Promise<unknown>): Promise<MosaikError> {
   return what.then(
     () => {

@@ -30,8 +30,8 @@ const bytes = (each: CanonicalValue): Uint8Array => bytesOfKeyText(keyText(each)
 const sign = (n: number): number => Math.sign(n)
 const noZero = (each: CanonicalValue): CanonicalValue => (Object.is(each, -0) ? 0 : each)
 
-describe('texts of keys', () => {
-  test('come back as the key that they were made of, and are one byte per character', () => {
+describe('key texts', () => {
+  test('decode to their key, and have one byte per character', () => {
     fc.assert(
       fc.property(key, (each) => {
         const made = keyText(each)
@@ -43,7 +43,7 @@ describe('texts of keys', () => {
     )
   })
 
-  test('are the same exactly for what is the same data', () => {
+  test('are equal exactly for keys that are equal by value', () => {
     fc.assert(
       fc.property(key, key, (a, b) => {
         expect(keyText(a) === keyText(b)).toBe(Buffer.compare(canonical(a), canonical(b)) === 0)
@@ -79,7 +79,7 @@ describe('texts of keys', () => {
     },
   )
 
-  test('any bytes have a place among them', () => {
+  test('sort correctly against arbitrary bytes', () => {
     const any = fc.oneof(
       fc.uint8Array({ maxLength: 6 }),
       fc.string({ unit: fc.constantFrom('\0', 'c', 'n', 's', 't', 'u', '\xff'), maxLength: 4 }).map(latin1),
@@ -105,7 +105,7 @@ describe('texts of keys', () => {
     't\xff',
     'ta\xc0\x80',
     't\0\xe2\x82',
-  ])('%j are the bytes of no key', (each) => {
+  ])('%j are not the bytes of a key', (each) => {
     expect(() => keyOfText(keyTextOfBytes(latin1(each)))).toThrow(expect.objectContaining({ name: 'MosaikError' }) as Error)
   })
 })
@@ -118,7 +118,7 @@ describe('texts of priorities', () => {
     ['numbers', number, (a: number, b: number) => (a < b ? -1 : a > b ? 1 : 0)],
     ['bigints', bigint, (a: bigint, b: bigint) => (a < b ? -1 : a > b ? 1 : 0)],
     ['texts', text, utf8],
-  ])('%s order as they do, whatever comes behind', (_, arbitrary, compare) => {
+  ])('%s keep their order whatever is appended', (_, arbitrary, compare) => {
     fc.assert(
       fc.property(arbitrary, arbitrary, behind, behind, (a, b, x, y) => {
         const order = sign(compare(a as never, b as never))
@@ -140,7 +140,7 @@ describe('texts of priorities', () => {
     expect(() => priorityText(each)).toThrow(expect.objectContaining({ code: 'ERR_INVALID_DATUM' }) as Error)
   })
 
-  test('the text of a value is its own, in these tests', () => {
+  test('the test helper textOf distinguishes values', () => {
     expect(textOf(noZero(-0))).toBe('number 0')
     expect(textOf({ a: 1, b: [new Date(1)] })).toBe('{"a":number 1,"b":[date 1]}')
   })

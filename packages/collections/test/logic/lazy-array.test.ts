@@ -10,7 +10,7 @@ const lazy = (): { array: readonly number[]; fills: () => number } => {
   return { array, fills: () => fills }
 }
 
-test('is filled once, when it is first looked into', () => {
+test('is filled once, on first access', () => {
   const { array, fills } = lazy()
   expect(Array.isArray(array)).toBe(true)
   expect(fills()).toBe(0)
@@ -18,7 +18,7 @@ test('is filled once, when it is first looked into', () => {
   expect(fills()).toBe(1)
 })
 
-test('is as good as any array', () => {
+test('behaves like an array', () => {
   const { array } = lazy()
   expect(array).toEqual([1, 2, 3])
   expect([...array]).toEqual([1, 2, 3])
@@ -29,7 +29,7 @@ test('is as good as any array', () => {
   expect(array.toSorted((a, b) => b - a)).toEqual([3, 2, 1])
 })
 
-test('can be changed like any array, also before it was looked into', () => {
+test('can be modified, also before its first read', () => {
   const change: readonly (readonly [(array: number[]) => unknown, readonly number[]])[] = [
     [(array) => array.push(4), [1, 2, 3, 4]],
     [(array) => array.sort((a, b) => b - a), [3, 2, 1]],

@@ -10,7 +10,7 @@ const [A, B, C, D] = ['a', 'b', 'c', 'd'].map((name) => uniqueId(name)) as [
 ]
 
 describe('a version', () => {
-  it('of the own history is reached by number', () => {
+  it('of the current lineage is reached by index', () => {
     const history = new LineageGraph()
     history.entered(A)
     const here = { lineage: A, index: 5 }
@@ -38,7 +38,7 @@ describe('a version', () => {
     expect(history.compare({ lineage: A, index: 7 }, { lineage: C, index: 6 })).toBe('ahead')
   })
 
-  it('of a history that has lost never comes; of one never heard of it may', () => {
+  it('of a lineage that has lost is never reached; one of an unknown lineage may be', () => {
     const history = new LineageGraph()
     history.entered(A)
     history.entered(B, A, 10)
@@ -50,7 +50,7 @@ describe('a version', () => {
     expect(history.compare({ lineage: B, index: 1 }, { lineage: undefined, index: 0 })).toBe('ahead')
   })
 
-  it('is judged by the newest lineages only', () => {
+  it('is checked against the newest lineages only', () => {
     const history = new LineageGraph()
     history.entered(A)
     for (let i = 0; i < 1_024; i++) history.entered(uniqueId(`later ${i}`))

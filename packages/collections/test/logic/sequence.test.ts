@@ -39,13 +39,13 @@ test('appended together, elements are where they would be one by one', () => {
   }
 })
 
-test('put in at the front, it is as good as at the back', () => {
+test('prepending works as well as appending', () => {
   let sequence = new Sequence<number>()
   for (let i = 3000; i-- > 0;) sequence = sequence.insert(0, i)
   expect([...sequence]).toEqual(upTo(3000))
 })
 
-test('any change, anywhere, is what an array makes of it, and nothing older changes', () => {
+test('every change matches that of an array, and older versions stay unchanged', () => {
   const change = fc.tuple(fc.constantFrom('insert', 'insert', 'remove', 'with', 'take', 'drain', 'append'), fc.nat(), fc.integer())
   fc.assert(
     fc.property(fc.integer({ min: 0, max: 3000 }), fc.array(change, { maxLength: 200, size: 'max' }), (length, changes) => {
@@ -70,7 +70,7 @@ test('any change, anywhere, is what an array makes of it, and nothing older chan
             sequence = sequence.with(at, value)
             array[at] = value
           } else {
-            // A run, so that whole nodes become empty and others join.
+            // Remove a whole run, so that some nodes become empty and others merge.
             for (let n = kind === 'drain' ? Math.min(70, array.length - at) : 1; n > 0; n--) {
               sequence = sequence.remove(at)
               array.splice(at, 1)

@@ -2,7 +2,7 @@ import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { SortedTree } from '../../src/logic/structures/sorted-tree.ts'
 
-/** Texts of bytes with beginnings in common, some of them a part of others, and some of zeros: what heads are made for, and what could mislead them. */
+/** Key prefixes that test the heads: some overlap, some are prefixes of others, and some contain zeros. */
 const PREFIXES = ['', 'account:', 'account:0000', 'account:\0', 'b', '\0n@\x8f', '\xff\xff\xff\xff\xff']
 const ALPHABET = ['\0', '0', '1', '2', '9', 'a', '\x7f', '\x80', '\xff']
 
@@ -17,7 +17,7 @@ function check(tree: SortedTree<number>, twin: ReadonlyMap<string, number>): voi
   expect([tree.first(), tree.last()]).toEqual([keys[0], keys.at(-1)].map((key) => (key === undefined ? undefined : twin.get(key))))
 }
 
-/** Numbers of a sequence that looks random, the same for each seed. */
+/** Returns a seeded generator of pseudo-random numbers. */
 function numbers(seed: number): (below: number) => number {
   let state = seed
   return (below) => {
@@ -26,7 +26,7 @@ function numbers(seed: number): (below: number) => number {
   }
 }
 
-test('a tree is as a sorted Map, and its clones stay as they were', () => {
+test('a tree behaves like a sorted Map, and its clones stay unchanged', () => {
   fc.assert(
     fc.property(fc.nat(), fc.integer({ min: 1, max: 4 }), (seed, length) => {
       const next = numbers(seed)
@@ -61,7 +61,7 @@ test('a tree is as a sorted Map, and its clones stay as they were', () => {
   )
 })
 
-test('what is added in order, or the other way round, is found', () => {
+test('keys added in ascending or descending order are found', () => {
   for (const step of [1, -1]) {
     const tree = new SortedTree<undefined>()
     const all = Array.from({ length: 10_000 }, (_, n) => String(n).padStart(9, '0'))

@@ -2,14 +2,14 @@ import { expect } from 'vitest'
 import type { CellState, MapState, PriorityQueueState, SetState, VecState } from '../../src/machines/index.ts'
 import { textOf } from './kit.ts'
 
-/** No two of them are equal by value, but `{ a, b }` and `{ b, a }`. */
+/** Keys that all differ by value, except `{ a, b }` and `{ b, a }`. */
 export const KEYS: readonly unknown[] = [
   'a', 'b', 'ab', '', 'ü', '水', '\ud83d\ude00', '\0', 0, 1, -1, 1.5, 1e300, Infinity, 2 ** 53, 0n, 1n, -1n, 2n ** 80n, null, true, false, {}, { a: 1, b: 2 },
   { b: 2, a: 1 }, { a: { b: [1] } }, [], [1], ['1'], new Uint8Array(), new Uint8Array([255, 0]), new Int16Array([1]), new Date(0), new Date(1), new Set([1, 'x']),
   new Map<unknown, unknown>([[{ k: 1 }, 2], ['y', new Date(3)]]),
 ] // prettier-ignore
 
-/** Maps and sets in any order. */
+/** Returns a state as text, ignoring the order of Maps and Sets. */
 export function shown(view: unknown, kind?: string): string {
   const isOrdered = kind === undefined ? Array.isArray(view) : kind !== 'map' && kind !== 'set'
   if (typeof view !== 'object' || view === null || !(Symbol.iterator in view) || ArrayBuffer.isView(view)) return textOf(view)
@@ -18,7 +18,7 @@ export function shown(view: unknown, kind?: string): string {
   return (isOrdered ? all : all.toSorted()).join('\n')
 }
 
-// Reads must say what the contents of the twin say.
+// Each check compares the reads of a state with the contents of its twin.
 
 export function checkMap(state: MapState<unknown, unknown>, contents: [unknown, unknown][]): void {
   const expected = new Map(contents.map(([k, v]) => [textOf(k), v]))

@@ -17,7 +17,7 @@ const machines: Readonly<Record<string, () => CollectionMachine<unknown>>> = {
   once: () => onceMachine({ id }),
   queue: () => priorityQueueMachine({ id, capacity: 3 }),
 }
-/** Whose schemas take nothing that comes. */
+/** Machines whose schemas reject every value. */
 const STRICT: Readonly<Record<string, () => CollectionMachine<unknown>>> = {
   map: () => mapMachine({ id }, { key: z.never(), value: z.never() }),
   'map of numbers': () => mapMachine({ id }, { key: z.never(), value: z.never() }),
@@ -61,8 +61,8 @@ describe.each(Object.keys(machines))('%s', (kind) => {
   const create = machines[kind] as () => CollectionMachine<unknown>
 
   /**
-   * What is not refused must be a command like any other: it has a result, and the state after it goes through a snapshot. What comes of it
-   * is the same whatever the schemas.
+   * Applies arbitrary bytes. Unless they are refused, they must have a result and leave a state that survives a
+   * snapshot. The outcome must not depend on the schemas.
    */
   function deliver(bytes: Uint8Array): void {
     const [replica, strict] = [new Replica(create()), new Replica((STRICT[kind] as () => CollectionMachine<unknown>)())]
@@ -83,12 +83,12 @@ describe.each(Object.keys(machines))('%s', (kind) => {
     expect(other.dropped).toBe(0)
   }
 
-  test('what is no command is refused and changes nothing, whatever the bytes', () => {
+  test('arbitrary bytes that are not a command are refused and change nothing', () => {
     fc.assert(fc.property(fc.uint8Array({ maxLength: 30 }), deliver), { numRuns: 300 })
     fc.assert(fc.property(fc.constantFrom(...METHODS), fc.array(data, { maxLength: 4 }), (method, args) => deliver(canonical([method, ...args]))), { numRuns: 300 }) // prettier-ignore
   })
 
-  test('a command with a byte changed is refused, or is another one', () => {
+  test('a command with one byte changed is refused, or is another valid command', () => {
     const bytes = new Replica(create()).encode(...(FIRST[kind] as [string]))
     for (let i = 0; i < bytes.length; i++) {
       for (const change of [1, 0x20, 0x80, 0xff]) deliver(bytes.with(i, (bytes[i] as number) ^ change))
@@ -96,7 +96,7 @@ describe.each(Object.keys(machines))('%s', (kind) => {
     }
   })
 
-  test('items that are none are left out and counted, and the others are there', () => {
+  test('malformed snapshot items are left out and counted, and the rest are kept', () => {
     const replica = new Replica(create())
     const junk = [[0xff], [0x7a, 1], [0x6e], [0x63, 0xff]].map((key) => [Uint8Array.from(key), Uint8Array.of(0xff)] as const)
     replica.install(junk)
@@ -118,7 +118,7 @@ describe.each(Object.keys(machines))('%s', (kind) => {
   )
 })
 
-test('what cannot be stored is named with its argument and path', () => {
+test('the error for a value that cannot be stored names its argument and path', () => {
   const map = new Replica(mapMachine({ id }))
   const refused = (message: string): Error => expect.objectContaining({ code: 'ERR_INVALID_DATUM', message }) as Error
   expect(() => map.encode('insert', 'a', { total: Promise.resolve(1) })).toThrow(refused('cannot be stored: value.total is a Promise'))
@@ -141,7 +141,7 @@ test('keys and values may be objects of a class or of another realm', () => {
   expect([vec.state.indexOf(foreign), vec.state.includes(new Point())]).toEqual([0, true])
 })
 
-test('NaN is no key, no element and no priority, but a value', () => {
+test('NaN can be a value, but not a key, an element or a priority', () => {
   const refused = expect.objectContaining({ code: 'ERR_INVALID_DATUM' }) as Error
   expect(() => new Replica(mapMachine({ id })).encode('insert', NaN, 1)).toThrow(refused)
   expect(() => new Replica(setMachine({ id })).encode('extend', [1, NaN])).toThrow(refused)
@@ -152,7 +152,7 @@ test('NaN is no key, no element and no priority, but a value', () => {
   expect(cell.write('compareExchange', NaN, 1)).toBe(true)
 })
 
-test('reads of what cannot be a key answer that it is not there', () => {
+test('reading an invalid key finds nothing', () => {
   const map = mapMachine({ id }).state
   expect([map.get(NaN), map.has(() => 1), map.get(undefined), map.has('\ud800')]).toEqual([undefined, false, undefined, false])
 })
@@ -160,7 +160,7 @@ test('reads of what cannot be a key answer that it is not there', () => {
 describe('schemas', () => {
   const types = { key: z.string().max(3), value: z.object({ n: z.number() }) }
 
-  test('what does not fit is refused before it is sent, with the value', () => {
+  test('a value that does not fit is refused before it is sent, and the error carries it', () => {
     const replica = new Replica(mapMachine<string, { n: number }>({ id }, types))
     expect(() => replica.encode('insert', 'a', { n: '1' })).toThrow(
       expect.objectContaining({ code: 'ERR_INVALID_DATUM', datum: { n: '1' } }) as Error,
@@ -175,13 +175,13 @@ describe('schemas', () => {
     expect(() => replica.encode('compareExchange', 'a', undefined, 5)).toThrow(expect.objectContaining({ datum: 5 }) as Error)
   })
 
-  test('what the schema makes of a value is what is sent', () => {
+  test('the output of the schema is sent', () => {
     const replica = new Replica(mapMachine({ id }, { value: z.object({ n: z.number(), m: z.number().default(7) }) }))
     replica.write('insert', 'a', { n: 1, more: true })
     expect(replica.state.get('a')).toEqual({ n: 1, m: 7 })
   })
 
-  test('what is refused is refused with any schema, and the batch is whole or not at all', () => {
+  test('a refusal does not depend on the schema, and a batch is atomic', () => {
     const [loose, strict] = [new Replica(mapMachine({ id })), new Replica(mapMachine<string, { n: number }>({ id }, types))]
     for (const replica of [loose, strict]) replica.deliver(loose.encode('insert', 'a', { n: 1 }))
     const bytes = canonical(['extend', [['b', { n: 2 }], [NaN, { n: 3 }]]]) // prettier-ignore
@@ -191,14 +191,14 @@ describe('schemas', () => {
     expect([strict.writes.length, strict.misfits.length]).toEqual([1, 0])
   })
 
-  test('what fits but has more in it is held as it came, as by every other member', () => {
+  test('a value with extra fields is stored unchanged, as on every other member', () => {
     const [loose, strict] = [new Replica(mapMachine({ id })), new Replica(mapMachine({ id }, types))]
     const bytes = loose.encode('insert', 'a', { n: 1, more: true })
     for (const replica of [loose, strict]) replica.deliver(bytes)
     expect(hexOf(strict.items())).toEqual(hexOf(loose.items()))
   })
 
-  test('one that answers with a promise is a mistake in the program', () => {
+  test('an asynchronous schema is a programming error', () => {
     const replica = new Replica(
       setMachine(
         { id },
@@ -209,7 +209,7 @@ describe('schemas', () => {
   })
 })
 
-describe('codecs of one’s own', () => {
+describe('custom codecs', () => {
   class Point {
     readonly x: number
     readonly y: number
@@ -248,7 +248,7 @@ describe('codecs of one’s own', () => {
     expect(queue.write('popMin')).toEqual(['a', is(2, 2), is(2, 2)])
   })
 
-  test('what they do not take is refused by the writer, and by every member', () => {
+  test('a value that they reject is refused by the writer and by every member', () => {
     const map = new Replica(mapMachine({ id }, { value: points }))
     expect(() => map.encode('insert', 'a', null)).toThrow(expect.objectContaining({ code: 'ERR_INVALID_DATUM', datum: null }) as Error)
     const loose = new Replica(mapMachine({ id }))
@@ -258,7 +258,7 @@ describe('codecs of one’s own', () => {
     expect(map.state.size).toBe(0)
   })
 
-  test('one that writes the same value in more than one way is found out by the writer', () => {
+  test('the writer detects a codec that encodes one value in several ways', () => {
     let calls = 0
     const careless: Codec<number> = { encode: (n) => Uint8Array.of(n, calls++), decode: ([n]) => n as number }
     const set = new Replica(setMachine({ id }, careless))

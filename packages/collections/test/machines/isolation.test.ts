@@ -4,7 +4,7 @@ import { cellMachine, mapMachine, onceMachine, priorityQueueMachine, setMachine,
 import type { CellState, CollectionMachine, MapState, PriorityQueueState, SetState, VecState } from '../../src/machines/index.ts'
 import { hexOf, id, Replica, textOf } from './kit.ts'
 
-/** One of each kind of container. */
+/** Returns a value with every kind of container. */
 const sample = (): unknown => ({
   names: ['zoe', 'ann'],
   at: new Date(5),
@@ -15,7 +15,7 @@ const sample = (): unknown => ({
   deep: [{ list: [1] }],
 })
 
-/** Changes everything that can be changed in a value, from the inside out. */
+/** Modifies every mutable part of a value, innermost first. */
 function spoil(value: unknown): void {
   if (typeof value !== 'object' || value === null) return
   if (value instanceof Date) return void value.setTime(0)
@@ -29,13 +29,13 @@ function spoil(value: unknown): void {
   else Object.assign(value, { spoilt: true })
 }
 
-/** JSON as bytes, which it gives out as they are kept, and takes as they are given. */
+/** A codec that shares its bytes with the value in both directions. */
 const boxes: Codec<{ bytes: Uint8Array }> = { encode: ({ bytes }) => bytes, decode: (bytes) => ({ bytes }) }
 
 interface Case {
   readonly create: () => CollectionMachine<unknown>
   readonly write: readonly [string, ...unknown[]]
-  /** Every way to read it. */
+  /** All methods of reading the state. */
   readonly reads: Readonly<Record<string, (state: never) => unknown>>
 }
 
@@ -94,7 +94,7 @@ function casesOf(type: Codec<never> | undefined, value: unknown): Readonly<Recor
 describe.each<[string, Codec<never> | undefined, () => unknown]>([
   ['plain data', undefined, sample],
   ['a codec of one’s own', boxes as never, () => ({ bytes: Uint8Array.of(1, 2) })],
-])('what is read may be changed: %s', (_, type, value) => {
+])('a reader may modify the values that it gets: %s', (_, type, value) => {
   test.each(Object.keys(casesOf(type, value())))('of a %s', (kind) => {
     const { create, write, reads } = casesOf(type, value())[kind] as Case
     const replica = new Replica(create())
@@ -108,7 +108,7 @@ describe.each<[string, Codec<never> | undefined, () => unknown]>([
     }
   })
 
-  test('each reader of a change has its own', () => {
+  test('each reader of a change gets its own copy', () => {
     const machine = mapMachine({ id }, { value: type })
     const told: (() => unknown)[] = []
     const replica = new Replica(machine)
@@ -139,7 +139,7 @@ test('a member that has changed what it read compares as the others do', () => {
   expect(hexOf(one.items())).toEqual(hexOf(other.items()))
 })
 
-test('a schema that writes into what it is asked about changes no state', () => {
+test('a schema that modifies its input changes no state', () => {
   const defaults = {
     '~standard': {
       version: 1 as const,

@@ -5,7 +5,7 @@ import type { AppliedWrite, CollectionMachine, CollectionCommand, WriteOutcome, 
 
 export const id = uniqueId('machines')
 
-/** A machine behind its codecs, as a member has it. */
+/** Drives a machine through its codecs, as a member does. */
 export class Replica<State> {
   readonly machine: CollectionMachine<State>
   readonly writes: AppliedWrite[] = []
@@ -44,7 +44,7 @@ export class Replica<State> {
     return outcomeOf(reply.decode(reply.encode(this.machine.apply(this.codecs.command.decode(bytes), context))))
   }
 
-  /** Writes, and answers the result. */
+  /** Applies a write and returns its result. */
   write(method: string, ...args: readonly unknown[]): unknown {
     const reply = this.deliver(this.encode(method, ...args))
     if ('refused' in reply) throw new Error(`refused: ${reply.refused}`)
@@ -62,12 +62,12 @@ export class Replica<State> {
   }
 }
 
-/** Items as text that can be compared. */
+/** Returns snapshot items as comparable text. */
 export function hexOf(items: readonly SnapshotItem[]): string[] {
   return items.map((item) => item.map((bytes) => Buffer.from(bytes).toString('hex')).join(' '))
 }
 
-/** A value's own text: the same for what is equal by value, different for anything else. Made without anything of ours. */
+/** Returns a text that is equal exactly for values that are equal by value. It uses no code of Mosaik. */
 export function textOf(value: unknown): string {
   if (value instanceof Date) return `date ${value.getTime()}`
   if (ArrayBuffer.isView(value)) return `${value.constructor.name} ${[...(value as Uint8Array)].join(',')}`

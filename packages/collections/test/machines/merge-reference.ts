@@ -5,7 +5,7 @@ import { createHash } from 'node:crypto'
 export type Kind = 'map' | 'set' | 'vec' | 'cell' | 'once' | 'queue'
 
 export interface Entry {
-  /** In a Vec, the stamp and the offset. */
+  /** The entry's key. In a Vec, its stamp and offset. */
   readonly key: string
   readonly value: number
   readonly priority?: number | undefined
@@ -38,7 +38,7 @@ function contentStamp(key: Buffer, value: number[]): string {
 }
 
 export class Reference {
-  /** In the order in which the collection iterates. */
+  /** The entries, in the order in which the collection iterates. */
   entries: Entry[] = []
   covered: Set<string> = new Set()
   readonly kind: Kind
@@ -78,7 +78,7 @@ export class Reference {
     })
   }
 
-  /** Returns the other state, marked with what this one holds. */
+  /** Returns the other state, with the entries that this one holds marked as abridged. */
   abridge(other: Reference): Reference {
     const entries = other.entries.map((entry) => {
       const own = this.get(entry.key)

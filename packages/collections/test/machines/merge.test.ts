@@ -54,7 +54,7 @@ function reported(kind: Kind, { kept, lost }: Displacement): unknown {
   return { key: lost.key || undefined, kept: valueOf(kept), value: valueOf(lost) }
 }
 
-/** A lineage three times: a member that applied every command, one that installs snapshots, and the reference. */
+/** One lineage in three forms: a member that applies every command, one that installs snapshots, and the reference. */
 class Lineage {
   readonly member: Stamped
   readonly reference: Reference
@@ -78,7 +78,7 @@ class Lineage {
     for (const stamps of [this.member.coverage.stamps, this.installed.coverage.stamps, this.reference.covered]) stamps.delete(stamp)
   }
 
-  /** Returns a function that merges what the other lineage holds now. */
+  /** Returns a function that merges the other lineage's current state. */
   receive(other: Lineage, isAbridged: boolean): () => void {
     const whole = other.member.contribution()
     const incoming = isAbridged ? this.reference.abridge(other.reference) : other.reference.copy()

@@ -6,13 +6,13 @@ import { cellMachine, mapMachine, onceMachine, priorityQueueMachine, setMachine,
 import type { CollectionMachine } from '../../src/machines/index.ts'
 import { hexOf, id, Replica } from './kit.ts'
 
-/** A machine without types and one with them; writes of which some fit the types; what does not, in the order in which it is told. */
+/** A machine without and with types, some writes, and the misfits that they cause, in the order of their reports. */
 interface Case {
   readonly loose: () => CollectionMachine<unknown>
   readonly strict: () => CollectionMachine<unknown>
   readonly writes: readonly (readonly [string, ...unknown[]])[]
   readonly told: readonly string[]
-  /** Of the state after the writes. */
+  /** The snapshot items after the writes. */
   readonly items: readonly string[]
 }
 
@@ -82,7 +82,7 @@ const cases: Readonly<Record<string, Case>> = {
   },
 }
 
-test.each(Object.keys(cases))('a %s holds and answers the same with a schema that refuses what comes, and says so', (kind) => {
+test.each(Object.keys(cases))('a %s has the same state and replies with a schema that rejects its values, and reports them', (kind) => {
   const { loose, strict, writes, told, items } = cases[kind] as Case
   const [writer, other] = [new Replica(loose()), new Replica(strict())]
   for (const [method, ...args] of writes) {
@@ -102,7 +102,7 @@ test.each(Object.keys(cases))('a %s holds and answers the same with a schema tha
   expect(late.misfits.map(({ part }) => part).toSorted()).toEqual([...items].toSorted())
 })
 
-test('a schema that throws, or answers with a promise, is a misfit like any other', () => {
+test('a schema that throws or is asynchronous counts as a misfit', () => {
   const asynchronous = z.number().refine(async () => true)
   const throwing = z.number().refine(() => {
     throw new Error('broken')
@@ -114,7 +114,7 @@ test('a schema that throws, or answers with a promise, is a misfit like any othe
   }
 })
 
-test('no schema is asked about what is refused', () => {
+test('a refused command is not checked against the schema', () => {
   const writer = new Replica(mapMachine({ id }))
   const strict = new Replica(mapMachine({ id }, { key: z.string(), value: z.string() }))
   expect(strict.deliver(writer.encode('insert', 'a', 1).slice(0, -1))).toHaveProperty('refused')
@@ -127,7 +127,7 @@ test('a schema that does not take its own output reports no misfit for it', () =
   expect([replica.state.get('a'), replica.misfits]).toEqual([4, []])
 })
 
-test('what a codec throws is in no reply', () => {
+test('the error of a codec never enters a reply', () => {
   let calls = 0
   const codec = {
     encode: (each: number) => Uint8Array.of(each),
@@ -140,7 +140,7 @@ test('what a codec throws is in no reply', () => {
   expect(replica.deliver(bytes)).toEqual(replica.deliver(bytes))
 })
 
-test('a value as deep as may be travels in every answer, and a deeper one is refused on both sides', () => {
+test('a value of the greatest depth fits in every reply, and a deeper one is refused on both sides', () => {
   const queue = new Replica(priorityQueueMachine({ id }))
   let deep: CanonicalValue = 1
   for (let depth = 0; depth < 30; depth++) {

@@ -22,7 +22,7 @@ test.each<[string, () => Replica<unknown>, (state: never) => Iterable<unknown>]>
   ['a vec', vec, (state: Iterable<string>) => state],
   ['a queue, ascending', queue, (state: Iterable<unknown>) => state],
   ['a queue, descending', queue, (state: { descending(): Iterable<unknown> }) => state.descending()],
-])('iterators over %s go over the state of their call', (_, create, iterate) => {
+])('iterators over %s see the state at their creation', (_, create, iterate) => {
   const replica = create()
   const expected = [...iterate(replica.state as never)]
   const untouched = iterate(replica.state as never)[Symbol.iterator]()
@@ -35,7 +35,7 @@ test.each<[string, () => Replica<unknown>, (state: never) => Iterable<unknown>]>
   expect([...iterate(replica.state as never)]).toEqual([])
 })
 
-test('who observes is told after the state has changed, and of what it was told no more when it leaves', () => {
+test('an observer is called after the state has changed, and not after it is removed', () => {
   const machine = mapMachine<string, number>({ id })
   const replica = new Replica(machine)
   const seen: unknown[] = []
@@ -65,7 +65,7 @@ test.each<[string, () => CollectionMachine<unknown>, readonly [string, ...unknow
   ['vec', () => vecMachine({ id }), ['pushBack', 1], (state: { readonly length: number }) => state.length],
   ['cell', () => cellMachine({ id }), ['write', 1], (state: { get(): unknown }) => state.get()],
   ['queue', () => priorityQueueMachine({ id }), ['insert', 1, 1, 1], (state: { readonly size: number }) => state.size],
-])('a %s that is installed is there when its observer is told', (_, create, write, read) => {
+])('the new state of a %s is installed before its observer is called', (_, create, write, read) => {
   const source = new Replica(create())
   source.write(...write)
   const machine = create()
@@ -77,7 +77,7 @@ test.each<[string, () => CollectionMachine<unknown>, readonly [string, ...unknow
   expect(seen).toEqual([read(source.state as never)])
 })
 
-test('a write is told with its arguments by name', () => {
+test('a write is reported with its arguments by name', () => {
   const told = (machine: CollectionMachine<unknown>, method: string, ...args: readonly unknown[]): unknown => {
     const replica = new Replica(machine)
     replica.write(method, ...args)

@@ -27,7 +27,7 @@ interface Case {
   readonly types: readonly [Type, Type]
   /** Two inputs for the first schema, and one for the second. */
   readonly inputs: readonly [unknown, unknown, unknown]
-  /** What the reader gets for the first input. */
+  /** The value that the reader gets for the first input. */
   readonly read: unknown
 }
 

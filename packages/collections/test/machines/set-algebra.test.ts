@@ -4,7 +4,7 @@ import { setMachine } from '../../src/machines/index.ts'
 import type { SetState } from '../../src/machines/index.ts'
 import { id, Replica, textOf } from './kit.ts'
 
-// Not equal to another as objects, but by value.
+// Each call creates a new object, so elements are equal only by value.
 const element = fc.constantFrom<(() => unknown)[]>(() => 1, () => 1n, () => 'a', () => ({ a: 1 }), () => [1, { b: 2 }], () => new Uint8Array([1]), () => new Date(5), () => null) // prettier-ignore
 const elements = fc.array(element, { maxLength: 8 }).map((makers) => makers.map((make) => make()))
 const texts = (values: Iterable<unknown>): Set<string> => new Set(Array.from(values, textOf))
@@ -31,7 +31,7 @@ test('the methods of sets compare by value, and give each value once', () => {
   )
 })
 
-test('what can be no element is in another set nevertheless', () => {
+test('the other set may hold values that cannot be elements', () => {
   const strange = Symbol('strange')
   const set = setOf([1, { a: 1 }])
   expect(set.union(new Set([strange, { a: 1 }]))).toEqual(new Set([1, { a: 1 }, strange]))

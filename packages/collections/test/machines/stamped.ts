@@ -3,7 +3,7 @@ import type { Displaced } from '../../src/index.ts'
 import type { CollectionMachine } from '../../src/machines/index.ts'
 import { hexOf, Replica } from './kit.ts'
 
-/** A coverage that forgets nothing by itself. Stamps are written as `session:number`. */
+/** A coverage without a size limit. Stamps are written as `session:number`. */
 export class SetCoverage implements Coverage {
   readonly stamps: Set<string>
   /** Arguments of every `add`. */
@@ -40,7 +40,7 @@ export class Stamped<State = unknown> {
   readonly replica: Replica<State>
   readonly machine: CollectionMachine<State>
   coverage: SetCoverage = new SetCoverage()
-  /** What the last snapshot or merge reported. */
+  /** The report of the last snapshot or merge. */
   report: { readonly dropped: number; readonly displaced: Displaced[] } | undefined
   readonly misfits: string[] = []
   readonly #create: () => CollectionMachine<State>
@@ -66,7 +66,7 @@ export class Stamped<State = unknown> {
     return this.coverage.calls.splice(0)
   }
 
-  /** Another member, which has installed a snapshot of this one. */
+  /** Returns a new member that has installed a snapshot of this one. */
   fork(): Stamped<State> {
     const other = new Stamped(this.#create)
     const receiver = other.machine.merging.receiver([...this.machine.merging.stamps().items()])

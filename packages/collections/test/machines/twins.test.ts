@@ -17,11 +17,11 @@ interface Subject<State> {
   readonly machine: () => CollectionMachine<State>
   readonly twin: () => Twin
   readonly methods: Readonly<Record<string, readonly Arg[]>>
-  /** Reads must say what the twin's contents say. */
+  /** Compares the reads of a state with the twin's contents. */
   readonly check: (state: State, contents: never) => void
 }
 
-// Mostly the same few, so that writes meet.
+// Mostly the same few keys, so that writes collide.
 const key = fc.oneof({ weight: 2, arbitrary: fc.constantFrom(...KEYS.slice(0, 3)) }, fc.constantFrom(...KEYS))
 const value = fc.oneof({ weight: 3, arbitrary: fc.constantFrom(0, 1) }, fc.constantFrom(...KEYS, NaN, -Infinity))
 const some = (arg: Arg): fc.Arbitrary<unknown[]> => fc.array(arg, { maxLength: 40, size: 'medium' })
@@ -29,7 +29,7 @@ const maybe = (arg: Arg): Arg => fc.option(arg, { nil: undefined })
 const index = fc.integer({ min: -2, max: 60 })
 const name = fc.constantFrom('a', 'b', 'ab', '', 'ü', '\0', 'a\0', 'x1', 'x2', 'x3')
 
-/** Plays a history on a twin, on a machine, and on others that get its snapshots on the way. */
+/** Runs the steps on a twin, on a machine, and on further machines that install its snapshots along the way. */
 function play<State>({ machine, twin, check }: Subject<State>, steps: readonly Step[]): void {
   const expected = twin()
   let live = new Replica(machine())
@@ -60,7 +60,10 @@ function play<State>({ machine, twin, check }: Subject<State>, steps: readonly S
   expect(hexOf(live.items())).toEqual(hexOf(replayed.items()))
 }
 
-/** The items of a state, the second part of them by key from another machine that has just been given it. */
+/**
+ * Returns a state's snapshot items, reading the second part by key from another machine that has just installed the
+ * state.
+ */
 function interrupted<State>(live: Replica<State>, other: Replica<State>, after: number): ReturnType<Replica<State>['items']> {
   const all = live.items()
   const last = all[after - 1]?.[0]

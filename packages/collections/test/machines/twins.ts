@@ -1,10 +1,10 @@
 import { textOf } from './kit.ts'
 
-/** The same collection as anyone would write it down, without any thought of speed. */
+/** A naive reference implementation of a collection. */
 export interface Twin {
-  /** Answers the result. */
+  /** Applies a write and returns its result. */
   write(method: string, ...args: readonly never[]): unknown
-  /** All that is there. */
+  /** Returns the whole state. */
   contents(): unknown
 }
 
@@ -113,7 +113,7 @@ export function onceTwin(): Twin {
 type Entry = readonly [priority: number | bigint | string, key: string, value: unknown]
 type Range = { from?: Entry[0]; to?: Entry[0]; fromExclusive?: boolean; toInclusive?: boolean }
 
-/** Of priorities of one type, and text as keys. */
+/** The twin of a queue whose priorities have one type and whose keys are text. */
 export function queueTwin(capacity: number = Number.POSITIVE_INFINITY): Twin {
   let all: Entry[] = []
   const compare = (a: unknown, b: unknown): number => {

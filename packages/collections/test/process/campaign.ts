@@ -1,6 +1,6 @@
 /**
- * The long run: kills members of durable collections every five seconds while all write. Prints tables of the results. Exit code 1:
- * something was lost, applied twice, or did not go on.
+ * The long kill test: kills members of durable collections every five seconds while all write. Prints tables of the results. Exit code 1:
+ * a write was lost or applied twice, or a collection made no progress.
  *
  * `node --conditions=@mosaik/source packages/collections/test/process/campaign.ts [--seconds 600] [--seed 1] [--transport tls|quic] [--in-memory 0] [--lanes 4] [--verbose]`
  */
@@ -21,7 +21,7 @@ const { values } = parseArgs({
 })
 const MIB = 1_024 * 1_024
 
-/** Median, longest, and how many. */
+/** Formats the median, the maximum and the number of samples. */
 function spread(times: readonly number[]): string {
   const [median, longest] = [times[(times.length - 1) >> 1], times.at(-1)]
   return median === undefined || longest === undefined ? 'none' : `${inSeconds(median)}, ${inSeconds(longest)} (${times.length})`

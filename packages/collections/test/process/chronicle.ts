@@ -7,16 +7,16 @@ import type { MemberProcess, MemberTold, Told } from './processes.ts'
 
 export type StatesTold = Told & { readonly type: 'states' }
 
-/** All that members and the witness have told. */
+/** Collects the reports of the members and the witness. */
 export class Chronicle {
   readonly ledgers: ReadonlyMap<Kind, Ledger> = new Map(KINDS.map((kind) => [kind, new Ledger(subjects[kind])]))
   readonly outages = new Outages()
-  /** As the witness knows them. */
+  /** Each collection's leader, as the witness reports it. */
   readonly leaders = new Map<Kind, string | null>()
   readonly members = new Map<Kind, readonly MemberTold[]>()
-  /** The last that each has told. */
+  /** The latest state that each process has reported. */
   readonly states = new Map<Home, StatesTold>()
-  /** Histories that were founded, or went on from another one. */
+  /** Number of lineages that were bootstrapped or forked. */
   lineages = 0
   failure: string | undefined
 
@@ -50,7 +50,7 @@ export class Chronicle {
     }
   }
 
-  /** This life has ended. */
+  /** Records that a process has ended. */
   gone(name: string): void {
     for (const ledger of this.ledgers.values()) ledger.gone(name)
     this.outages.gone(name)
@@ -65,7 +65,7 @@ export class Chronicle {
   }
 }
 
-/** What was undefined has become null on the way. */
+/** Restores the undefined arguments that JSON has turned into null. */
 function revived([method, ...args]: Write): Write {
   return [method, ...args.map((arg) => arg ?? undefined)]
 }

@@ -7,18 +7,18 @@ import type { Kind } from './kinds.ts'
 import { MemberProcess } from './processes.ts'
 import type { Told } from './processes.ts'
 
-/** A place for a member: its lives come one after the other. */
+/** One member across its restarts, each of which is a new process. */
 export interface Home {
   readonly label: string
   readonly isWitness: boolean
-  /** Its logs die with it. */
+  /** Whether a kill loses the member's logs. */
   readonly isInMemory: boolean
   readonly reads: readonly Kind[]
-  /** Counts identities: another one has another directory, too. */
+  /** Number of the current identity. Each identity has its own key and directory. */
   identity: number
   lives: number
   process: MemberProcess | undefined
-  /** Of the present life, as far as it has told. */
+  /** Peer id of the current process, once it has reported one. */
   id: string | undefined
   address: string | undefined
   isOnline: boolean
@@ -27,20 +27,23 @@ export interface Home {
 
 export interface CrewOptions {
   readonly members: number
-  /** The last so many keep their logs in memory. */
+  /** Number of members, counted from the last, that keep their logs in memory. */
   readonly inMemory: number
-  /** By member: what it only reads. */
+  /** For each member, the collections that it opens as a reader. */
   readonly reads: readonly (readonly Kind[])[]
   readonly lanes: number
   /** Address that members listen at. */
   readonly listen: string
   readonly timeout: string
   readonly hear: (home: Home, process: MemberProcess, told: Told) => void
-  /** `how` is undefined when it was killed from here. */
+  /** Called when a process ends. `how` is undefined if the test killed it. */
   readonly ended: (process: MemberProcess, how: string | undefined) => void
 }
 
-/** Members on loopback, and a witness, which reads everything and is never harmed. Ends what it has started. */
+/**
+ * Runs the members on loopback, and a witness that reads everything and is never killed. Disposing it ends all its
+ * processes.
+ */
 export class Crew implements AsyncDisposable {
   readonly members: readonly Home[]
   readonly witness: Home
@@ -67,7 +70,7 @@ export class Crew implements AsyncDisposable {
     return [this.witness, ...this.members]
   }
 
-  /** Those that have been started and not killed; some may stand still. */
+  /** The members that were started and not killed, including paused ones. */
   get running(): readonly Home[] {
     return this.members.filter(({ process }) => process?.isKilled === false)
   }
@@ -101,13 +104,13 @@ export class Crew implements AsyncDisposable {
     return process
   }
 
-  /** Its next life is another peer, with an empty disk. Of a killed one. */
+  /** Gives a killed member a new identity and an empty disk for its next start. */
   async wipe(home: Home): Promise<void> {
     await rm(join(this.#root, `${home.label}-${home.identity}`), { recursive: true, force: true })
     home.identity++
   }
 
-  /** Resolves when all that it said has been heard. */
+  /** Kills a member, and resolves when all its output has been read. */
   async kill(home: Home): Promise<void> {
     home.isOnline = false
     await home.process?.kill()

@@ -6,19 +6,19 @@ import type { Cause } from './outages.ts'
 import type { MemberTold } from './processes.ts'
 import type { Chronicle } from './chronicle.ts'
 
-/** Voters of which one may lose its log for good: the others are a majority. */
+/** Least number of voters for which one may lose its log permanently, since the others are still a majority. */
 const ENOUGH_VOTERS = 3
 
 export interface Harm {
   kills: number
   processes: number
-  /** Those that were to hit the leader of a collection. */
+  /** Number of kills that were aimed at a collection's leader. */
   leaders: number
-  /** A process stood still for a while. */
+  /** Number of times that a process was paused. */
   stops: number
-  /** Killed ones that came back with an empty disk, as another peer. */
+  /** Number of killed members that returned as a new peer with an empty disk. */
   wipes: number
-  /** Killed ones that came back without the logs that were in memory. */
+  /** Number of killed members that lost their in-memory logs. */
   forgotten: number
 }
 
@@ -26,19 +26,19 @@ export interface HarmOptions {
   readonly crew: Crew
   readonly chronicle: Chronicle
   readonly below: (end: number) => number
-  /** Longest wait of a dead member before it is started again, ms. */
+  /** Longest time before a killed member is restarted, ms. */
   readonly downtime: number
 }
 
-/** Kills members, and stops some for a while. Whoever is dead comes back. */
+/** Kills and pauses members, and restarts or resumes them later. */
 export class Harmer {
   readonly done: Harm = { kills: 0, processes: 0, leaders: 0, stops: 0, wipes: 0, forgotten: 0 }
   readonly #options: HarmOptions
-  /** Restarts and resumptions to come. */
+  /** The pending restarts and resumptions. */
   readonly #repairs = new Set<Promise<void>>()
-  /** Voters that do not come back: peers and incarnations. */
+  /** The voters that will never return, by peer id and incarnation. */
   readonly #lost = new Set<string>()
-  /** It waits until there is one who may be lost. */
+  /** Whether a wipe is waiting for a victim that may lose its log. */
   #isWipeDue = false
 
   constructor(options: HarmOptions) {
@@ -49,7 +49,7 @@ export class Harmer {
     return this.#repairs.size === 0
   }
 
-  /** Kills one, two, or a leader, if there is anybody who may be killed. Answers what it did. */
+  /** Kills one member, two, or a leader, if any may be killed. Returns a description. */
   async kill(): Promise<string> {
     const { crew, below } = this.#options
     const chance = below(10)
@@ -75,7 +75,7 @@ export class Harmer {
     return `killed ${victims.map(({ label }) => label).join(' and ')}${isWipe ? ', for good' : ''}; led: ${led.join(', ') || 'none'}`
   }
 
-  /** Longer than elections and dead bonds take. */
+  /** Pauses a member for longer than an election or the detection of a dead bond takes. */
   stop(): string {
     const { crew, below } = this.#options
     const home = this.#one(crew.running.filter(({ process }) => process?.isStopped === false))
@@ -98,7 +98,7 @@ export class Harmer {
     return victims
   }
 
-  /** Of a collection; anybody when it is not known, or must not be killed. */
+  /** Returns the leader of a random collection, or a random member if that leader is unknown or must not be killed. */
   #leader(): Home[] {
     const { chronicle, crew, below } = this.#options
     const kind = KINDS[below(KINDS.length)] as Kind
@@ -106,7 +106,10 @@ export class Harmer {
     return leader === undefined || (leader.isInMemory && !this.#mayBeLost(leader)) ? this.#drawn(1) : [leader]
   }
 
-  /** No other vote is lost for good, and without this one there still is a majority everywhere, as soon as all others are back. */
+  /**
+   * Whether this member may lose its log: no other voter is permanently lost, and every collection keeps a majority
+   * without it.
+   */
   #mayBeLost(home: Home): boolean {
     if (!home.isOnline) return false
     return KINDS.every((kind) => {

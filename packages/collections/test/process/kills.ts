@@ -10,26 +10,26 @@ import { Chronicle } from './chronicle.ts'
 import type { StatesTold } from './chronicle.ts'
 
 const MEMBERS = 5
-/** Every write ends after this. */
+/** Timeout of every write. */
 const CALL = '10s'
 const POLL_MS = 20
-/** Before those who are asked what they have are asked again. */
+/** Pause before the processes are asked for their states again, ms. */
 const ASK_AGAIN_MS = 250
 
 export interface KillsOptions {
-  /** Chooses victims, waits and writes. The processes run as they like. */
+  /** Seeds the choice of victims, delays and writes. The processes' timing is not deterministic. */
   readonly seed: string
-  /** Under harm. */
+  /** Duration of the phase with faults. */
   readonly seconds: number
-  /** Between two kills, ms; longer where members need longer to start. */
+  /** Time between two kills, ms. It is extended while members are still starting. */
   readonly period: number
-  /** Longest wait of a dead member before it is started again, ms. */
+  /** Longest time before a killed member is restarted, ms. */
   readonly downtime: number
-  /** Longest wait for anything, ms. */
+  /** Timeout of every wait, ms. */
   readonly patience: number
-  /** Members with their logs in memory: a kill loses them. */
+  /** Number of members with in-memory logs, which a kill loses. */
   readonly inMemory: number
-  /** Writes that each member has under way, for each collection. */
+  /** Number of concurrent writes per member and collection. */
   readonly lanes: number
   /** Address that members listen at. */
   readonly listen: string
@@ -38,27 +38,30 @@ export interface KillsOptions {
 
 export interface KindResult extends Counts {
   readonly kind: Kind
-  /** At the end. */
+  /** Number of items at the end. */
   readonly items: number
   readonly index: number
-  /** From the kill of the leader alone, while all other voters run and are online, to the first acknowledgement of a later write: ms, sorted. */
+  /**
+   * Sorted times from a kill of only the leader, with all other voters online, to the first acknowledgement of a later
+   * write, ms.
+   */
   readonly failovers: readonly number[]
-  /** The same where more voters were missing. */
+  /** Like `failovers`, for kills after which more voters were missing. */
   readonly outages: readonly number[]
 }
 
 export interface KillsResult {
   readonly harm: Harm
   readonly kinds: readonly KindResult[]
-  /** From the first write to the end of the last. */
+  /** Time from the first write to the end of the last. */
   readonly seconds: number
-  /** Bytes of each process at the end, and how often this life of it has taken in a state as a whole. */
+  /** Each process's final memory in bytes, and the number of snapshots that it has installed. */
   readonly processes: readonly { readonly name: string; readonly rss: number; readonly syncs: number }[]
-  /** Histories, one for each collection unless a majority was lost for good. */
+  /** Number of lineages: one per collection, unless a majority was lost permanently. */
   readonly lineages: number
 }
 
-/** Six collections of five members under load, whose processes are killed; throws when it is not as it must be. */
+/** Runs six collections on five members under load, and kills their processes. Throws if a check fails. */
 export async function playKills(options: KillsOptions): Promise<KillsResult> {
   const prng = seededPrng(`kills ${options.seed}`)
   const below = (end: number): number => prng.uint32() % end
@@ -69,7 +72,7 @@ export async function playKills(options: KillsOptions): Promise<KillsResult> {
     lanes: options.lanes,
     listen: options.listen,
     timeout: CALL,
-    // One in ten is a reader.
+    // A member opens one collection in ten as a reader.
     reads: Array.from({ length: MEMBERS }, () => KINDS.filter(() => below(2 * MEMBERS) === 0)),
     hear: (home, process, told) => chronicle.hear(home, process, told),
     ended: (process, how) => {
@@ -106,7 +109,10 @@ class Run {
     return this.#result(states, seconds)
   }
 
-  /** They write once the witness, which all find each other by, is there to see it. */
+  /**
+   * Starts the witness, through which the members find each other, then the members. Writing starts when all are
+   * online.
+   */
   async #begin(): Promise<void> {
     const { all, members, witness } = this.#crew
     this.#crew.launch(witness)
@@ -119,7 +125,10 @@ class Run {
     for (const { process } of members) process?.say('write')
   }
 
-  /** Where a start takes longer than the time between two kills, the next one waits: else nobody would be left to go on. */
+  /**
+   * Injects faults until `end`. A kill waits until all members but one are online, since slow restarts could otherwise
+   * leave none running.
+   */
   async #harm(end: number): Promise<void> {
     const { period, onHarm = () => {} } = this.#options
     const online = (): number => this.#crew.members.filter(({ isOnline }) => isOnline).length
@@ -134,7 +143,7 @@ class Run {
     await this.#until(() => performance.now() >= end, () => 'time to pass') // prettier-ignore
   }
 
-  /** Everyone is back and has written something; then nobody writes any more. */
+  /** Waits until all members are back and each collection has accepted a write, then stops the writes. */
   async #calm(): Promise<void> {
     await this.#until(() => this.#harmer.isRepaired, () => 'the last restarts') // prettier-ignore
     await this.#until(
@@ -148,7 +157,7 @@ class Run {
     )
   }
 
-  /** What everyone has, as soon as all are at the same version. */
+  /** Returns the states of all processes once they are at the same version. */
   async #level(): Promise<readonly StatesTold[]> {
     const { states } = this.#chronicle
     let all: readonly StatesTold[] = []

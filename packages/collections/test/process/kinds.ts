@@ -9,21 +9,22 @@ export const KINDS = ['map', 'vec', 'set', 'cell', 'once', 'queue'] as const
 export type Kind = (typeof KINDS)[number]
 export type Any = Collection<unknown>
 
-/** A method of a writer and all its arguments, but for the options. */
+/** A write method's name and its arguments, without the options. */
 export type Write = readonly [method: string, ...args: unknown[]]
 
 interface Subject {
   readonly definition: Definition<Any, Any>
   readonly twin: () => Twin
-  /** Whether the order of iteration is the writers' affair. */
+  /** Whether the writes determine the order of iteration. */
   readonly isOrdered: boolean
-  /** All that is there, in the order of iteration. */
+  /** Returns the whole state, in the order of iteration. */
   readonly contents: (handle: never) => unknown[]
 }
 
 const CAPACITY = 64
-// Three of five: nobody begins a history of its own that loses against another. Whoever is started again keeps its place meanwhile.
-// All must find each other before some of them found: two histories would be none that a kill has made. On a busy machine 300 ms are few.
+// With `minMembers` 3 of 5, no minority can start a lineage that would later lose a merge. `memberGrace` keeps a
+// restarting member in the group. `bootstrapDelay` lets all members find each other first, even on a busy machine, so
+// that only kills cause new lineages.
 const options = { consensus: { preset: 'fast', minMembers: 3, memberGrace: '15s', bootstrapDelay: '3s' } } as const
 const value = (handle: CellReader<string>): string[] => (handle.isEmpty ? [] : [handle.get() as string])
 
@@ -65,7 +66,7 @@ export function perform(handle: Any, [method, ...args]: Write, timeout: string):
   return (handle as never as Record<string, (...all: unknown[]) => Promise<Committed<unknown>>>)[method]!(...args, { timeout })
 }
 
-/** The write that a change tells of. */
+/** Returns the write that a change reports. */
 export function writeOf(change: Change & { readonly type: 'write' }): Write {
   const { type: _type, version: _version, method, result: _result, ...args } = change
   return [method as string, ...Object.values(args)]

@@ -4,7 +4,7 @@ import { Ledger } from './ledger.ts'
 
 const vec = { twin: vecTwin, isOrdered: true }
 
-it('is content with what is as it must be', () => {
+it('accepts a correct run', () => {
   const ledger = new Ledger(vec)
   ledger.given('a', 1, ['pushBack', 'x'])
   ledger.given('a', 2, ['pushBack', 'y'])
@@ -99,7 +99,7 @@ it.each<[string, (ledger: Ledger) => void, RegExp]>([
   expect(ledger.problems.join('\n')).toMatch(new RegExp(problem, 'm'))
 })
 
-it('says how many problems it has not told', () => {
+it('counts the problems that it does not list', () => {
   const ledger = new Ledger(vec)
   for (let number = 1; number <= 25; number++) ledger.failed('a', number, 'ERR_OFFLINE')
   expect(ledger.problems).toHaveLength(21)

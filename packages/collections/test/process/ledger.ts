@@ -2,10 +2,10 @@ import { textOf } from '../machines/kit.ts'
 import type { Twin } from '../machines/twins.ts'
 import type { Write } from './kinds.ts'
 
-/** Problems that are written down; the rest are counted. */
+/** Most problems that are listed. The rest are only counted. */
 const MAX_TOLD = 20
 
-/** A write and its result, as someone tells of it. */
+/** A write and its result, as a client or the reader reports it. */
 interface Account {
   readonly text: string
   readonly result: string
@@ -13,38 +13,38 @@ interface Account {
 
 export interface Counts {
   acknowledged: number
-  /** Nobody was told what came of them. */
+  /** Number of writes whose outcome the client never learned. */
   unknown: number
-  /** Of the unknown ones, those that were applied. */
+  /** Number of the unknown writes that were applied. */
   applied: number
-  /** Refused before anything was sent. */
+  /** Number of writes that were refused before anything was sent. */
   refused: number
 }
 
 /**
- * What became of each write to one collection: what its clients were told, and what a reader has seen. A write that was acknowledged is in
- * the history once, at its index and with its result; one of unknown fate at most once; a refused one never; nothing else is there.
- * A write without a value of its own, such as `popBack`, is told from others like it by its index only.
+ * Checks the outcomes that one collection's clients received against the writes that a reader has seen. An acknowledged
+ * write must appear once, with its index and result; one with an unknown outcome at most once; and no other write at
+ * all. Writes without a unique value, such as `popBack`, are distinguished only by their index.
  */
 export class Ledger {
   readonly counts: Counts = { acknowledged: 0, unknown: 0, applied: 0, refused: 0 }
   readonly #twin: Twin
   readonly #isOrdered: boolean
-  /** By client, then by number: writes given, of which nothing has been told. */
+  /** Writes without an outcome yet, by client and number. */
   readonly #open = new Map<string, Map<number, string>>()
-  /** How often each was given with unknown fate. */
+  /** For each write's text, how many such writes have an unknown outcome. */
   readonly #unknown = new Map<string, number>()
-  /** By index: acknowledged, and not seen yet. */
+  /** Writes that were acknowledged but not yet seen by the reader, by index. */
   readonly #acknowledged = new Map<number, Account>()
-  /** By index: seen, and not acknowledged yet. */
+  /** Writes that the reader has seen but that were not yet acknowledged, by index. */
   readonly #seen = new Map<number, Account>()
-  /** By client: numbers of what was acknowledged, each with its index. */
+  /** For each client, the number and index of each acknowledged write. */
   readonly #order = new Map<string, (readonly [number: number, index: number])[]>()
   readonly #problems: string[] = []
   #problemCount = 0
   #lastSeen = 0
 
-  /** Without `isOrdered` the order of the contents says nothing. */
+  /** Unless `isOrdered` is set, the order of the contents is ignored. */
   constructor({ twin, isOrdered }: { readonly twin: () => Twin; readonly isOrdered: boolean }) {
     this.#twin = twin()
     this.#isOrdered = isOrdered
@@ -80,13 +80,13 @@ export class Ledger {
     else this.#problem(`ended with ${code}: ${text}`)
   }
 
-  /** The client was killed: nobody was told of what it had under way. */
+  /** Records that a client was killed, so its pending writes have an unknown outcome. */
   gone(client: string): void {
     for (const text of this.#open.get(client)?.values() ?? []) this.#forgotten(text)
     this.#open.delete(client)
   }
 
-  /** The reader tells of a write, in the order of the history. */
+  /** Records a write that the reader has seen. Calls come in log order. */
   seen(index: number, write: Write, given: unknown): void {
     const [method, ...args] = write
     const account: Account = { text: textOf(write), result: textOf(given) }
@@ -99,13 +99,13 @@ export class Ledger {
     else this.#match(index, acknowledged, account)
   }
 
-  /** The reader has not seen what was written up to there. */
+  /** Records that the reader has missed the writes up to `index`. */
   missed(index: number): void {
     if (this.#lastSeen > 0 || this.#open.size > 0)
       this.#problem(`the reader has missed what was written from ${this.#lastSeen} to ${index}`)
   }
 
-  /** Everything has ended, and this is what is there. */
+  /** Runs the final checks against the collection's contents. */
   close(contents: readonly unknown[]): void {
     for (const [client, open] of this.#open) if (open.size > 0) this.#problem(`${client} was told nothing of ${open.size} writes`)
     for (const [index, { text }] of this.#acknowledged) this.#problem(`acknowledged at ${index} and lost: ${text}`)
@@ -129,7 +129,7 @@ export class Ledger {
     this.#unknown.set(text, count - 1)
   }
 
-  /** Writes of one client take effect in the order in which they were given. */
+  /** Checks that one client's writes took effect in the order in which it sent them. */
   #checkOrder(client: string, pairs: readonly (readonly [number: number, index: number])[]): void {
     const inOrder = pairs.toSorted(([a], [b]) => a - b)
     inOrder.forEach(([number, index], i) => {

@@ -1,6 +1,6 @@
 /**
- * A node with all six collections, which it writes at full speed from `write` to `stop`; `states` asks for what is there. Prints what happens.
- * Its one argument is a `MemberArguments`.
+ * A node with all six collections. It writes at full speed between the commands `write` and `stop`, reports its
+ * contents on `states`, and prints its events. Its only argument is a `MemberArguments`.
  */
 import { createHash } from 'node:crypto'
 import { writeSync } from 'node:fs'
@@ -17,7 +17,7 @@ import type { Any, Kind } from './kinds.ts'
 import type { MemberArguments, State, Told } from './processes.ts'
 import { drawWrite } from './writes.ts'
 
-/** Before a pipe that is full is tried again. */
+/** Pause before writing to a full pipe again, ms. */
 const FULL_MS = 1
 const nobody = new Int32Array(new SharedArrayBuffer(4))
 
@@ -58,9 +58,9 @@ for await (const line of createInterface({ input: process.stdin })) {
     say({ type: 'states', states, rss: process.memoryUsage.rss(), syncs: syncs() })
   }
 }
-process.exit() // whoever has started it is gone
+process.exit() // the parent process has ended
 
-/** Not through a stream, which would keep what it cannot write at once: what was said is out, whenever the kill comes. */
+/** Prints synchronously, so that a kill cannot lose output that a stream would still have buffered. */
 function say(told: Told): void {
   let rest = Buffer.from(`${JSON.stringify(told)}\n`)
   while (rest.length > 0) {
@@ -129,7 +129,7 @@ function stateOf(kind: Kind): State {
   return { ...handle.version, items: contents.length, hash, ...(isWitness && { contents }) }
 }
 
-/** How often a state was taken in as a whole. */
+/** Returns the number of snapshots that this process has started to install. */
 function syncs(): number {
   const counters = metrics.text().matchAll(/^mosaik_collections_syncs_started\S* (\d+)/gm)
   return [...counters].reduce((sum, [, count]) => sum + Number(count), 0)

@@ -1,17 +1,20 @@
 import { KINDS } from './kinds.ts'
 import type { Kind } from './kinds.ts'
 
-/** What a kill meant for a collection: its leader alone, with all other voters there; its leader, with more missing; or only others. */
+/**
+ * Whom a kill hit in a collection: only its leader, its leader while further voters were missing, or only other
+ * members.
+ */
 export type Cause = 'leader' | 'leader and more' | 'others'
 
 interface Pending {
   readonly at: number
   readonly cause: Cause
-  /** By client: the last number that it had given. */
+  /** For each client, the number of its last write before the kill. */
   readonly given: ReadonlyMap<string, number>
 }
 
-/** How long it takes after each kill until a write that was given later is acknowledged. */
+/** Measures the time from each kill until a write sent after it is acknowledged. */
 export class Outages {
   readonly #pending = new Map<Kind, Pending[]>(KINDS.map((kind) => [kind, []]))
   readonly #times = new Map<string, number[]>()
@@ -41,14 +44,14 @@ export class Outages {
     this.#pending.set(kind, left)
   }
 
-  /** What is waited for longest. */
+  /** The outage that has lasted longest and is not over. */
   get oldest(): { readonly kind: Kind; readonly at: number } | undefined {
     return [...this.#pending]
       .flatMap(([kind, [first]]) => (first === undefined ? [] : [{ kind, at: first.at }]))
       .toSorted((a, b) => a.at - b.at)[0]
   }
 
-  /** ms, sorted. */
+  /** Returns the sorted durations, ms. */
   times(kind: Kind, cause: Cause): readonly number[] {
     return (this.#times.get(`${kind} ${cause}`) ?? []).toSorted((a, b) => a - b)
   }

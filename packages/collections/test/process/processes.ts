@@ -8,28 +8,28 @@ import type { Standing } from '@mosaik/raft'
 import type { Kind, Write } from './kinds.ts'
 
 const PROGRAM = fileURLToPath(new URL('member.ts', import.meta.url))
-/** Lines that are kept for the story. */
+/** Number of output lines kept for failure reports. */
 const REMEMBERED = 30
 
-/** What a member process is told when it starts. */
+/** The arguments of a member process. */
 export interface MemberArguments {
   readonly network: string
-  /** Of this run of it: first part of the values that it writes. */
+  /** Name of this run of the member, which prefixes the values that it writes. */
   readonly name: string
-  /** Its key is made of this. */
+  /** The text from which the member's key is derived. */
   readonly identity: string
   readonly bootstrap: readonly string[]
-  /** Where the logs are. Default: in memory. */
+  /** Directory of the logs. Default: in memory. */
   readonly directory?: string
-  /** The others are opened as a writer. */
+  /** The collections to open as a reader. The others are opened as a writer. */
   readonly reads: readonly Kind[]
-  /** Writes under way, for each collection. */
+  /** Number of concurrent writes per collection. */
   readonly lanes: number
   /** Address that members listen at. */
   readonly listen: string
-  /** Of every write. */
+  /** Timeout of every write. */
   readonly timeout: string
-  /** Tells of every write that it sees, of leaders and of members. */
+  /** Whether the process reports every write that it sees, and changes of leaders and members. */
   readonly isWitness: boolean
 }
 
@@ -37,34 +37,34 @@ export interface State {
   readonly index: number
   readonly lineage: string
   readonly items: number
-  /** Of the whole contents, in the order of iteration. */
+  /** Hash of the whole contents, in the order of iteration. */
   readonly hash: string
-  /** Of the witness. */
+  /** The contents themselves. Only the witness sends them. */
   readonly contents?: readonly unknown[]
 }
 
-/** What a member prints, one JSON value a line. */
+/** The events that a member prints, one JSON value per line. */
 export type Told =
   | { readonly type: 'started'; readonly id: string; readonly address: string }
   /** Every collection is online. */
   | { readonly type: 'online' }
-  /** Before it is sent. */
+  /** Printed before a write is sent. */
   | { readonly type: 'given'; readonly kind: Kind; readonly number: number; readonly write: Write }
   | { readonly type: 'done'; readonly kind: Kind; readonly number: number; readonly index: number; readonly result?: unknown }
   | { readonly type: 'failed'; readonly kind: Kind; readonly number: number; readonly code: string }
   /** All writes have ended. */
   | { readonly type: 'stopped' }
   | { readonly type: 'states'; readonly states: Readonly<Record<Kind, State>>; readonly rss: number; readonly syncs: number }
-  /** What must not happen where nothing but processes dies. */
+  /** An event that must not happen when only processes are killed. */
   | { readonly type: 'surprise'; readonly kind: Kind; readonly what: string }
-  // Of the witness:
+  // Only the witness prints the following events.
   | { readonly type: 'seen'; readonly kind: Kind; readonly index: number; readonly write: Write; readonly result?: unknown }
   | { readonly type: 'missed'; readonly kind: Kind; readonly index: number }
   | { readonly type: 'leader'; readonly kind: Kind; readonly leader: string | null }
   | { readonly type: 'lineage'; readonly kind: Kind }
   | { readonly type: 'members'; readonly kind: Kind; readonly members: readonly MemberTold[] }
 
-/** Another life without its log is another member. */
+/** A group member. A process that restarts without its log has a new incarnation. */
 export type MemberTold = readonly [peerId: string, incarnation: string, standing: Standing]
 
 const FREQUENT: ReadonlySet<Told['type']> = new Set(['given', 'done', 'seen', 'states'])
@@ -72,14 +72,16 @@ const FREQUENT: ReadonlySet<Told['type']> = new Set(['given', 'done', 'seen', 's
 /** A node in a process of its own. */
 export class MemberProcess {
   readonly name: string
-  /** Resolves with undefined when it was killed from here, otherwise with how it ended. All that it said has been read by then. */
+  /**
+   * Resolves after all output has been read: to undefined if the test killed the process, otherwise to how it ended.
+   */
   readonly over: Promise<string | undefined>
   readonly #child: ChildProcessByStdio<Writable, Readable, Readable>
   readonly #lines: string[] = []
   #isKilled = false
   #isStopped = false
 
-  /** `hear` is called for everything that it says. */
+  /** The callback receives every event that the process prints. */
   constructor(args: MemberArguments, hear: (told: Told) => void) {
     this.name = args.name
     this.#child = spawn(process.execPath, ['--conditions=@mosaik/source', PROGRAM, JSON.stringify(args)], { stdio: 'pipe' })
@@ -87,7 +89,7 @@ export class MemberProcess {
     createInterface({ input: this.#child.stderr }).on('line', (line) => this.#remember(line))
     createInterface({ input: this.#child.stdout }).on('line', (line) => {
       const told = parsed(line)
-      if (told === undefined) return // cut by the kill
+      if (told === undefined) return // the kill cut this line short
       if (!FREQUENT.has(told.type)) this.#remember(line)
       hear(told)
     })
@@ -100,7 +102,7 @@ export class MemberProcess {
     return this.#isKilled
   }
 
-  /** It stands still. */
+  /** Whether the process is paused. */
   get isStopped(): boolean {
     return this.#isStopped
   }
@@ -124,7 +126,7 @@ export class MemberProcess {
     this.#child.kill('SIGCONT')
   }
 
-  /** For whoever wants to know why it is not as it should be. */
+  /** Returns the process's recent output, for a failure report. */
   story(): string {
     const how = this.#isKilled ? 'killed' : this.#isStopped ? 'stopped' : 'running'
     return [`  ${this.name}, ${how}:`, ...this.#lines.map((line) => `    ${line}`)].join('\n')

@@ -1,21 +1,24 @@
 import type { CellReader, MapReader, PriorityQueueReader, SetReader, VecReader } from '../../src/index.ts'
 import type { Any, Kind, Write } from './kinds.ts'
 
-/** What a client draws its writes from. */
+/** The source of a client's random writes. */
 export interface Draw {
-  /** A whole number from 0, below `end`. */
+  /** Returns an integer from 0 to `end` − 1. */
   below(end: number): number
-  /** A value that nobody else writes. */
+  /** Returns a value that no other write uses. */
   value(): string
 }
 
 type Choice = readonly [weight: number, write: () => Write]
 
-/** States stay below this, give or take what is under way. */
+/** Collections stay below about this size. */
 const ENOUGH = 400
 const BATCH = 20
 
-/** Any write, among few keys and places, so that writes meet; one that removes much where there is enough. */
+/**
+ * Returns a random write on few keys and indices, so that writes collide. If the collection is large, the write removes
+ * many entries.
+ */
 export function drawWrite(kind: Kind, handle: Any, draw: Draw): Write {
   return draws[kind](handle as never, draw)
 }

@@ -1,4 +1,4 @@
-// Compiled, never run: what must not compile does not compile.
+// Type tests, which are compiled but never run.
 import type { Group, Groups } from '@mosaik/raft'
 import { z } from 'zod'
 import {

@@ -1,4 +1,4 @@
-/** A node of a network, in a process of its own: `node.ts <network> <address>`. Sends its id when it knows everybody. */
+/** Runs one node in its own process: `node.ts <network> <address>`. It sends its id once it knows all other nodes. */
 import { createEndpoint } from '@mosaik/libp2p'
 import { createDiscovery } from '../../src/index.ts'
 

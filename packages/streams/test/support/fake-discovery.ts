@@ -2,12 +2,12 @@ import { createWatch, MosaikError, uniqueId } from '@mosaik/core'
 import type { Endpoint, PeerId, StreamId, Ticket, UniqueId, WatchSource } from '@mosaik/core'
 import type { Advertisement, Catalog, Discovery, DiscoveryEvent, PeerEntry, UnsignedEntry } from '@mosaik/discovery'
 
-/** Everyone of a test. News travels through here after a delay that the test chooses. */
+/** All nodes of a test. It delivers changed entries after a delay that the test chooses. */
 export class Universe {
   readonly members = new Map<PeerId, FakeDiscovery>()
   /** Milliseconds until others see a change of an entry. */
   newsMs = 5
-  /** Nobody hears of anyone by itself. */
+  /** If true, changed entries are not delivered automatically. */
   silent = false
 
   publish(from: FakeDiscovery): void {
@@ -30,11 +30,11 @@ export class FakeDiscovery implements Discovery {
   readonly endpoint: Endpoint
   readonly catalog: WatchSource<Catalog>
   readonly rtts = new Map<PeerId, number>()
-  /** Who was synced with, in order. */
+  /** The peers that were synced with, in order. */
   readonly syncs: PeerId[] = []
-  /** Who was measured, in order. */
+  /** The peers that were measured, in order. */
   readonly measured: PeerId[] = []
-  /** What a measurement finds. */
+  /** Returns the result of a measurement. */
   measure: (peer: PeerId) => Promise<number | undefined> = async () => 1
   readonly #universe: Universe
   readonly #entries = new Map<PeerId, PeerEntry>()
@@ -58,7 +58,7 @@ export class FakeDiscovery implements Discovery {
     return this.#me
   }
 
-  /** Takes an entry as gossip would bring it. */
+  /** Adds an entry, as gossip would. */
   learn(entry: PeerEntry): void {
     if (entry.networkId !== this.endpoint.networkId) return
     const known = this.#entries.get(entry.peerId)
@@ -68,7 +68,7 @@ export class FakeDiscovery implements Discovery {
     this.#set()
   }
 
-  /** Someone has left, or was forgotten. */
+  /** Removes a peer, as if it had left or expired. */
   forget(peer: PeerId): void {
     if (this.#entries.delete(peer)) this.#set()
   }
@@ -158,7 +158,7 @@ export class FakeDiscovery implements Discovery {
     return rtt
   }
 
-  /** A later sample. */
+  /** Sets a new round-trip time for a peer. */
   sample(peer: PeerId, rtt: number): void {
     this.rtts.set(peer, rtt)
     this.#set()

@@ -11,7 +11,7 @@ export interface Node {
   readonly streams: Streams
 }
 
-/** A simulated world whose nodes find each other by magic, so that only streams are under test. */
+/** A simulated world with a fake discovery, so that only streams are under test. */
 export class TestWorld {
   readonly sim: SimWorld
   readonly universe: Universe = new Universe()
@@ -44,7 +44,7 @@ export interface Scene {
   readonly c: Node
 }
 
-/** Runs a scenario of three nodes in virtual time. Seeds may be given to see it from several sides. */
+/** Runs a scenario of three nodes in virtual time. Another seed gives another interleaving. */
 export async function scenario(body: (scene: Scene) => Promise<void>, seed: string | number = 1): Promise<void> {
   const world = new TestWorld(seed)
   const [a, b, c] = [await world.node(), await world.node(), await world.node()]
@@ -55,14 +55,14 @@ export async function scenario(body: (scene: Scene) => Promise<void>, seed: stri
   }
 }
 
-/** The next `count` data. */
+/** Reads the next `count` data. */
 export async function take<T>(consumer: Consumer<T>, count: number): Promise<T[]> {
   const got: T[] = []
   while (got.length < count) got.push(await consumer.receive())
   return got
 }
 
-/** Everything that arrives until the consumer is closed. */
+/** Collects all data until the consumer is closed. */
 export function collect<T>(consumer: Consumer<T>): { readonly got: T[]; readonly done: Promise<void> } {
   const got: T[] = []
   const done = (async () => {
@@ -71,7 +71,7 @@ export function collect<T>(consumer: Consumer<T>): { readonly got: T[]; readonly
   return { got, done }
 }
 
-/** Has this settled yet? Looked at after the promise had its turn. */
+/** Whether a promise is still pending after it has had a chance to settle. */
 export async function isPending(promise: Promise<unknown>): Promise<boolean> {
   let settled = false
   const settle = (): void => void (settled = true)
