@@ -31,8 +31,8 @@ function inSeconds(ms: number): string {
   return `${(ms / 1_000).toFixed(2)} s`
 }
 
-function print({ harm, kinds, seconds, processes, lineages }: KillsResult): void {
-  const counts = [harm.kills, harm.processes, harm.leaders, harm.wipes, harm.forgotten, harm.stops, lineages]
+function print({ faults, kinds, seconds, processes, lineages }: KillsResult): void {
+  const counts = [faults.kills, faults.processes, faults.leaders, faults.wipes, faults.forgotten, faults.stops, lineages]
   console.log('| date | seed | in memory | kills | processes | leaders | wiped | forgotten | stops | histories | seconds |')
   console.log('|---|---|---|---|---|---|---|---|---|---|---|')
   const date = new Date().toISOString().slice(0, 10)
@@ -45,11 +45,11 @@ function print({ harm, kinds, seconds, processes, lineages }: KillsResult): void
   }
   const sizes = processes.map(({ name, rss, syncs }) => `${name} ${Math.round(rss / MIB)} MiB (${syncs})`)
   console.log(`\nmemory at the end, and states taken in as a whole: ${sizes.join(', ')}`)
-  console.log(`survived ${harm.kills} kills and ${harm.stops} stops in ${Math.round(seconds)} s`)
+  console.log(`survived ${faults.kills} kills and ${faults.stops} stops in ${Math.round(seconds)} s`)
 }
 
 const since = performance.now()
-const onHarm = (line: string): void => console.log(`${((performance.now() - since) / 1_000).toFixed(1)} s: ${line}`)
+const onFault = (line: string): void => console.log(`${((performance.now() - since) / 1_000).toFixed(1)} s: ${line}`)
 try {
   const result = await playKills({
     seed: values.seed,
@@ -59,8 +59,8 @@ try {
     lanes: Number(values.lanes),
     period: 5_000,
     downtime: 3_000,
-    patience: 60_000,
-    ...(values.verbose && { onHarm }),
+    timeoutMs: 60_000,
+    ...(values.verbose && { onFault }),
   })
   print(result)
 } catch (error) {

@@ -3,7 +3,7 @@ import { TIME_FACTOR } from '../../../../tools/test/time.ts'
 import { LOOPBACK } from '../../../../tools/test/transports.ts'
 import { playKills } from './kills.ts'
 
-const SHORT = { seed: 'gate 3', period: 1_500, downtime: 500, patience: 30_000 * TIME_FACTOR, lanes: 2 } as const
+const SHORT = { seed: 'gate 3', period: 1_500, downtime: 500, timeoutMs: 30_000 * TIME_FACTOR, lanes: 2 } as const
 
 // The long form is `pnpm campaign`.
 it.each([
@@ -12,8 +12,8 @@ it.each([
 ] as const)(
   'members with logs %s are killed under load: each write to each collection is accounted for',
   async (_, options) => {
-    const { harm, kinds } = await playKills({ ...SHORT, ...options })
-    expect(harm.kills).toBeGreaterThan(0)
+    const { faults, kinds } = await playKills({ ...SHORT, ...options })
+    expect(faults.kills).toBeGreaterThan(0)
     for (const { acknowledged } of kinds) expect(acknowledged).toBeGreaterThan(20)
   },
   120_000 * TIME_FACTOR,

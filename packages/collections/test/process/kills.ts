@@ -1,13 +1,10 @@
 import { setTimeout as pass } from 'node:timers/promises'
 import { seededPrng } from '@mosaik/core'
-import { Crew } from './crew.ts'
-import { Harmer } from './harm.ts'
-import type { Harm } from './harm.ts'
-import { KINDS } from './kinds.ts'
-import type { Kind } from './kinds.ts'
+import { ProcessCluster } from './cluster.ts'
+import { type FaultCounts, FaultInjector } from './fault-injector.ts'
+import { type Kind, KINDS } from './kinds.ts'
 import type { Counts, Ledger } from './ledger.ts'
-import { Chronicle } from './chronicle.ts'
-import type { StatesTold } from './chronicle.ts'
+import { ReportLog, type StatesReport } from './report-log.ts'
 
 const MEMBERS = 5
 /** Timeout of every write. */
@@ -26,14 +23,14 @@ export interface KillsOptions {
   /** Longest time before a killed member is restarted, ms. */
   readonly downtime: number
   /** Timeout of every wait, ms. */
-  readonly patience: number
+  readonly timeoutMs: number
   /** Number of members with in-memory logs, which a kill loses. */
   readonly inMemory: number
   /** Number of concurrent writes per member and collection. */
   readonly lanes: number
   /** Address that members listen at. */
   readonly listen: string
-  readonly onHarm?: (line: string) => void
+  readonly onFault?: (line: string) => void
 }
 
 export interface KindResult extends Counts {
@@ -51,7 +48,7 @@ export interface KindResult extends Counts {
 }
 
 export interface KillsResult {
-  readonly harm: Harm
+  readonly faults: FaultCounts
   readonly kinds: readonly KindResult[]
   /** Time from the first write to the end of the last. */
   readonly seconds: number
@@ -65,8 +62,8 @@ export interface KillsResult {
 export async function playKills(options: KillsOptions): Promise<KillsResult> {
   const prng = seededPrng(`kills ${options.seed}`)
   const below = (end: number): number => prng.uint32() % end
-  const chronicle = new Chronicle()
-  await using crew = await Crew.create({
+  const reports = new ReportLog()
+  await using cluster = await ProcessCluster.create({
     members: MEMBERS,
     inMemory: options.inMemory,
     lanes: options.lanes,
@@ -74,38 +71,38 @@ export async function playKills(options: KillsOptions): Promise<KillsResult> {
     timeout: CALL,
     // A member opens one collection in ten as a reader.
     reads: Array.from({ length: MEMBERS }, () => KINDS.filter(() => below(2 * MEMBERS) === 0)),
-    hear: (home, process, told) => chronicle.hear(home, process, told),
+    onReport: (slot, process, report) => reports.onReport(slot, process, report),
     ended: (process, how) => {
-      chronicle.gone(process.name)
-      if (how !== undefined) chronicle.fail(`${process.name} has ended by itself: ${how}`)
+      reports.gone(process.name)
+      if (how !== undefined) reports.fail(`${process.name} has ended by itself: ${how}`)
     },
   })
-  return await new Run(options, crew, chronicle, below).play()
+  return await new Run(options, cluster, reports, below).play()
 }
 
 class Run {
   readonly #options: KillsOptions
-  readonly #crew: Crew
-  readonly #chronicle: Chronicle
-  readonly #harmer: Harmer
+  readonly #cluster: ProcessCluster
+  readonly #reports: ReportLog
+  readonly #injector: FaultInjector
   readonly #below: (end: number) => number
 
-  constructor(options: KillsOptions, crew: Crew, chronicle: Chronicle, below: (end: number) => number) {
+  constructor(options: KillsOptions, cluster: ProcessCluster, reports: ReportLog, below: (end: number) => number) {
     this.#options = options
-    this.#crew = crew
-    this.#chronicle = chronicle
+    this.#cluster = cluster
+    this.#reports = reports
     this.#below = below
-    this.#harmer = new Harmer({ crew, chronicle, below, downtime: options.downtime })
+    this.#injector = new FaultInjector({ cluster, reports, below, downtime: options.downtime })
   }
 
   async play(): Promise<KillsResult> {
     await this.#begin()
     const since = performance.now()
-    await this.#harm(since + this.#options.seconds * 1_000)
+    await this.#faults(since + this.#options.seconds * 1_000)
     await this.#calm()
     const seconds = (performance.now() - since) / 1_000
     const states = await this.#level()
-    this.#judge(states)
+    this.#check(states)
     return this.#result(states, seconds)
   }
 
@@ -114,10 +111,10 @@ class Run {
    * online.
    */
   async #begin(): Promise<void> {
-    const { all, members, witness } = this.#crew
-    this.#crew.launch(witness)
+    const { all, members, witness } = this.#cluster
+    this.#cluster.launch(witness)
     await this.#until(() => witness.address !== undefined, () => 'the witness to start') // prettier-ignore
-    for (const home of members) this.#crew.launch(home)
+    for (const slot of members) this.#cluster.launch(slot)
     await this.#until(
       () => all.every(({ isOnline }) => isOnline),
       () => `all to be online, and not ${this.#namesOf(({ isOnline }) => !isOnline)}`,
@@ -129,46 +126,47 @@ class Run {
    * Injects faults until `end`. A kill waits until all members but one are online, since slow restarts could otherwise
    * leave none running.
    */
-  async #harm(end: number): Promise<void> {
-    const { period, onHarm = () => {} } = this.#options
-    const online = (): number => this.#crew.members.filter(({ isOnline }) => isOnline).length
+  async #faults(end: number): Promise<void> {
+    const { period, onFault = () => {} } = this.#options
+    const online = (): number => this.#cluster.members.filter(({ isOnline }) => isOnline).length
     for (let next = performance.now() + period; next < end; next = performance.now() + period) {
       await this.#until(
         () => performance.now() >= next && online() >= MEMBERS - 1,
         () => `all but one to be online, and not ${this.#namesOf(({ isOnline }) => !isOnline)}`,
       )
-      if (this.#below(5) === 0) onHarm(this.#harmer.stop())
-      onHarm(await this.#harmer.kill())
+      if (this.#below(5) === 0) onFault(this.#injector.stop())
+      onFault(await this.#injector.kill())
     }
     await this.#until(() => performance.now() >= end, () => 'time to pass') // prettier-ignore
   }
 
   /** Waits until all members are back and each collection has accepted a write, then stops the writes. */
   async #calm(): Promise<void> {
-    await this.#until(() => this.#harmer.isRepaired, () => 'the last restarts') // prettier-ignore
+    await this.#until(() => this.#injector.isRepaired, () => 'the last restarts') // prettier-ignore
     await this.#until(
-      () => this.#crew.members.every(({ isOnline }) => isOnline) && this.#chronicle.outages.oldest === undefined,
+      () => this.#cluster.members.every(({ isOnline }) => isOnline) && this.#reports.outages.oldest === undefined,
       () => `everyone to be online and go on, and not ${this.#namesOf(({ isOnline }) => !isOnline)}`,
     )
-    for (const { process } of this.#crew.members) process?.say('stop')
+    for (const { process } of this.#cluster.members) process?.say('stop')
     await this.#until(
-      () => this.#crew.members.every(({ hasStopped }) => hasStopped),
+      () => this.#cluster.members.every(({ hasStopped }) => hasStopped),
       () => `the last writes of ${this.#namesOf(({ hasStopped, isWitness }) => !hasStopped && !isWitness)}`,
     )
   }
 
   /** Returns the states of all processes once they are at the same version. */
-  async #level(): Promise<readonly StatesTold[]> {
-    const { states } = this.#chronicle
-    let all: readonly StatesTold[] = []
-    const versions = (kind: Kind): string[] => all.map((told) => `${told.states[kind].lineage.slice(0, 8)} ${told.states[kind].index}`)
+  async #level(): Promise<readonly StatesReport[]> {
+    const { states } = this.#reports
+    let all: readonly StatesReport[] = []
+    const versions = (kind: Kind): string[] =>
+      all.map((report) => `${report.states[kind].lineage.slice(0, 8)} ${report.states[kind].index}`)
     const behind = (): Kind[] => KINDS.filter((kind) => new Set(versions(kind)).size > 1)
-    const end = performance.now() + this.#options.patience
+    const end = performance.now() + this.#options.timeoutMs
     for (;;) {
       states.clear()
-      for (const { process } of this.#crew.all) process?.say('states')
-      await this.#until(() => states.size === this.#crew.all.length, () => 'what everyone has') // prettier-ignore
-      all = this.#crew.all.map((home) => states.get(home) as StatesTold)
+      for (const { process } of this.#cluster.all) process?.say('states')
+      await this.#until(() => states.size === this.#cluster.all.length, () => 'what everyone has') // prettier-ignore
+      all = this.#cluster.all.map((slot) => states.get(slot) as StatesReport)
       if (behind().length === 0) return all
       const shown = behind().map((kind) => `${kind}: ${versions(kind).join(', ')}`)
       if (performance.now() > end) throw this.#wrong(`the witness and the members are not at one version:\n${shown.join('\n')}`)
@@ -176,10 +174,10 @@ class Run {
     }
   }
 
-  #judge([witness, ...members]: readonly StatesTold[]): void {
+  #check([witness, ...members]: readonly StatesReport[]): void {
     const problems = KINDS.flatMap((kind) => {
       const there = witness?.states[kind]
-      const ledger = this.#chronicle.ledgers.get(kind) as Ledger
+      const ledger = this.#reports.ledgers.get(kind) as Ledger
       ledger.close(there?.contents ?? [])
       const others = members.filter(({ states }) => states[kind].hash !== there?.hash).length
       return [...(others > 0 ? [`${others} members have another state`] : []), ...ledger.problems].map((problem) => `${kind}: ${problem}`)
@@ -188,35 +186,35 @@ class Run {
   }
 
   async #until(holds: () => boolean, what: () => string): Promise<void> {
-    const { patience } = this.#options
+    const { timeoutMs } = this.#options
     const since = performance.now()
     while (!holds()) {
-      const { oldest } = this.#chronicle.outages
+      const { oldest } = this.#reports.outages
       const now = performance.now()
-      if (this.#chronicle.failure !== undefined) throw this.#wrong(this.#chronicle.failure)
-      if (oldest !== undefined && now - oldest.at > patience)
-        throw this.#wrong(`no write to the ${oldest.kind} for ${patience} ms after a kill`)
-      if (now - since > patience) throw this.#wrong(`waited ${patience} ms for ${what()}`)
+      if (this.#reports.failure !== undefined) throw this.#wrong(this.#reports.failure)
+      if (oldest !== undefined && now - oldest.at > timeoutMs)
+        throw this.#wrong(`no write to the ${oldest.kind} for ${timeoutMs} ms after a kill`)
+      if (now - since > timeoutMs) throw this.#wrong(`waited ${timeoutMs} ms for ${what()}`)
       await pass(POLL_MS)
     }
   }
 
-  #namesOf(which: (home: Crew['witness']) => boolean): string {
-    return this.#crew.all.filter(which).map(({ label }) => label).join(', ') // prettier-ignore
+  #namesOf(which: (slot: ProcessCluster['witness']) => boolean): string {
+    return this.#cluster.all.filter(which).map(({ label }) => label).join(', ') // prettier-ignore
   }
 
   #wrong(what: string): Error {
     const { seed } = this.#options
-    const { kills } = this.#harmer.done
-    const stories = this.#crew.all.map(({ label, process }) => process?.story() ?? `  ${label}, not started`)
+    const { kills } = this.#injector.done
+    const stories = this.#cluster.all.map(({ label, process }) => process?.recentOutput() ?? `  ${label}, not started`)
     return new Error(`seed ${seed}, after ${kills} kills: ${what}\n${stories.join('\n')}`)
   }
 
-  #result(told: readonly StatesTold[], seconds: number): KillsResult {
-    const { ledgers, outages, lineages } = this.#chronicle
-    const [witness] = told as [StatesTold]
+  #result(report: readonly StatesReport[], seconds: number): KillsResult {
+    const { ledgers, outages, lineages } = this.#reports
+    const [witness] = report as [StatesReport]
     return {
-      harm: this.#harmer.done,
+      faults: this.#injector.done,
       kinds: KINDS.map((kind) => ({
         kind,
         ...(ledgers.get(kind) as Ledger).counts,
@@ -226,7 +224,7 @@ class Run {
         outages: outages.times(kind, 'leader and more'),
       })),
       seconds,
-      processes: told.map(({ rss, syncs }, i) => ({ name: this.#crew.all[i]?.process?.name ?? '', rss, syncs })),
+      processes: report.map(({ rss, syncs }, i) => ({ name: this.#cluster.all[i]?.process?.name ?? '', rss, syncs })),
       lineages,
     }
   }

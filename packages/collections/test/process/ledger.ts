@@ -3,7 +3,7 @@ import type { Twin } from '../machines/twins.ts'
 import type { Write } from './kinds.ts'
 
 /** Most problems that are listed. The rest are only counted. */
-const MAX_TOLD = 20
+const MAX_LISTED = 20
 
 /** A write and its result, as a client or the reader reports it. */
 interface Account {
@@ -118,8 +118,8 @@ export class Ledger {
   #match(index: number, acknowledged: Account, seen: Account): void {
     this.#acknowledged.delete(index)
     this.#seen.delete(index)
-    const [told, is] = [acknowledged, seen].map(({ text, result }) => `${text} with ${result}`)
-    if (told !== is) this.#problem(`acknowledged at ${index} is ${told}, and there is ${is}`)
+    const [report, is] = [acknowledged, seen].map(({ text, result }) => `${text} with ${result}`)
+    if (report !== is) this.#problem(`acknowledged at ${index} is ${report}, and there is ${is}`)
   }
 
   #claim(index: number, text: string): void {
@@ -157,7 +157,7 @@ export class Ledger {
   }
 
   #problem(what: string): void {
-    if (++this.#problemCount <= MAX_TOLD) this.#problems.push(what.slice(0, 2_000))
+    if (++this.#problemCount <= MAX_LISTED) this.#problems.push(what.slice(0, 2_000))
   }
 }
 

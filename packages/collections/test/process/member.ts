@@ -14,7 +14,7 @@ import { createCollections } from '../../src/index.ts'
 import type { Change } from '../../src/index.ts'
 import { KINDS, perform, subjects, writeOf } from './kinds.ts'
 import type { Any, Kind } from './kinds.ts'
-import type { MemberArguments, State, Told } from './processes.ts'
+import type { MemberArguments, State, MemberReport } from './processes.ts'
 import { drawWrite } from './writes.ts'
 
 /** Pause before writing to a full pipe again, ms. */
@@ -61,8 +61,8 @@ for await (const line of createInterface({ input: process.stdin })) {
 process.exit() // the parent process has ended
 
 /** Prints synchronously, so that a kill cannot lose output that a stream would still have buffered. */
-function say(told: Told): void {
-  let rest = Buffer.from(`${JSON.stringify(told)}\n`)
+function say(report: MemberReport): void {
+  let rest = Buffer.from(`${JSON.stringify(report)}\n`)
   while (rest.length > 0) {
     try {
       rest = rest.subarray(writeSync(1, rest))

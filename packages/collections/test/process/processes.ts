@@ -44,7 +44,7 @@ export interface State {
 }
 
 /** The events that a member prints, one JSON value per line. */
-export type Told =
+export type MemberReport =
   | { readonly type: 'started'; readonly id: string; readonly address: string }
   /** Every collection is online. */
   | { readonly type: 'online' }
@@ -62,12 +62,12 @@ export type Told =
   | { readonly type: 'missed'; readonly kind: Kind; readonly index: number }
   | { readonly type: 'leader'; readonly kind: Kind; readonly leader: string | null }
   | { readonly type: 'lineage'; readonly kind: Kind }
-  | { readonly type: 'members'; readonly kind: Kind; readonly members: readonly MemberTold[] }
+  | { readonly type: 'members'; readonly kind: Kind; readonly members: readonly ReportedMember[] }
 
 /** A group member. A process that restarts without its log has a new incarnation. */
-export type MemberTold = readonly [peerId: string, incarnation: string, standing: Standing]
+export type ReportedMember = readonly [peerId: string, incarnation: string, standing: Standing]
 
-const FREQUENT: ReadonlySet<Told['type']> = new Set(['given', 'done', 'seen', 'states'])
+const FREQUENT: ReadonlySet<MemberReport['type']> = new Set(['given', 'done', 'seen', 'states'])
 
 /** A node in a process of its own. */
 export class MemberProcess {
@@ -82,16 +82,16 @@ export class MemberProcess {
   #isStopped = false
 
   /** The callback receives every event that the process prints. */
-  constructor(args: MemberArguments, hear: (told: Told) => void) {
+  constructor(args: MemberArguments, onReport: (report: MemberReport) => void) {
     this.name = args.name
     this.#child = spawn(process.execPath, ['--conditions=@mosaik/source', PROGRAM, JSON.stringify(args)], { stdio: 'pipe' })
     this.#child.stdin.on('error', () => {}) // it was killed
     createInterface({ input: this.#child.stderr }).on('line', (line) => this.#remember(line))
     createInterface({ input: this.#child.stdout }).on('line', (line) => {
-      const told = parsed(line)
-      if (told === undefined) return // the kill cut this line short
-      if (!FREQUENT.has(told.type)) this.#remember(line)
-      hear(told)
+      const report = parsed(line)
+      if (report === undefined) return // the kill cut this line short
+      if (!FREQUENT.has(report.type)) this.#remember(line)
+      onReport(report)
     })
     this.over = once(this.#child, 'close').then(([code, signal]) =>
       this.#isKilled ? undefined : `exit code ${String(code)}, signal ${String(signal)}`,
@@ -127,7 +127,7 @@ export class MemberProcess {
   }
 
   /** Returns the process's recent output, for a failure report. */
-  story(): string {
+  recentOutput(): string {
     const how = this.#isKilled ? 'killed' : this.#isStopped ? 'stopped' : 'running'
     return [`  ${this.name}, ${how}:`, ...this.#lines.map((line) => `    ${line}`)].join('\n')
   }
@@ -138,9 +138,9 @@ export class MemberProcess {
   }
 }
 
-function parsed(line: string): Told | undefined {
+function parsed(line: string): MemberReport | undefined {
   try {
-    return JSON.parse(line) as Told
+    return JSON.parse(line) as MemberReport
   } catch {
     return undefined
   }

@@ -2,13 +2,11 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { randomId } from '@mosaik/core'
-import { KINDS } from './kinds.ts'
-import type { Kind } from './kinds.ts'
-import { MemberProcess } from './processes.ts'
-import type { Told } from './processes.ts'
+import { type Kind, KINDS } from './kinds.ts'
+import { MemberProcess, type MemberReport } from './processes.ts'
 
 /** One member across its restarts, each of which is a new process. */
-export interface Home {
+export interface MemberSlot {
   readonly label: string
   readonly isWitness: boolean
   /** Whether a kill loses the member's logs. */
@@ -16,7 +14,7 @@ export interface Home {
   readonly reads: readonly Kind[]
   /** Number of the current identity. Each identity has its own key and directory. */
   identity: number
-  lives: number
+  starts: number
   process: MemberProcess | undefined
   /** Peer id of the current process, once it has reported one. */
   id: string | undefined
@@ -25,7 +23,7 @@ export interface Home {
   hasStopped: boolean
 }
 
-export interface CrewOptions {
+export interface ProcessClusterOptions {
   readonly members: number
   /** Number of members, counted from the last, that keep their logs in memory. */
   readonly inMemory: number
@@ -35,7 +33,7 @@ export interface CrewOptions {
   /** Address that members listen at. */
   readonly listen: string
   readonly timeout: string
-  readonly hear: (home: Home, process: MemberProcess, told: Told) => void
+  readonly onReport: (slot: MemberSlot, process: MemberProcess, report: MemberReport) => void
   /** Called when a process ends. `how` is undefined if the test killed it. */
   readonly ended: (process: MemberProcess, how: string | undefined) => void
 }
@@ -44,19 +42,19 @@ export interface CrewOptions {
  * Runs the members on loopback, and a witness that reads everything and is never killed. Disposing it ends all its
  * processes.
  */
-export class Crew implements AsyncDisposable {
-  readonly members: readonly Home[]
-  readonly witness: Home
-  readonly #options: CrewOptions
+export class ProcessCluster implements AsyncDisposable {
+  readonly members: readonly MemberSlot[]
+  readonly witness: MemberSlot
+  readonly #options: ProcessClusterOptions
   readonly #network = randomId()
   readonly #root: string
   #isOver = false
 
-  static async create(options: CrewOptions): Promise<Crew> {
-    return new Crew(options, await mkdtemp(join(tmpdir(), 'mosaik-collections-')))
+  static async create(options: ProcessClusterOptions): Promise<ProcessCluster> {
+    return new ProcessCluster(options, await mkdtemp(join(tmpdir(), 'mosaik-collections-')))
   }
 
-  private constructor(options: CrewOptions, root: string) {
+  private constructor(options: ProcessClusterOptions, root: string) {
     const { members, inMemory, reads } = options
     this.#options = options
     this.#root = root
@@ -66,64 +64,64 @@ export class Crew implements AsyncDisposable {
     this.witness = vacant({ label: 'witness', isWitness: true, isInMemory: true, reads: KINDS })
   }
 
-  get all(): readonly Home[] {
+  get all(): readonly MemberSlot[] {
     return [this.witness, ...this.members]
   }
 
   /** The members that were started and not killed, including paused ones. */
-  get running(): readonly Home[] {
+  get running(): readonly MemberSlot[] {
     return this.members.filter(({ process }) => process?.isKilled === false)
   }
 
-  launch(home: Home): MemberProcess | undefined {
+  launch(slot: MemberSlot): MemberProcess | undefined {
     if (this.#isOver) return undefined
-    const { hear, ended, lanes, listen, timeout } = this.#options
-    const identity = `${home.label}-${home.identity}`
+    const { onReport, ended, lanes, listen, timeout } = this.#options
+    const identity = `${slot.label}-${slot.identity}`
     const process = new MemberProcess(
       {
         network: this.#network,
-        name: `${home.label}.${++home.lives}`,
+        name: `${slot.label}.${++slot.starts}`,
         identity: `${this.#network} ${identity}`,
-        bootstrap: this.all.flatMap((other) => (other === home || other.address === undefined ? [] : [other.address])),
-        ...(!home.isInMemory && { directory: join(this.#root, identity) }),
-        reads: home.reads,
+        bootstrap: this.all.flatMap((other) => (other === slot || other.address === undefined ? [] : [other.address])),
+        ...(!slot.isInMemory && { directory: join(this.#root, identity) }),
+        reads: slot.reads,
         lanes,
         listen,
         timeout,
-        isWitness: home.isWitness,
+        isWitness: slot.isWitness,
       },
-      (told) => {
-        if (told.type === 'started') [home.id, home.address] = [told.id, told.address]
-        if (told.type === 'online') home.isOnline = true
-        if (told.type === 'stopped') home.hasStopped = true
-        hear(home, process, told)
+      (report) => {
+        if (report.type === 'started') [slot.id, slot.address] = [report.id, report.address]
+        if (report.type === 'online') slot.isOnline = true
+        if (report.type === 'stopped') slot.hasStopped = true
+        onReport(slot, process, report)
       },
     )
     void process.over.then((how) => ended(process, how))
-    home.process = process
+    slot.process = process
     return process
   }
 
   /** Gives a killed member a new identity and an empty disk for its next start. */
-  async wipe(home: Home): Promise<void> {
-    await rm(join(this.#root, `${home.label}-${home.identity}`), { recursive: true, force: true })
-    home.identity++
+  async wipe(slot: MemberSlot): Promise<void> {
+    await rm(join(this.#root, `${slot.label}-${slot.identity}`), { recursive: true, force: true })
+    slot.identity++
   }
 
   /** Kills a member, and resolves when all its output has been read. */
-  async kill(home: Home): Promise<void> {
-    home.isOnline = false
-    await home.process?.kill()
+  async kill(slot: MemberSlot): Promise<void> {
+    slot.isOnline = false
+    await slot.process?.kill()
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
     this.#isOver = true
-    await Promise.all(this.all.map((home) => this.kill(home)))
+    await Promise.all(this.all.map((slot) => this.kill(slot)))
     await rm(this.#root, { recursive: true, force: true })
   }
 }
 
-function vacant(home: Pick<Home, 'label' | 'isWitness' | 'isInMemory' | 'reads'>): Home {
+function vacant(slot: Pick<MemberSlot, 'label' | 'isWitness' | 'isInMemory' | 'reads'>): MemberSlot {
   const life = { process: undefined, id: undefined, address: undefined, isOnline: false, hasStopped: false }
-  return { ...home, identity: 1, lives: 0, ...life }
+  return { ...slot, identity: 1, starts: 0, ...life }
 }

@@ -1,49 +1,48 @@
-import type { Home } from './crew.ts'
-import { KINDS, subjects } from './kinds.ts'
-import type { Kind, Write } from './kinds.ts'
+import type { MemberSlot } from './cluster.ts'
+import { type Kind, KINDS, subjects, type Write } from './kinds.ts'
 import { Ledger } from './ledger.ts'
 import { Outages } from './outages.ts'
-import type { MemberProcess, MemberTold, Told } from './processes.ts'
+import type { MemberProcess, ReportedMember, MemberReport } from './processes.ts'
 
-export type StatesTold = Told & { readonly type: 'states' }
+export type StatesReport = MemberReport & { readonly type: 'states' }
 
 /** Collects the reports of the members and the witness. */
-export class Chronicle {
+export class ReportLog {
   readonly ledgers: ReadonlyMap<Kind, Ledger> = new Map(KINDS.map((kind) => [kind, new Ledger(subjects[kind])]))
   readonly outages = new Outages()
   /** Each collection's leader, as the witness reports it. */
   readonly leaders = new Map<Kind, string | null>()
-  readonly members = new Map<Kind, readonly MemberTold[]>()
+  readonly members = new Map<Kind, readonly ReportedMember[]>()
   /** The latest state that each process has reported. */
-  readonly states = new Map<Home, StatesTold>()
+  readonly states = new Map<MemberSlot, StatesReport>()
   /** Number of lineages that were bootstrapped or forked. */
   lineages = 0
   failure: string | undefined
 
-  hear(home: Home, process: MemberProcess, told: Told): void {
-    switch (told.type) {
+  onReport(slot: MemberSlot, process: MemberProcess, report: MemberReport): void {
+    switch (report.type) {
       case 'given':
-        this.#ledger(told.kind).given(process.name, told.number, revived(told.write))
-        return this.outages.given(process.name, told.number)
+        this.#ledger(report.kind).given(process.name, report.number, revived(report.write))
+        return this.outages.given(process.name, report.number)
       case 'done':
-        this.#ledger(told.kind).acknowledged(process.name, told.number, told.index, told.result)
-        return this.outages.acknowledged(told.kind, process.name, told.number)
+        this.#ledger(report.kind).acknowledged(process.name, report.number, report.index, report.result)
+        return this.outages.acknowledged(report.kind, process.name, report.number)
       case 'failed':
-        return this.#ledger(told.kind).failed(process.name, told.number, told.code)
+        return this.#ledger(report.kind).failed(process.name, report.number, report.code)
       case 'seen':
-        return this.#ledger(told.kind).seen(told.index, revived(told.write), told.result)
+        return this.#ledger(report.kind).seen(report.index, revived(report.write), report.result)
       case 'missed':
-        return this.#ledger(told.kind).missed(told.index)
+        return this.#ledger(report.kind).missed(report.index)
       case 'leader':
-        return void this.leaders.set(told.kind, told.leader)
+        return void this.leaders.set(report.kind, report.leader)
       case 'members':
-        return void this.members.set(told.kind, told.members)
+        return void this.members.set(report.kind, report.members)
       case 'lineage':
         return void this.lineages++
       case 'states':
-        return void this.states.set(home, told)
+        return void this.states.set(slot, report)
       case 'surprise':
-        return this.fail(`${process.name} says of its ${told.kind}: ${told.what}`)
+        return this.fail(`${process.name} says of its ${report.kind}: ${report.what}`)
       case 'started':
       case 'online':
       case 'stopped':
