@@ -15,7 +15,7 @@ import type { Group, Groups, JoinOptions, LogStore, Preference } from '@mosaik/r
 import { type Definition, type CollectionDefinitionParts, partsOf } from './definition.ts'
 import { DisplacedLog, type DisplacedSummary } from './driver/displaced-values.ts'
 import { ReplicaMetrics } from './driver/metrics.ts'
-import { Replica } from './driver/replica.ts'
+import { CollectionReplica } from './driver/replica.ts'
 import type { CollectionKind, CollectionMachine, CollectionCommand, CollectionReply } from './machines/index.ts'
 import type { CollectionOptions, Version } from './types/index.ts'
 
@@ -97,7 +97,7 @@ type Joined = Group<CollectionCommand, unknown, unknown, CollectionReply>
 interface Shared {
   readonly definition: Definition<unknown, unknown>
   readonly options: CollectionOptions
-  readonly replica: Replica<unknown>
+  readonly replica: CollectionReplica<unknown>
   /** The schemas or codecs of the first handle, which apply to all handles. */
   readonly types: readonly unknown[]
   handles: number
@@ -207,7 +207,7 @@ class NodeCollections implements Collections {
   #begin(definition: Definition<unknown, unknown>, { types, options }: Parts, machine: CollectionMachine<unknown>, group: Joined): Shared {
     const { clock, metrics, networkId } = this.#groups.endpoint
     const publicName = options.secret === undefined ? definition.name : shortId(group.id)
-    const replica = new Replica({
+    const replica = new CollectionReplica({
       name: definition.name,
       publicName,
       machine,

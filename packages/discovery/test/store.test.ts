@@ -4,7 +4,7 @@ import { describe, expect, test } from 'vitest'
 import { createEntry } from '../src/logic/catalog/entry.ts'
 import { compareStatementVersions, type Statement } from '../src/logic/catalog/statement.ts'
 import { type StoreChange, Store } from '../src/logic/catalog/store.ts'
-import { deltaOf, statementsFor, summaryOf } from '../src/logic/sync/delta.ts'
+import { deltaOf, statementsFor, summarizeBuckets } from '../src/logic/sync/delta.ts'
 import { differingBuckets } from '../src/logic/sync/digest.ts'
 import { author, details, NETWORK, statement } from './builders.ts'
 
@@ -174,7 +174,7 @@ test('two stores are equal after one exchange of what differs (property)', () =>
       for (const one of right.map(said)) offer(b, one, now)
       const differing = differingBuckets(a.digest.hashes(), b.digest.hashes())
       expect(differing.length === 0).toBe(a.digest.root() === b.digest.root())
-      const delta = deltaOf(b, differing, summaryOf(a, differing), now, RULES)
+      const delta = deltaOf(b, differing, summarizeBuckets(a, differing), now, RULES)
       for (const { statement: one } of delta.send) expect(offer(a, one, now) ?? one.details).toSatisfy((x) => x !== false)
       for (const { statement: one } of statementsFor(a, delta.want)) offer(b, one, now)
       expect(a.digest.root()).toBe(b.digest.root())
@@ -189,7 +189,7 @@ test('details travel only where they are missing', () => {
   offer(b, statement(alice, { updatedAt: 2, tags: ['x'] }), 1)
   offer(b, statement(bob, { updatedAt: 2, tags: ['y'] }), 1)
   const differing = differingBuckets(a.digest.hashes(), b.digest.hashes())
-  const { send } = deltaOf(b, differing, summaryOf(a, differing), 1, RULES)
+  const { send } = deltaOf(b, differing, summarizeBuckets(a, differing), 1, RULES)
   const travelling = new Map(send.map(({ statement: one, withDetails }) => [one.head.peerId, withDetails]))
   expect(travelling).toEqual(
     new Map([

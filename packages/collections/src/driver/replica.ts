@@ -32,7 +32,7 @@ export interface ReplicaInit<State> {
  * This node's copy of a collection, shared by all its handles. It owns the state machine and the group member,
  * publishes changes, and tracks whether the state has caught up.
  */
-export class Replica<State> {
+export class CollectionReplica<State> {
   readonly machine: CollectionMachine<State>
   readonly group: Group<CollectionCommand, unknown, unknown, CollectionReply>
   readonly #init: ReplicaInit<State>

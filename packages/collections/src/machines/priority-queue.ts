@@ -18,7 +18,7 @@ import {
 import { comparand, expectedValue, keyToFind, keyToPut } from '../logic/values/lookup.ts'
 import { createMachine, method, type Method } from './machine.ts'
 import { type KeyedKind, mergeableKeyed } from './merge/by-key.ts'
-import type { CollectionMachine, QueueEntry, MachineOptions, PriorityQueueState, PriorityQueueTypes, RangeArgument } from './types.ts'
+import type { CollectionMachine, QueueTuple, MachineOptions, PriorityQueueState, PriorityQueueTypes, RangeArgument } from './types.ts'
 
 interface Elements<P, K, V> {
   readonly priority: Element<P>
@@ -68,7 +68,7 @@ export function priorityQueueMachine<P, K, V>(
 function keyedOf<P, K, V>(state: TreeQueue<P, K, V>, elements: Elements<P, K, V>): KeyedKind<QueueSlot<P, V>> {
   const { capacity = Number.POSITIVE_INFINITY } = state
   const keyOf = (text: string): K => elements.key.valueOf(keyOfText(text))
-  const copy = ({ priority, text, value }: QueueSlot<P, V>): QueueEntry<P, K, V> => [priority, keyOf(text), elements.value.copy(value)]
+  const copy = ({ priority, text, value }: QueueSlot<P, V>): QueueTuple<P, K, V> => [priority, keyOf(text), elements.value.copy(value)]
   return {
     tree: () => state.trees.byKey,
     draft: () => {
@@ -163,7 +163,7 @@ function removeMethods<P, K, V>(writer: QueueWriter<P, K, V>, { priority, key }:
   const { state, stamper } = writer
   const text = (k: K): string => keyText(key.dataOf(k))
   const found = keyToFind(key, () => state.trees.byKey)
-  const pop = (slot: QueueSlot<P, V> | undefined): QueueEntry<P, K, V> | undefined => state.entry(slot && writer.take(slot.text))
+  const pop = (slot: QueueSlot<P, V> | undefined): QueueTuple<P, K, V> | undefined => state.entry(slot && writer.take(slot.text))
   return {
     remove: method([one('key', found)], (k) => state.entry(writer.take(text(k)))),
     removeMany: method([many('keys', found)], (keys) => {
@@ -241,7 +241,7 @@ function entryElement<P, K, V>({
   priority,
   key,
   value,
-}: Elements<P, K, V>): Pick<Element<QueueEntry<P, K, V>>, 'dataOf' | 'valueOf' | 'copy'> {
+}: Elements<P, K, V>): Pick<Element<QueueTuple<P, K, V>>, 'dataOf' | 'valueOf' | 'copy'> {
   return {
     dataOf: ([p, k, v]) => [priority.dataOf(p), key.dataOf(k), value.dataOf(v)],
     valueOf: (data) => {
@@ -341,29 +341,29 @@ class TreeQueue<P, K, V> implements PriorityQueueState<P, K, V> {
     return this.#find(key)?.priority
   }
 
-  min(): QueueEntry<P, K, V> | undefined {
+  min(): QueueTuple<P, K, V> | undefined {
     const slot = this.trees.lowest()
     return slot && this.#read(slot)
   }
 
-  max(): QueueEntry<P, K, V> | undefined {
+  max(): QueueTuple<P, K, V> | undefined {
     const slot = this.trees.highest()
     return slot && this.#read(slot)
   }
 
-  ascending(): Generator<QueueEntry<P, K, V>, undefined> {
+  ascending(): Generator<QueueTuple<P, K, V>, undefined> {
     return this.#entries(this.trees.byOrder.clone().values())
   }
 
-  descending(): Generator<QueueEntry<P, K, V>, undefined> {
+  descending(): Generator<QueueTuple<P, K, V>, undefined> {
     return this.#entries(this.trees.byOrder.clone().valuesDown())
   }
 
-  [Symbol.iterator](): Generator<QueueEntry<P, K, V>, undefined> {
+  [Symbol.iterator](): Generator<QueueTuple<P, K, V>, undefined> {
     return this.ascending()
   }
 
-  snapshot(): readonly QueueEntry<P, K, V>[] {
+  snapshot(): readonly QueueTuple<P, K, V>[] {
     const slots = this.trees.byOrder.clone()
     return lazyArray((array) => {
       for (const entry of this.#entries(slots.values())) array.push(entry)
@@ -371,11 +371,11 @@ class TreeQueue<P, K, V> implements PriorityQueueState<P, K, V> {
   }
 
   /** Returns a slot as an entry without copying its value, so it must not be handed to readers. */
-  entry(slot: QueueSlot<P, V> | undefined): QueueEntry<P, K, V> | undefined {
+  entry(slot: QueueSlot<P, V> | undefined): QueueTuple<P, K, V> | undefined {
     return slot && [slot.priority, this.#key.valueOf(keyOfText(slot.text)), slot.value]
   }
 
-  #read({ priority, text, value }: QueueSlot<P, V>): QueueEntry<P, K, V> {
+  #read({ priority, text, value }: QueueSlot<P, V>): QueueTuple<P, K, V> {
     return [priority, this.#key.valueOf(keyOfText(text)), this.#value.copy(value)]
   }
 
@@ -383,7 +383,7 @@ class TreeQueue<P, K, V> implements PriorityQueueState<P, K, V> {
     return findValue(this.#key, key, this.trees.byKey)
   }
 
-  *#entries(slots: Iterable<QueueSlot<P, V>>): Generator<QueueEntry<P, K, V>, undefined> {
+  *#entries(slots: Iterable<QueueSlot<P, V>>): Generator<QueueTuple<P, K, V>, undefined> {
     for (const slot of slots) yield this.#read(slot)
   }
 }

@@ -137,7 +137,7 @@ export interface CellState<T> {
   snapshot(): T | undefined
 }
 
-export type QueueEntry<P, K, V> = readonly [priority: P, key: K, value: V]
+export type QueueTuple<P, K, V> = readonly [priority: P, key: K, value: V]
 
 export interface RangeArgument<P> {
   readonly from?: P | undefined
@@ -152,16 +152,16 @@ export interface RangeArgument<P> {
  * `compareExchangeValue(key, expected, next)`, `remove(key)`, `removeMany(keys)`, `removeRange(range)`, `popMin()`,
  * `popMax()`, `clear()`.
  */
-export interface PriorityQueueState<P, K, V> extends Iterable<QueueEntry<P, K, V>> {
+export interface PriorityQueueState<P, K, V> extends Iterable<QueueTuple<P, K, V>> {
   readonly size: number
   readonly capacity: number | undefined
   has(key: K): boolean
   get(key: K): V | undefined
   priorityOf(key: K): P | undefined
-  min(): QueueEntry<P, K, V> | undefined
-  max(): QueueEntry<P, K, V> | undefined
-  ascending(): IterableIterator<QueueEntry<P, K, V>>
-  descending(): IterableIterator<QueueEntry<P, K, V>>
+  min(): QueueTuple<P, K, V> | undefined
+  max(): QueueTuple<P, K, V> | undefined
+  ascending(): IterableIterator<QueueTuple<P, K, V>>
+  descending(): IterableIterator<QueueTuple<P, K, V>>
   /** Returns the current entries in ascending order. O(1); the entries are copied on the array's first use. */
-  snapshot(): readonly QueueEntry<P, K, V>[]
+  snapshot(): readonly QueueTuple<P, K, V>[]
 }

@@ -1,6 +1,6 @@
 import { canonical, createTicket, decodeCanonical, uniqueId } from '@mosaik/core'
 import type { CanonicalValue, Ticket, UniqueId } from '@mosaik/core'
-import { aboutOf, MAX_KIND, displayText } from '../logic/catalog/about.ts'
+import { aboutOf, MAX_KIND, aboutText } from '../logic/catalog/about.ts'
 import type { About, ReadableName } from '../types.ts'
 
 /**
@@ -50,12 +50,12 @@ export function readAbout(data: Uint8Array, { streams, groups }: Named): About {
       if (name !== undefined) names.set(id, Object.freeze(name))
     }
   }
-  read(streams, value['streams'], (item) => (isText(item) ? { kind: 'stream', name: displayText(item) } : undefined))
+  read(streams, value['streams'], (item) => (isText(item) ? { kind: 'stream', name: aboutText(item) } : undefined))
   read(groups, value['groups'], (item) => {
     const [kind, name] = Array.isArray(item) ? (item as readonly unknown[]) : []
-    return isText(kind) && isText(name) ? { kind: displayText(kind, MAX_KIND), name: displayText(name) } : undefined
+    return isText(kind) && isText(name) ? { kind: aboutText(kind, MAX_KIND), name: aboutText(name) } : undefined
   })
-  const text = (name: string): string | undefined => (isText(value[name]) ? displayText(value[name]) : undefined)
+  const text = (name: string): string | undefined => (isText(value[name]) ? aboutText(value[name]) : undefined)
   return aboutOf({ label: text('label'), version: text('version'), mosaik: text('mosaik'), names })
 }
 

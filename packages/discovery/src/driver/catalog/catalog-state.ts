@@ -10,7 +10,7 @@ import {
   type WatchSource,
 } from '@mosaik/core'
 import type { DiscoveryConfig } from '../../config.ts'
-import { aboutOf, displayText } from '../../logic/catalog/about.ts'
+import { aboutOf, aboutText } from '../../logic/catalog/about.ts'
 import { OwnEntry } from '../../logic/catalog/own-entry.ts'
 import { Snapshot } from '../../logic/catalog/snapshot.ts'
 import { type Details, type EncodedDetails, forgetKey, type Statement } from '../../logic/catalog/statement.ts'
@@ -241,7 +241,7 @@ export class CatalogState {
 
 function aboutThis({ program }: Endpoint, { about }: DiscoveryConfig): About {
   if (about === undefined) return aboutOf({})
-  const text = (value: string | undefined): string | undefined => (value === undefined || value === '' ? undefined : displayText(value))
+  const text = (value: string | undefined): string | undefined => (value === undefined || value === '' ? undefined : aboutText(value))
   return aboutOf({
     label: text(about.label ?? program?.label),
     version: text(about.version ?? program?.version),

@@ -1,6 +1,6 @@
 import { MosaikError, type PeerId } from '@mosaik/core'
 import type { Head, Statement } from '../../logic/catalog/statement.ts'
-import { deltaOf, statementsFor, summaryOf, type WantedStatement } from '../../logic/sync/delta.ts'
+import { deltaOf, statementsFor, summarizeBuckets, type WantedStatement } from '../../logic/sync/delta.ts'
 import { differingBuckets } from '../../logic/sync/digest.ts'
 import { MAX_TOMBSTONES, MAX_FETCH, MAX_CATALOG_PEERS } from '../../wire/limits.ts'
 import type { WireStatement } from '../../wire/statement.ts'
@@ -45,7 +45,7 @@ export class SyncProtocol {
     const tally = { news: 0 }
     if (answer.hashes !== null) {
       const differing = differingBuckets(store.digest.hashes(), answer.hashes)
-      await stream.send({ type: 'summary', differing, items: summaryOf(store, differing) })
+      await stream.send({ type: 'summary', differing, items: summarizeBuckets(store, differing) })
       const wanted = await stream.receivePages(this.#takeFrom(peer, tally), MAX_STATEMENTS)
       if (wanted.length > 0) {
         await stream.sendPages(statementsFor(store, wanted))

@@ -27,7 +27,7 @@ export function rename(about: About | undefined, id: UniqueId, name: ReadableNam
  * Makes text safe to display: one line without control characters, at most `max` code units. Longer text ends in an
  * ellipsis.
  */
-export function displayText(text: string, max: number = MAX_ABOUT_TEXT): string {
+export function aboutText(text: string, max: number = MAX_ABOUT_TEXT): string {
   const line = singleLine(text.slice(0, max + 1)).toWellFormed()
   return line.length > max ? `${line.slice(0, max - 1).toWellFormed()}…` : line
 }

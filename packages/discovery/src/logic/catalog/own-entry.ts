@@ -1,7 +1,7 @@
 import { createTicket, uniqueId } from '@mosaik/core'
 import type { GroupId, NetworkId, PeerId, StreamId, Tag, Ticket, UniqueId } from '@mosaik/core'
 import type { About, Advertisement, PeerEntry } from '../../types.ts'
-import { MAX_KIND, rename, displayText } from './about.ts'
+import { MAX_KIND, rename, aboutText } from './about.ts'
 import { createEntry, freezeDetails } from './entry.ts'
 import type { Details } from './statement.ts'
 
@@ -148,8 +148,8 @@ export class OwnEntry {
 
   #changeAdvertised(what: Advertisement, isOffered: boolean, now: number): boolean {
     const isNamed = isOffered && what.name !== undefined && this.#rules.names !== false
-    const kind = 'stream' in what ? 'stream' : displayText(what.kind ?? 'group', MAX_KIND)
-    const name = isNamed ? Object.freeze({ kind, name: displayText(what.name) }) : undefined
+    const kind = 'stream' in what ? 'stream' : aboutText(what.kind ?? 'group', MAX_KIND)
+    const name = isNamed ? Object.freeze({ kind, name: aboutText(what.name) }) : undefined
     const about = rename(this.#details.about, 'stream' in what ? what.stream : what.group, name)
     if ('stream' in what) return this.#change({ streams: withOrWithout(this.#details.streams, what.stream, isOffered), about }, now)
     const groups = withOrWithout(this.#details.groups, what.group, isOffered)

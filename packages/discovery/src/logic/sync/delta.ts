@@ -43,7 +43,7 @@ function summarize(held: Held): SummaryItem {
 }
 
 /** Summarizes every statement in these buckets. */
-export function summaryOf(store: Store, buckets: Iterable<number>): SummaryItem[] {
+export function summarizeBuckets(store: Store, buckets: Iterable<number>): SummaryItem[] {
   return [...heldIn(store, buckets)].map(summarize)
 }
 
