@@ -4,61 +4,73 @@ import type { CanonicalValue, Duration, GroupId, TicketValidator, UniqueId } fro
 import { secretOf } from './group-key.ts'
 import type { GroupKey } from './group-key.ts'
 
-/** Consensus settings, which all members must write alike: they are part of the group's id. An option that is left out differs from its default. */
+/**
+ * Consensus settings. They enter the group's id as written, so all members must use the same ones; only
+ * `forwardTimeout` and `queryTimeout` may differ. Omitting an option differs from setting its default.
+ */
 export interface ConsensusOptions {
-  /** All timing at once, for tests and local networks. */
+  /** `fast` shortens the defaults of all timeouts, for tests and local networks. */
   preset?: 'fast'
-  /** How often two members assure each other that they are there. Default 500 ms. */
+  /** Interval between heartbeats of two members. Default 500 ms. */
   heartbeatInterval?: Duration
-  /** A heartbeat comes up to this much earlier, by chance. Default 150 ms, at most the interval. */
+  /** Maximum random time by which a heartbeat is sent early. Default 150 ms, at most `heartbeatInterval`. */
   heartbeatJitter?: Duration
-  /** Intervals without an answer before a bond is dead. Default 10. */
+  /**
+   * Number of heartbeat intervals without a response after which a bond (the connection between two members) is closed.
+   * Default 10.
+   */
   maxMissedHeartbeats?: number
-  /** Default 2 s. */
+  /** Time without contact with a leader after which a voter starts an election. Default 2 s. */
   electionTimeout?: Duration
-  /** An election timeout is up to this much longer, by chance. Default 500 ms. */
+  /** Maximum random time added to each election timeout. Default 500 ms. */
   electionJitter?: Duration
-  /** How long a node without a history waits for one. Default 3 s. */
+  /** How long a new member looks for an existing group before it starts one itself. Default 3 s. */
   bootstrapDelay?: Duration
-  /** For each try of a forwarded command. Default 2 s. */
+  /** Timeout of each attempt to forward a command to the leader. Default 2 s. */
   forwardTimeout?: Duration
-  /** For each try of a query. Default 2 s. */
+  /** Timeout of each attempt to confirm a strong query with the leader. Default 2 s. */
   queryTimeout?: Duration
-  /** Default 5. */
+  /** Maximum number of voters. Further members replicate as learners. Default 5. */
   maxVoters?: number
   /**
-   * `durable`: only members with a durable store vote, lead and found; all others take part as observers. A success is then on disk, and
-   * the group waits while the disks are away. Default `any`, which is not the same group as `any` written down.
+   * With `durable`, only members with a durable store can vote, lead or start the group, and all other members are
+   * observers. A successful write is then on disk, and the group waits while the durable members are unavailable.
+   * Default `any`. Writing `any` explicitly gives a different group id than omitting the option.
    */
   voters?: 'any' | 'durable'
-  /** Number of members that must meet before the group is founded. Default 1. */
+  /** Number of members that must be connected before the group starts. Default 1. */
   minMembers?: number
-  /** How long a silent voter keeps its place. Default 3 × the time in which a bond is dead. */
+  /**
+   * How long an unresponsive voter stays in the configuration. Default 3 × `heartbeatInterval` × `maxMissedHeartbeats`.
+   */
   memberGrace?: Duration
-  /** How long missing voters in memory are waited for when they make the majority. Default 30 s; durable ones are always waited for. */
+  /**
+   * How long a group that has lost its majority waits for missing in-memory voters before it recovers without them.
+   * Default 30 s. The group waits for durable voters indefinitely.
+   */
   recoveryTimeout?: Duration | 'never'
 }
 
 /** Settings for members that catch up from a snapshot. */
 export interface SyncOptions {
-  /** Items asked for at a time. Default 2 000. */
+  /** Maximum number of state items in one chunk of a snapshot. Default 2 000. */
   fetchBatchSize?: number
-  /** How long a snapshot is offered after it was last asked for. Default 10 s. */
+  /** How long an outdated snapshot stays available after it was last requested. Default 10 s. */
   snapshotTtl?: Duration
-  /** Default 15 s. */
+  /** Time without receiving any part after which a member abandons fetching a snapshot. Default 15 s. */
   snapshotRequestTimeout?: Duration
-  /** Default 5 s. */
+  /** Timeout of the request for one chunk, after which another member is asked. Default 5 s. */
   fetchTimeout?: Duration
 }
 
-/** What a group's id is made of. */
+/** The inputs from which a group's id is derived. */
 export interface GroupIdParts {
   readonly key: GroupKey
   readonly consensus?: 'fast' | ConsensusOptions | undefined
-  /** Left out: a group that only elects. */
+  /** Omitted for a group that only elects a leader. */
   readonly machine?: { readonly name: string; readonly version?: number } | undefined
   readonly sync?: SyncOptions | undefined
-  /** Their order counts. */
+  /** The group's ticket validators. Their order affects the id. */
   readonly validators?: readonly TicketValidator[] | undefined
 }
 
@@ -66,15 +78,15 @@ const CONSENSUS_DURATIONS = [
   'heartbeatInterval', 'heartbeatJitter', 'electionTimeout', 'electionJitter', 'bootstrapDelay', 'memberGrace',
 ] as const // prettier-ignore
 const CONSENSUS_COUNTS = ['maxMissedHeartbeats', 'maxVoters', 'minMembers'] as const
-/** Who may vote. */
+/** The allowed values of `consensus.voters`. */
 export const VOTERS = ['any', 'durable'] as const
 const SYNC_DURATIONS = ['snapshotTtl', 'snapshotRequestTimeout', 'fetchTimeout'] as const
 const HINT_BYTES = 8
 const utf8 = new TextEncoder()
 
 /**
- * blake3(secret) · consensus · machine · sync · the signature of each validator, where `a · b` is blake3(a ‖ b). Who
- * differs in any of it is in another group. Throws `ERR_INVALID_OPTION`.
+ * Computes a group's id: blake3(secret) · consensus · machine · sync · the signature of each validator, where `a · b`
+ * is blake3(a ‖ b). Nodes that differ in any input are in different groups. Throws `ERR_INVALID_OPTION`.
  */
 export function groupIdOf(parts: GroupIdParts): GroupId {
   let id: UniqueId = idFromBytes(blake3(secretOf(parts.key)))
@@ -86,14 +98,17 @@ export function groupIdOf(parts: GroupIdParts): GroupId {
 }
 
 /**
- * The same for all groups of a key, whatever their options, and telling nothing of the key: who shows the same hint
- * beside another group id is probably configured differently by mistake.
+ * Returns a short hash that is the same for all groups with this key, whatever their options, and does not reveal the
+ * key. A node that shows the same hint with another group id is probably misconfigured.
  */
 export function groupHint(key: GroupKey): Uint8Array {
   return blake3(utf8.encode('hint'), { key: secretOf(key), dkLen: HINT_BYTES })
 }
 
-/** As configured, in milliseconds, without what was left out. Deadlines of single calls are everyone's own business. */
+/**
+ * Returns the consensus options that enter the id, with durations in ms and without omitted options. The timeouts of
+ * single calls are left out, since each member may choose its own.
+ */
 function normalConsensus(options: 'fast' | ConsensusOptions | undefined): CanonicalValue {
   const given = options === 'fast' ? { preset: 'fast' as const } : check.options('consensus', options)
   const preset = check.oneOf('consensus.preset', given.preset, ['fast'] as const, { default: undefined })
@@ -121,7 +136,7 @@ function machineSignature(machine: GroupIdParts['machine']): Uint8Array {
   return digest([check.text<string>('machine.name', machine.name), version ?? null])
 }
 
-/** Of a fixed length, so that neighbours in a chain of derivations cannot be confused. */
+/** Hashes a value to a fixed length, so that adjacent inputs in the chain of derivations cannot be confused. */
 function digest(value: CanonicalValue): Uint8Array {
   return utf8.encode(uniqueId(canonical(value)))
 }

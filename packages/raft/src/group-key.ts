@@ -1,7 +1,10 @@
 import { check, isBytes, MosaikError, otherCopyError, randomId, toBytes, uniqueId } from '@mosaik/core'
 import type { TicketValidator, UniqueId } from '@mosaik/core'
 
-/** What the members of a group share and never send. Opaque: it prints nothing of itself, and holds nothing that could be copied out. */
+/**
+ * The secret that the members of a group share. It is never sent over the network. The object is opaque: printing or
+ * copying it does not reveal the secret.
+ */
 export interface GroupKey {
   readonly '~groupKey': true
 }
@@ -9,8 +12,9 @@ export interface GroupKey {
 const secrets = new WeakMap<GroupKey, UniqueId>()
 
 /**
- * The key that a text or bytes name; everyone who uses the same has the same key, so use what cannot be guessed. 64 hex
- * digits are taken as they are, everything else is hashed. Throws `ERR_INVALID_OPTION` for an empty secret.
+ * Derives a group key from a text or bytes. Everyone with the same secret gets the same key, so choose a secret that
+ * cannot be guessed. A text of 64 hex digits is used as it is; anything else is hashed. Throws `ERR_INVALID_OPTION` for
+ * an empty secret.
  */
 export function groupKey(secret: string | Uint8Array): GroupKey {
   if (isBytes(secret)) {
@@ -20,14 +24,14 @@ export function groupKey(secret: string | Uint8Array): GroupKey {
   return keyOf(uniqueId(checkSecret(secret)))
 }
 
-/** A key that nobody else has, of 32 random bytes. */
+/** Returns a new group key of 32 random bytes. */
 export function randomGroupKey(): GroupKey {
   return keyOf(randomId())
 }
 
 /**
- * The key of those who hold the secret of a ticket validator. Throws `ERR_INVALID_OPTION` for validators whose signature
- * depends on no secret: everyone could compute it.
+ * Derives a group key from a ticket validator's secret, so that everyone who has that secret has the key. Throws
+ * `ERR_INVALID_OPTION` for a validator without a secret, since anyone could compute its key.
  */
 export function groupKeyFrom(validator: TicketValidator): GroupKey {
   if (typeof validator?.signature !== 'string' || validator.secret !== true) {
@@ -39,11 +43,15 @@ export function groupKeyFrom(validator: TicketValidator): GroupKey {
   return keyOf(uniqueId(validator.signature))
 }
 
-/** The 32 bytes, fresh. For this package only. Throws `ERR_INVALID_OPTION` for what is no group key. */
+/**
+ * Returns a copy of the key's 32 secret bytes, for use inside this package. Throws `ERR_INVALID_OPTION` if `key` is not
+ * a group key.
+ */
 export function secretOf(key: GroupKey): Uint8Array {
   const secret = secrets.get(key)
   if (secret === undefined) {
-    // The keys of every release have this mark and are frozen; a clone has only the mark.
+    // A key from another copy of this library, of any release, has this mark and is frozen. A clone of a key has only
+    // the mark.
     if (key?.['~groupKey'] && Object.isFrozen(key)) throw otherCopyError('the group key, or the collection definition that contains it,')
     throw new MosaikError('ERR_INVALID_OPTION', 'key must be made by groupKey(secret), randomGroupKey() or groupKeyFrom(validator)')
   }
@@ -54,7 +62,7 @@ function checkSecret(secret: string): string {
   try {
     return check.text<string>('secret', secret)
   } catch {
-    throw new MosaikError('ERR_INVALID_OPTION', 'the secret of a group key must be text that is not empty, or bytes') // without the value
+    throw new MosaikError('ERR_INVALID_OPTION', 'the secret of a group key must be a non-empty string or bytes') // unlike the original error, this one does not show the secret
   }
 }
 

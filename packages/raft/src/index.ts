@@ -1,5 +1,7 @@
 /**
- * Consensus groups of unknown size that form, change, lose and regain members by themselves: Raft with lineages.
+ * Raft consensus groups that need no list of members: they form, change membership and recover by themselves. A group
+ * that loses its majority continues as a new *lineage* (a branch of its log), and lineages merge when their members
+ * reconnect.
  *
  * ```ts
  * import { createEndpoint } from '@mosaik/libp2p'

@@ -4,19 +4,19 @@ import { type ConsensusOptions, type SyncOptions, VOTERS } from './group-id.ts'
 import { DEFAULT_LIMITS, type Limits, type Timing } from './logic/options.ts'
 import type { CallOptions, GroupsOptions, JoinOptions, Preference } from './types.ts'
 
-/** How state gets from member to member, all in ms. */
+/** `SyncOptions` with defaults applied. Durations are in ms. */
 export interface SyncSettings {
-  /** Items of a state in one chunk. */
+  /** Maximum number of state items in one chunk. */
   readonly fetchBatchSize: number
-  /** How long a snapshot is offered after it was last asked for. */
+  /** How long an outdated snapshot stays available after it was last requested. */
   readonly snapshotTtl: number
-  /** Within this a source must have begun to answer. */
+  /** Time without receiving any part after which a fetch is abandoned. */
   readonly snapshotRequestTimeout: number
-  /** One try of one chunk. */
+  /** Timeout of the request for one chunk. */
   readonly fetchTimeout: number
 }
 
-/** What a member goes by, all in ms. */
+/** A member's validated options, with defaults applied. Durations are in ms. */
 export interface GroupSettings {
   readonly timing: Timing
   readonly heartbeat: HeartbeatTiming
@@ -53,7 +53,7 @@ const NORMAL: Defaults = {
   recoveryTimeout: 30_000,
 } // prettier-ignore
 
-/** For tests, demos and local networks. */
+/** Defaults of the preset `fast`, for tests, demos and local networks. */
 const FAST: Defaults = {
   heartbeatInterval: 100, heartbeatJitter: 30, maxMissedHeartbeats: 10, electionTimeout: 400, electionJitter: 100,
   bootstrapDelay: 300, forwardTimeout: 1_000, queryTimeout: 1_000, memberGrace: 3_000, newcomerDelay: 1_000,
@@ -64,13 +64,16 @@ const GRACE_IN_BOND_TIMEOUTS = 3
 const MAX_VOTERS = 5
 const MAX_RELUCTANCE = 1_000
 const MAX_RETENTION = 2 ** 24
-/** About 250 000 small commands. */
+/** Default of `retention.resubmitBytes`. It holds about 250 000 small commands. */
 const RESUBMIT_BYTES = 64 * 1024 * 1024
 const MAX_FETCH_BATCH = 1_000_000
 const MIN_SYNC_TIME = '10ms'
 const SYNC: SyncSettings = { fetchBatchSize: 2_000, snapshotTtl: 10_000, snapshotRequestTimeout: 15_000, fetchTimeout: 5_000 }
 
-/** `durable`: whether this node's store is. Throws `ERR_INVALID_OPTION`. */
+/**
+ * Validates the options of `join` and applies defaults. `durable` is whether this node's store is durable. Throws
+ * `ERR_INVALID_OPTION`.
+ */
 export function groupSettings(options: JoinOptions, durable: boolean, defaultQuorum = 1): GroupSettings {
   const given: ConsensusOptions = options.consensus === 'fast' ? { preset: 'fast' } : check.options('consensus', options.consensus)
   const base = given.preset === 'fast' ? FAST : NORMAL
@@ -132,7 +135,7 @@ function syncSettings(options: SyncOptions | undefined): SyncSettings {
   }
 }
 
-/** A snapshot is due when the log has twice of what is kept behind one. */
+/** Returns the log limits for `retention`. A snapshot is due when the log reaches twice the retained size. */
 function limitsFor(retention: JoinOptions['retention']): Limits {
   const { entries, bytes } = check.options('retention', retention)
   const tailEntries = check.integer('retention.entries', entries, { min: 1, max: MAX_RETENTION, default: DEFAULT_LIMITS.tailEntries })

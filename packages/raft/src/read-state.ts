@@ -11,14 +11,17 @@ import { encodeSteerRequest, steerProof } from './wire/steering.ts'
 const SILENCE_MS = 30_000
 
 export interface ReadStateOptions extends WaitOptions {
-  /** The member that is asked. */
+  /** The member whose state is copied. */
   member: PeerId
   group: GroupId
-  /** The group's key. It is proven, not sent. */
+  /** The group's key. The caller proves that it has the key without sending it. */
   key: GroupKey
-  /** Accept the state that the member has applied, which needs no leader and may lack acknowledged commands. Default: a linearizable read. */
+  /**
+   * Copies whatever state the member has applied. This needs no leader, but may miss acknowledged commands. Default
+   * false: a linearizable read.
+   */
   stale?: boolean
-  /** Called with the number of items received, and the number of all items. */
+  /** Called with the number of items received so far and the total number of items. */
   onProgress?: (received: number, count: number) => void
 }
 
@@ -38,9 +41,11 @@ const READ = optionNames<ReadStateOptions>('readGroupState', {
 })
 
 /**
- * Copies a member's state into memory, from a node that is not in the group and needs no state machine. The group continues meanwhile.
+ * Copies a member's state into memory. The calling node need not be in the group and needs no state machine. The group
+ * keeps running meanwhile.
  *
- * Rejects as `steerGroup` does. `ERR_TIMEOUT` means that no leader confirmed the read within 10 s, or that the member was silent for 30 s.
+ * Rejects as `steerGroup` does. `ERR_TIMEOUT` means that no leader confirmed the read within 10 s, or that the member
+ * sent nothing for 30 s.
  */
 export async function readGroupState(endpoint: Endpoint, options: ReadStateOptions): Promise<GroupStateCopy> {
   const { signal } = check.options('options', options)

@@ -15,16 +15,16 @@ import { secretOf } from './group-key.ts'
 import type { GroupKey } from './group-key.ts'
 import { CannotLead, encodeSteerRequest, MAX_STEER_BYTES, STEER_ACTIONS, STEER_PROTOCOL, steerProof } from './wire/steering.ts'
 
-/** Longest wait for the member, ms. With default timing it gives up sooner by itself. */
+/** Maximum wait for the member's response, ms. With default timing the member itself times out sooner. */
 const ANSWER_MS = 60_000
 
 export interface SteerOptions extends WaitOptions {
-  /** The member that is asked. */
+  /** The member that receives the request. */
   member: PeerId
   group: GroupId
-  /** The group's key. It is proven, not sent. */
+  /** The group's key. The caller proves that it has the key without sending it. */
   key: GroupKey
-  /** What the member calls: `transferLeadership(to)` or `recover()`. */
+  /** The method that the member calls on its group: `transferLeadership(to)` or `recover()`. */
   action: 'transfer' | 'recover'
   /** The next leader, for `transfer`. Default: the most advanced voter. */
   to?: PeerId | undefined
@@ -33,11 +33,12 @@ export interface SteerOptions extends WaitOptions {
 const STEER = optionNames<SteerOptions>('steerGroup', { member: true, group: true, key: true, action: true, to: true, signal: true })
 
 /**
- * Has a member transfer leadership or recover, from a node that is not in the group and needs no state machine. Resolves when that is done. The
- * member continues when the caller stops waiting.
+ * Asks a member to transfer leadership or to recover its group, and resolves when it has done so. The calling node need
+ * not be in the group and needs no state machine. The member continues even if the caller stops waiting.
  *
- * Rejects with `ERR_NOT_ALLOWED` (another key, or a ticket of the group is missing), `ERR_NOT_FOUND` (the peer is not a member), `ERR_NOT_SERVED` (its
- * version is older), `ERR_UNREACHABLE`, `ERR_BUSY`, `ERR_TIMEOUT` (60 s at most), `ERR_INVALID_OPTION`, or with the signal's reason.
+ * Rejects with `ERR_NOT_ALLOWED` (wrong key, or a required ticket is missing), `ERR_NOT_FOUND` (the peer is not a
+ * member), `ERR_NOT_SERVED` (the peer's version is too old), `ERR_UNREACHABLE`, `ERR_BUSY`, `ERR_TIMEOUT` (after 60 s
+ * at most), `ERR_INVALID_OPTION`, or with the signal's reason.
  */
 export async function steerGroup(endpoint: Endpoint, options: SteerOptions): Promise<void> {
   const { signal } = check.options('options', options)
@@ -86,8 +87,11 @@ export function errorOf(member: PeerId, { code, name, detail = name }: CloseReas
     case CloseReasons.Timeout.code:
       return new MosaikError('ERR_TIMEOUT', detail)
     case CloseReasons.TooManyRequests.code:
-      return new MosaikError('ERR_BUSY', `${member} serves too many such requests; try again in a moment`)
+      return new MosaikError('ERR_BUSY', `${member} is serving too many such requests; try again in a moment`)
     default:
-      return new MosaikError('ERR_UNREACHABLE', `${member} did not finish the request (${detail}); look at the group before you repeat it`)
+      return new MosaikError(
+        'ERR_UNREACHABLE',
+        `${member} did not finish the request (${detail}); check the group's status before you repeat it`,
+      )
   }
 }

@@ -7,10 +7,13 @@ import type { LogStore } from './storage/types.ts'
 
 export type { Bond } from './bond/types.ts'
 
-/** Where a command stands in its group's history: the same on every member. `(index, offset)` names it. */
+/**
+ * The position of a command in its group's log. It is the same on every member, and `(index, offset)` identifies the
+ * command.
+ */
 export interface ApplyContext {
   readonly index: Index
-  /** Within its batch, from 0; a batch is one entry. */
+  /** Position of the command within its batch, from 0. A batch is one log entry. */
   readonly offset: number
   readonly term: Term
   readonly groupId: GroupId
@@ -18,16 +21,19 @@ export interface ApplyContext {
 }
 
 /**
- * What a group replicates. Every member applies the same commands in the same order, so `apply` must depend on nothing but
- * the state and its arguments: no clock, no randomness, no other I/O. What it throws ends the group on this node
- * (`ERR_GROUP_FAILED`); a command that cannot be carried out says so in its reply.
+ * The state machine that a group replicates. Every member applies the same commands in the same order, so `apply` must
+ * depend only on the state and its arguments: no clock, no randomness, no other I/O. If `apply` throws, the group fails
+ * on this node (`ERR_GROUP_FAILED`). To refuse a command, return a reply that says so.
  */
 export interface Machine<Command, Query, Result, Reply = void> {
-  /** With `version` part of the group's id: members with other machines never meet. */
+  /**
+   * The machine's name. Name and `version` are part of the group's id, so nodes with different machines never join the
+   * same group.
+   */
   readonly name: string
-  /** Raise it with every change that would make members of both versions differ. */
+  /** The machine's version. Raise it with every change that would make old and new members reach different states. */
   readonly version?: number
-  /** Default of each: unchecked CBOR. */
+  /** Codecs or schemas for the machine's values. Each defaults to CBOR without validation. */
   readonly codecs?: {
     readonly command?: Datum<Command>
     readonly query?: Datum<Query>
@@ -35,22 +41,26 @@ export interface Machine<Command, Query, Result, Reply = void> {
     readonly reply?: Datum<Reply>
   }
   apply(command: Command, context: ApplyContext): Reply
-  /** Changes nothing. */
+  /** Returns the result of a query. Must not change the state. */
   query(query: Query): Result
 }
 
-/** A machine whose state is one value. It is encoded at once, which blocks for as long as that takes: for small states. */
+/**
+ * A machine whose snapshot is a single value. Encoding that value blocks the event loop, so use this only for small
+ * states.
+ */
 export interface StateMachine<Command, Query, Result, Reply = void, Snapshot = unknown> extends Machine<Command, Query, Result, Reply> {
   readonly codecs?: Machine<Command, Query, Result, Reply>['codecs'] & { readonly snapshot?: Datum<Snapshot> }
-  /** The whole state. What it returns must not change when the state does. */
+  /** Returns the whole state. The returned value must not change when later commands change the state. */
   snapshot(): Snapshot
   /** Replaces the whole state. */
   install(snapshot: Snapshot): void
 }
 
 /**
- * A machine whose state is items with keys, any number of them: it is read and installed a few thousand at a time, and nothing waits
- * meanwhile. The state is best held in a persistent structure, so that a view of it costs nothing.
+ * A machine whose state consists of any number of keyed items. Snapshots are read and installed a few thousand items at
+ * a time, so they do not block the event loop. Hold the state in a persistent (immutable) data structure, so that
+ * taking a view of it is cheap.
  *
  * ```ts
  * const source = (): SnapshotSource => {
@@ -67,82 +77,97 @@ export interface StateMachine<Command, Query, Result, Reply = void, Snapshot = u
  * ```
  */
 export interface KeyedStateMachine<Command, Query, Result, Reply = void> extends Machine<Command, Query, Result, Reply> {
-  /** A view of the state as it is now, which must not change when the state does. Called after every few thousand commands. */
+  /**
+   * Returns a view of the current state, which must not change when later commands change the state. Called every few
+   * thousand commands.
+   */
   source(): SnapshotSource
-  /** Builds another state, beside the one that is there. */
+  /** Returns a receiver that builds a new state beside the current one. */
   receiver(): SnapshotReceiver
 }
 
-/** One item of a state, encoded as every member encodes it. No two items of a state have the same key. */
+/** One item of a state. Every member must encode an item to the same bytes, and keys are unique within a state. */
 export type SnapshotItem = readonly [key: Uint8Array, value: Uint8Array]
 
-/** The items of a state at one moment. */
+/** An immutable view of a state's items. */
 export interface SnapshotSource {
   readonly count: number
   /**
-   * In ascending order of the keys, byte by byte, from the first that is not below `from` (default: from the first of all), which should
-   * be found without looking at those before it.
+   * Returns the items in ascending bytewise order of their keys, starting at the first key that is not below `from`
+   * (default: the first key). The implementation should find that key without scanning earlier items.
    */
   items(from?: Uint8Array): Iterable<SnapshotItem>
   /**
-   * An optional shortcut that allocates nothing for an item. Writes the first items of `items(from)` to the start of `target`: as many as fit, and
-   * at most `maxItems`. Each is the length of its key (u32, big-endian), the length of its value (likewise), the key and the value. Returns the
-   * bytes written, and the key of the first item that was left out, if there is one.
+   * Optional fast path that avoids an allocation per item. Writes the first items of `items(from)` to the start of
+   * `target`: as many as fit, and at most `maxItems`. Each item is written as key length (u32, big-endian), value
+   * length (u32, big-endian), key and value. Returns the number of bytes written, and the key of the first item that
+   * was left out, if any.
    */
   packItems?(from: Uint8Array, target: Uint8Array, maxItems: number): { readonly length: number; readonly next: Uint8Array | undefined }
 }
 
-/** Takes the items of a state in the order of their keys. */
+/** Builds a state from its items, which arrive in the order of their keys. */
 export interface SnapshotReceiver {
-  /** The bytes are the receiver's to keep; items that come together share memory. */
+  /** Adds the next items. The receiver may keep their bytes; the items of one call share memory. */
   add(items: readonly SnapshotItem[]): void
   /** Makes the added items the state. A receiver that is never committed is discarded, and the current state stays. */
   commit(): void
 }
 
-/** `observer`: never votes, never leads, replicates. `reluctant`: waits this many times longer before it wants to lead. Not part of the id. */
+/**
+ * How willing a member is to lead. An `observer` replicates, but never votes or leads. A `reluctant` member waits that
+ * many times longer before it starts an election. Not part of the group's id.
+ */
 export type Preference = 'normal' | 'observer' | { reluctant: number }
 
 export interface JoinOptions {
   key: GroupKey
   consensus?: 'fast' | ConsensusOptions
-  /** One store for each group of a node. Default: the node's `storage` or `dataDir`, or `memoryLog()`. */
+  /**
+   * The store for this group's log. Each group needs its own. Default: the node's `storage` or `dataDir`, or else
+   * `memoryLog()`.
+   */
   storage?: LogStore
-  /** Default `normal`. */
+  /** How willing this member is to vote and lead. Default `normal`. */
   preference?: Preference
-  /** Members must hold valid tickets for all of these; part of the id. */
+  /** Members must hold valid tickets for all of these validators. Part of the group's id. */
   requireTicket?: TicketValidator | readonly TicketValidator[]
   sync?: SyncOptions
   /**
-   * What the log keeps behind a snapshot, so that a short absence costs a replay: at most `entries` entries (default 4 096, up to 2²⁴)
-   * and bytes (default 8 MiB). A snapshot is taken when there is twice as much, later when the state is large. Not part of the id.
+   * How much of the log is kept before the latest snapshot, so that a member that was briefly away can catch up from
+   * the log: at most `entries` entries (default 4 096, up to 2²⁴) and `bytes` bytes (default 8 MiB). A snapshot is
+   * taken when the log reaches twice that size, or later if the state is large. Not part of the group's id.
    */
   retention?: {
     entries?: number
     bytes?: number
     /**
-     * With `resubmit`: bytes of log that the store keeps for it, each entry counted 128 bytes larger. Older commands are not proposed again. From 0,
-     * default 64 MiB.
+     * With `resubmit`: bytes of log that the store keeps for resubmission, counting 128 extra bytes per entry. Older
+     * commands are not resubmitted. Minimum 0, default 64 MiB.
      */
     resubmitBytes?: number
   }
   /**
-   * When this member's history ends because another one takes it in: propose its commands there, in order, each applied once, however many
-   * members do. The `superseded` event comes first. Default false.
+   * Whether to propose this member's commands again when its lineage is merged into another one. The commands keep
+   * their order, and each is applied once, however many members resubmit it. The `superseded` event comes first.
+   * Default false.
    */
   resubmit?: boolean
   /**
-   * Number of members that must confirm every founding, recovery, commit and strong read, besides a majority of the voters. Learners count,
-   * observers do not. With more than half of all members that ever run at once, only one lineage takes writes. 1 to 255; default: that of the
-   * node, or 1. Not part of the id.
+   * Number of members that must confirm the group's start and every recovery, commit and strong read, in addition to a
+   * majority of the voters. Learners count, observers do not. If it is more than half of all members that ever run at
+   * once, only one lineage accepts writes. 1 to 255; default: the node's `quorum`, or 1. Not part of the group's id.
    */
   quorum?: number
   /**
-   * What people see of the group in warnings, and in this node's entry, which everybody in the network can read. Metrics show it, too. Default: the name of the
-   * machine; `false`: none. Not part of the id.
+   * The group's display name in warnings, in metrics and in this node's catalog entry, which every node in the network
+   * can read. Default: the machine's name; `false` for no name. Not part of the group's id.
    */
   name?: string | false
-  /** What the group holds, for people, as in `map`. Default `group`. Not part of the id. */
+  /**
+   * A label for the kind of data in the group, such as `map`. For display only. Default `group`. Not part of the
+   * group's id.
+   */
   kind?: string
 }
 
@@ -150,32 +175,38 @@ export type Standing = 'voter' | 'learner' | 'observer'
 
 export interface Member {
   readonly peerId: PeerId
-  /** 16 hex digits: another life of the same peer is another member. */
+  /**
+   * Id of the member's incarnation, 16 hex digits. A peer that loses its log returns with a new id and counts as a
+   * different member.
+   */
   readonly incarnation: string
   readonly standing: Standing
 }
 
-/** A member, and what is known of it just now. */
+/** A member with its current reachability and progress. */
 export interface MemberStatus extends Member {
-  /** Whether this node has a bond with it; of itself true. */
+  /** Whether this node has a bond with the member. Always true for this node itself. */
   readonly isReachable: boolean
-  /** Of the leader's entries, how many it lacks. Only the leader knows. */
+  /** Number of the leader's entries that the member lacks. Set only on the leader. */
   readonly lag?: number
-  /** ms since the leader has heard of it. Only the leader knows; in an idle group by what all groups of the two nodes say. */
+  /**
+   * Time since the leader's last contact with the member, ms. Set only on the leader. In an idle group, contact in any
+   * group that the two nodes share counts.
+   */
   readonly silence?: number
 }
 
-/** How a group is just now, for people to look at. */
+/** The current status of a group, for display. */
 export interface GroupStatus {
   readonly members: readonly MemberStatus[]
-  /** While no leader is known: for how long, who is missing, and what happens next. */
+  /** While no leader is known, a text that says for how long, which voters are missing, and what happens next. */
   readonly missing: string | undefined
 }
 
-/** A group of this node as it is just now, for people to look at. */
+/** The current status and details of one of this node's groups, for display. */
 export interface GroupDescription extends GroupStatus {
   readonly id: GroupId
-  /** As `JoinOptions` say. */
+  /** The `name` from `JoinOptions`. */
   readonly name: string | undefined
   readonly kind: string
   readonly role: 'leader' | Standing
@@ -184,16 +215,20 @@ export interface GroupDescription extends GroupStatus {
   readonly lineage: LineageId | undefined
   readonly committed: Index
   readonly applied: Index
-  /** `up` can be reached from this node, itself included; `needed` make a majority. */
+  /**
+   * Numbers of voters: `total` in the configuration, `up` reachable from this node (including itself), and `needed` for
+   * a majority.
+   */
   readonly voters: { readonly total: number; readonly up: number; readonly needed: number }
   readonly store: LogStore
 }
 
-/** A change of leader or lineage that a member on this node has witnessed. */
+/** A change of leader or lineage that a member on this node has observed. */
 export interface GroupTransition {
   /**
-   * `elected`: a term has its leader. `founded`: this member has started a lineage without a parent. `recovered`: it continues in a child
-   * lineage, since a majority was lost. `merged`: it has left its lineage for the one that continues.
+   * `elected`: a leader was elected. `founded`: this member has started a lineage without a parent. `recovered`: this
+   * member continues in a child lineage after the majority was lost. `merged`: this member has left its lineage for the
+   * one that survives a merge.
    */
   readonly type: 'elected' | 'founded' | 'recovered' | 'merged'
   readonly group: GroupId
@@ -201,7 +236,7 @@ export interface GroupTransition {
   readonly name: string | undefined
   /** The member's lineage; for `merged`, the one that it has left. */
   readonly lineage: LineageId
-  /** Only for `elected`, like `term`. */
+  /** The new leader. Like `term`, it is set only for `elected`. */
   readonly leader?: PeerId
   readonly term?: Term
 }
@@ -210,14 +245,16 @@ export type GroupEvent =
   | { readonly type: 'leader'; readonly leader: PeerId | undefined; readonly term: Term }
   | { readonly type: 'membership'; readonly members: readonly Member[] }
   /**
-   * A history begins or is joined; with `parent`, it goes on from there after a majority was lost: what only the lost held may be missing.
-   * A store that is opened again tells of its own, after those that it goes on from, as far as it still knows them.
+   * This member has started or joined a lineage. With `parent`, the lineage continues that parent after its majority
+   * was lost, and writes that only the lost members held may be missing. A member that restarts from its store reports
+   * the ancestors that the store still records, and then its own lineage.
    */
   | { readonly type: 'lineage'; readonly lineage: LineageId; readonly parent?: LineageId; readonly fork?: Index }
   /**
-   * This member's history has ended, and the member has gone on to another one. `entries`: the commands since the two parted. With `resubmit`
-   * they are proposed there, too; otherwise they are in neither state any more. `complete` is false where the log no longer reached back so
-   * far: then `state` is what the machine held, its snapshot or a view of its items. A store on disk keeps all of it in `directory`.
+   * This member's lineage has ended, and the member has moved to lineage `by`. `entries` are its commands since the two
+   * lineages diverged. With `resubmit` they are proposed again; otherwise they are no longer in any state. `complete`
+   * is false if the log did not reach back that far, and `state` is then the machine's former state: its snapshot or a
+   * view of its items. A store on disk keeps the whole ended lineage in `directory`.
    */
   | {
       readonly type: 'superseded'
@@ -229,73 +266,93 @@ export type GroupEvent =
       readonly directory?: string
     }
   /**
-   * At the leader, when it changes: nodes of this group that it has had no bond with for 30 s although they renew their entries. They may
-   * have a history of their own; the two merge as soon as any two members of them reach each other.
+   * Emitted on the leader when this list changes: the group's nodes that have had no bond with the leader for 30 s
+   * although they are running (they renew their catalog entries). They may form a separate lineage. Two lineages merge
+   * as soon as a member of one reaches a member of the other.
    */
   | { readonly type: 'apart'; readonly peers: readonly PeerId[] }
-  /** This member's state or log is not that of the majority. */
+  /** This member's state or log differs from the majority's. */
   | { readonly type: 'diverged'; readonly peerId: PeerId; readonly index: Index }
-  /** The group has ended on this node; its error is what everything that waits rejects with. */
+  /** The group has failed on this node. All pending calls reject with `error`. */
   | { readonly type: 'failed'; readonly error: Error }
-  /** The reader was too slow for this many events. */
+  /** The subscriber read too slowly and has missed this many events. */
   | { readonly type: 'lagged'; readonly missed: number }
 
 export interface CallOptions extends WaitOptions {
-  /** Default 15 s. */
+  /** Deadline of the call. Default 15 s. */
   timeout?: Duration
 }
 
 /**
- * A node's place in a group. Calls reject `ERR_OFFLINE` (nothing was sent; `error.commands` has them), `ERR_UNKNOWN` (may or may not
- * come to be), `ERR_SUPERSEDED`, `ERR_CLOSED`, `ERR_GROUP_FAILED`, `ERR_STORAGE`, `ERR_TOO_LARGE` (above 16 MiB; `error.commands`), or with the signal's reason.
+ * A handle on this node's member of a group. Calls reject with `ERR_OFFLINE` (nothing was sent; `error.commands` has
+ * the commands), `ERR_UNKNOWN` (the commands may or may not be applied), `ERR_SUPERSEDED`, `ERR_CLOSED`,
+ * `ERR_GROUP_FAILED`, `ERR_STORAGE`, `ERR_TOO_LARGE` (above 16 MiB; with `error.commands`), or with the signal's
+ * reason.
  */
 export interface Group<Command, Query, Result, Reply> extends AsyncDisposable {
   readonly id: GroupId
-  /** Undefined until this node has founded or joined one. */
+  /** Id of the lineage that this member is in. Undefined until it has started or joined one. */
   readonly lineage: LineageId | undefined
   readonly leader: PeerId | undefined
   readonly isLeader: boolean
-  /** A leader is known and this node's connection to the history is up. */
+  /** Whether this member currently knows a leader. */
   readonly isOnline: boolean
   readonly term: Term
   readonly committed: Watch<Index>
-  /** What has been applied here. */
+  /** Term and index of the last entry applied on this node. */
   readonly position: Watch<Cursor>
   readonly members: Watch<readonly Member[]>
   readonly bonds: Watch<readonly Bond[]>
-  /** Resolves once the command has been applied here, exactly once, with what applying it replied. */
+  /**
+   * Replicates a command, which is applied exactly once. Resolves with the machine's reply when this node has applied
+   * it.
+   */
   execute(command: Command, options?: CallOptions): Promise<{ index: Index; reply: Reply }>
-  /** One entry: all of them or none, in order. */
+  /** Like `execute`, for several commands in one log entry: all of them are applied, in order, or none. */
   executeMany(commands: readonly Command[], options?: CallOptions): Promise<{ index: Index; replies: readonly Reply[] }>
-  /** Resolves once the leader has appended it; it may still be lost with the leader. */
+  /**
+   * Replicates a command, and resolves with its index as soon as the leader has appended it. The command can still be
+   * lost if that leader fails.
+   */
   feed(command: Command, options?: CallOptions): Promise<Index>
   feedMany(commands: readonly Command[], options?: CallOptions): Promise<Index>
-  /** `strong` (default): linearizable. `weak`: this node's state as it is, at `index`. */
+  /**
+   * Runs a query. `strong` (default) is linearizable; `weak` reads this node's state as it is, which may be stale.
+   * `index` is the last entry that the result reflects.
+   */
   query(query: Query, options?: CallOptions & { consistency?: 'strong' | 'weak' }): Promise<{ result: Result; index: Index }>
-  /** A picture of this moment; the watches tell of changes. */
+  /** Returns the current status. Use the watches, such as `members`, to follow changes. */
   status(): GroupStatus
   readonly when: GroupConditions
-  /** Subscribes at the call; ends with the group on this node. */
+  /**
+   * Returns the group's events from this call on. The iteration ends when the group is closed or fails on this node.
+   */
   events(options?: WaitOptions): AsyncIterable<GroupEvent>
   /**
-   * From any member; to the most advanced voter unless told to whom. Resolves when the new leader is known here; `ERR_TIMEOUT`
-   * after 15 s. A member without a vote may get one within that time, but an observer never does: `ERR_INVALID_OPTION` at once.
+   * Transfers leadership to `peer`, by default to the most advanced voter. Any member may call this. Resolves when this
+   * node knows the new leader, and rejects with `ERR_TIMEOUT` after 15 s. A learner may become a voter within that
+   * time. An observer never does, so naming one rejects at once with `ERR_INVALID_OPTION`.
    */
   transferLeadership(peer?: PeerId): Promise<void>
   /**
-   * An operator's word that the members which are missing will not return, though their logs are on disk. Members that are left then continue
-   * with the most advanced log among them, as a child history. What only the missing ones held is lost, and a missing member that does
-   * return merges with the others. Does nothing while there is a leader. Resolves when one is known; otherwise `ERR_TIMEOUT`.
+   * Declares that the missing voters will not return, even those with a log on disk. The remaining members continue in
+   * a child lineage, from the most advanced log among them. Writes that only the missing voters held are lost; a
+   * missing voter that does return merges with the group. Does nothing while there is a leader. Resolves when a leader
+   * is known, or rejects with `ERR_TIMEOUT`.
    */
   recover(): Promise<void>
   /**
-   * Leaves the group, with the last handle of this node: hands over leadership and state, and waits until this member's vote is removed. Waits
-   * at most 5 s, and logs a warning that names what remains; `network.close({ timeout })` allows more. Idempotent.
+   * Closes this handle. Closing the node's last handle leaves the group: the member hands over leadership and state,
+   * and waits until it is removed from the voters. It waits at most 5 s and then logs a warning that names the
+   * unfinished work; `network.close({ timeout })` allows more time. Idempotent.
    */
   close(): Promise<void>
 }
 
-/** Each resolves at once when it already holds, and rejects when the group ends or this handle is closed (`ERR_CLOSED`). */
+/**
+ * Waits for conditions of a group. Each method resolves at once if its condition already holds, and rejects if the
+ * group fails or this handle is closed (`ERR_CLOSED`).
+ */
 export interface GroupConditions {
   online(options?: WaitOptions): Promise<void>
   offline(options?: WaitOptions): Promise<void>
@@ -305,27 +362,30 @@ export interface GroupConditions {
   leaderIs(peer: PeerId, options?: WaitOptions): Promise<void>
   isLeader(options?: WaitOptions): Promise<void>
   isFollower(options?: WaitOptions): Promise<void>
-  /** Everything up to here is committed. */
+  /** Resolves when all entries up to `index` are committed. */
   committed(index: Index, options?: WaitOptions): Promise<void>
 }
 
 export interface Groups extends AsyncDisposable {
-  /** Of the node, for what is built on groups. */
+  /** The node's endpoint, for libraries that build on groups. */
   readonly endpoint: Endpoint
-  /** Throws `ERR_INVALID_OPTION`, `ERR_MACHINE_MISMATCH` and `ERR_CLOSED`; everything else is told by the group. */
+  /**
+   * Joins a group, and returns a handle at once. Throws `ERR_INVALID_OPTION`, `ERR_MACHINE_MISMATCH` and `ERR_CLOSED`.
+   * The handle reports all later errors.
+   */
   join<Command, Query, Result, Reply>(
     options: JoinOptions & { machine: KeyedStateMachine<Command, Query, Result, Reply> },
   ): Group<Command, Query, Result, Reply>
   join<Command, Query, Result, Reply, Snapshot>(
     options: JoinOptions & { machine: StateMachine<Command, Query, Result, Reply, Snapshot> },
   ): Group<Command, Query, Result, Reply>
-  /** A group that only elects. */
+  /** Joins a group that has no state machine and only elects a leader. */
   join(options: JoinOptions): Group<never, never, never, never>
-  /** Every group that this node is in. */
+  /** Describes every group that this node is in. */
   describe(): readonly GroupDescription[]
   /** Calls the listener, which must not throw, for each transition in any group of this node. Returns a function that removes it. */
   onTransition?(listener: (transition: GroupTransition) => void): () => void
-  /** The groups with an open handle whose current state this node does not have, or that have failed on it. */
+  /** Returns the groups with an open handle that have failed on this node, or whose current state this node lacks. */
   unready(): readonly UnreadyGroup[]
   /** Leaves every group, as `Group.close` does, waiting at most `timeout` (default 5 s, at most 10 min). Throws `ERR_INVALID_OPTION`. Idempotent. */
   close(options?: { readonly timeout?: Duration }): Promise<void>
@@ -340,9 +400,9 @@ export interface UnreadyGroup {
 }
 
 export interface GroupsOptions {
-  /** Makes the store of each group and collection that has no `storage` of its own. Default: `memoryLog()`. */
+  /** Creates the store of each group and collection that has no `storage` option of its own. Default: `memoryLog()`. */
   storage?: (group: GroupId) => LogStore
-  /** For proving the key over a new bond. Default 2 s. */
+  /** Timeout of a new bond's handshake, in which both members prove that they have the group's key. Default 2 s. */
   handshakeTimeout?: Duration
   /** Default `quorum` of the groups and collections of this node, 1 to 255. Default 1. */
   quorum?: number

@@ -20,12 +20,17 @@ import { encodePieces, encodeStateHead, type StateHead } from '../wire/state-cop
 import { CannotLead, decodeSteerRequest, MAX_STEER_BYTES, STEER_PROTOCOL, steerProof, type SteerRequest } from '../wire/steering.ts'
 import type { GroupMember } from './member.ts'
 
-/** Requests served at a time, in all and of one peer; more are refused with `TooManyRequests`. */
+/**
+ * Maximum number of concurrent requests, in total and per peer. Further requests are refused with `TooManyRequests`.
+ */
 const OPEN = { total: 16, perPeer: 4 }
-/** Time for fetching the entry of a caller whose tickets are needed, ms. */
+/** Timeout for fetching a caller's catalog entry, which holds its tickets, ms. */
 const SYNC_MS = 5_000
 
-/** Transfers leadership, recovers and sends the state for callers that could be members: they have the group's key and its tickets. */
+/**
+ * Serves `steerGroup` and `readGroupState`: transfers leadership, recovers a group or sends its state. A caller must
+ * have the group's key and tickets, as a member would.
+ */
 export class AdminServer {
   readonly #context: PeerContext
   readonly #memberOf: (group: GroupId) => GroupMember | undefined
@@ -50,7 +55,8 @@ export class AdminServer {
     if (leave === undefined) return link.abort(CloseReasons.TooManyRequests)
     this.#links.add(link)
     const answer = await this.#answer(link).catch((error: unknown) => because(CloseReasons.ProtocolViolation, error))
-    if (answer !== CloseReasons.Success) logger.info('%s could not steer a group: %s %s', link.peerId, answer.name, answer.detail ?? '')
+    if (answer !== CloseReasons.Success)
+      logger.info('%s sent a request to steer a group, which failed: %s %s', link.peerId, answer.name, answer.detail ?? '')
     await link.close(answer)
     this.#links.delete(link)
     leave()
@@ -80,7 +86,7 @@ export class AdminServer {
     const expected = steerProof(secretOf(key), request, { networkId, caller, member: me })
     if (!isSameProof(request.proof, expected)) return GroupCloseReasons.InvalidProof
     if (settings.validators.length === 0) return undefined
-    await this.#context.sync(caller) // its tickets may be new
+    await this.#context.sync(caller) // the caller may have new tickets
     const entry = this.#context.entryOf(caller)
     if (entry === undefined) return { ...GroupCloseReasons.NotAllowed, detail: 'it is not in the catalog, so its tickets are unknown' }
     try {
@@ -96,12 +102,15 @@ function because(reason: CloseReason, error: unknown): CloseReason {
   return { ...reason, detail: error instanceof Error ? error.message : String(error) }
 }
 
-/** Time in which a leader must confirm that this member is current, ms. */
+/** Timeout of the linearizable read that precedes sending the state, ms. */
 const READ_MS = 10_000
-/** Time after which a caller that reads nothing is dropped, ms. */
+/** Time after which a caller that has stopped reading is disconnected, ms. */
 const STALL_MS = 30_000
 
-/** Sends the member's state at one log index, and resolves when the caller has closed the link. Rejects with `ERR_OFFLINE` or `ERR_TIMEOUT`. */
+/**
+ * Sends the member's state at one log index, and resolves when the caller has closed the link. Rejects with
+ * `ERR_OFFLINE` or `ERR_TIMEOUT`.
+ */
 async function sendState(link: Link, member: GroupMember, isStale: boolean): Promise<void> {
   const { clock, host } = member.env
   const take = (): readonly [StateHead, SnapshotSource] => {

@@ -22,15 +22,21 @@ import type { StateReceiver } from './snapshot/installer.ts'
 
 const NO_SESSIONS: readonly undefined[] = []
 
-/** Who waits for commands. */
+/** Receives the outcome of applied entries, on behalf of the components that wait for their commands. */
 export interface ApplyListener {
   opened(session: string): void
-  /** Now or before; the outcome of before may be forgotten. It has no replies if a merge brought the effect of the batch. */
+  /**
+   * Called when a batch is applied, or is recognized as a duplicate. `outcome` is undefined if the outcome of a
+   * duplicate has been forgotten, and has no replies if a merge already brought the batch's effect.
+   */
   applied(session: string, number: number, outcome: BatchOutcome | undefined): void
   expired(session: string): void
-  /** All sessions are others now. Those that are open, and what they remember, have been told of. */
+  /**
+   * Called after a snapshot has replaced all client sessions. `opened` and `applied` have already been called for the
+   * snapshot's sessions and outcomes.
+   */
   restored(): void
-  /** The next piece of a contribution has arrived. */
+  /** Called when the next piece of a contribution (the state of another lineage) has been applied. */
   staged?(piece: PieceData): void
 }
 
@@ -39,20 +45,20 @@ const QUIET: ApplyListener = { opened: () => {}, applied: () => {}, expired: () 
 type ApplierEnvironment = Pick<MemberEnvironment, 'host' | 'groupId' | 'networkId'>
 
 export interface ApplyOptions {
-  /** Tells no caller: the entries are not known to be committed, or have been applied before. Default false. */
+  /** Skips the listener, because the entries are not known to be committed or were applied before. Default false. */
   readonly isQuiet?: boolean
 }
 
 const SESSIONS = 0
 const MACHINE = 1
 
-/** The replicated state of a member: the user's machine, and which commands it has had. */
+/** Applies log entries to a member's replicated state: the user's state machine and the client sessions. */
 export class Applier {
   readonly merger: StateMerger
   readonly #env: ApplierEnvironment
   readonly #listener: ApplyListener
   readonly #sessions = new ClientSessions()
-  /** The machine as it was before the first command. */
+  /** The machine's state before the first command, kept for `reset`. */
   readonly #genesis: SnapshotSource
 
   constructor(env: ApplierEnvironment, listener: ApplyListener) {
@@ -62,7 +68,7 @@ export class Applier {
     this.#genesis = env.host.source()
   }
 
-  /** Applies entries of which none is long work. Throws `ERR_GROUP_FAILED`. */
+  /** Applies entries synchronously. None of them may be long work (see `isLongWork`). Throws `ERR_GROUP_FAILED`. */
   apply(entries: readonly Span[], options?: ApplyOptions): void {
     const listener = options?.isQuiet === true ? QUIET : this.#listener
     for (const { index, term, data } of entries) {
@@ -83,13 +89,16 @@ export class Applier {
     }
   }
 
-  /** Applies an entry that is long work. Nothing changes before the last step. Throws `ERR_GROUP_FAILED`. */
+  /**
+   * Applies a long-running entry, such as a merge, in steps. The state changes only in the last step. Throws
+   * `ERR_GROUP_FAILED`.
+   */
   *applyLong({ data }: Entry): Steps<void> {
     if (beginsStamps(data)) yield* this.merger.beginStamps()
     else if (data.kind === 'piece' && this.merger.hasStamps && this.merger.expects(data)) yield* this.merger.mergeStaged(data.session)
   }
 
-  /** Applies entries that are not known to be committed, and tells no caller. Throws `ERR_GROUP_FAILED`. */
+  /** Applies entries that are not known to be committed, without notifying callers. Throws `ERR_GROUP_FAILED`. */
   *applyTail(entries: readonly Entry[]): Steps<void> {
     for (const [i, entry] of entries.entries()) {
       if (isLongWork(entry.data)) yield* this.applyLong(entry)
@@ -98,18 +107,24 @@ export class Applier {
     }
   }
 
-  /** How many are remembered. */
+  /** Number of client sessions in the replicated state. */
   get sessions(): number {
     return this.#sessions.size
   }
 
-  /** Views of the whole state as it is now: sessions and machine, the same items on every member. Throws `ERR_GROUP_FAILED`. */
+  /**
+   * Returns immutable views of the two sections of the current state: client sessions and machine. Every member
+   * produces the same items. Throws `ERR_GROUP_FAILED`.
+   */
   view(): readonly SnapshotSource[] {
     const { host } = this.#env
     return [sessionSource(this.#sessions.store(), host), host.source()]
   }
 
-  /** Builds another state aside. Throws `ERR_GROUP_FAILED`, and `ERR_PROTOCOL` for items that are none of a state. */
+  /**
+   * Returns a receiver that builds a new state beside the current one. Throws `ERR_GROUP_FAILED`, and `ERR_PROTOCOL`
+   * for items that do not form a valid state.
+   */
   receiver(annex?: ReceivedAnnex, options?: ApplyOptions): StateReceiver {
     const { host } = this.#env
     const sessions = new SessionReceiver(host)
@@ -129,7 +144,7 @@ export class Applier {
     }
   }
 
-  /** Back to before the first command. */
+  /** Resets the state to what it was before the first command. */
   reset(): void {
     const machine = this.#env.host.receiver()
     machine.add([...this.#genesis.items()])
@@ -140,7 +155,7 @@ export class Applier {
 
   #restore(stored: readonly StoredSession[], listener: ApplyListener): void {
     this.#sessions.restore(stored)
-    // What this member waits for may be part of the state that it now has.
+    // The snapshot may include commands that this member is still waiting for.
     for (const { session, outcomes } of stored) {
       listener.opened(session)
       for (const { number, outcome } of outcomes) listener.applied(session, number, outcome)
@@ -162,7 +177,10 @@ export class Applier {
     for (const each of others) if (each !== undefined) listener.expired(each)
   }
 
-  /** Runs the commands of a batch, and returns their replies; none if a merge has brought the effect of any of them. */
+  /**
+   * Runs the commands of a batch and returns their replies. Returns no replies if a merge has already brought the
+   * effect of any of the commands.
+   */
   #run(index: Index, term: number, data: CommandsData): readonly unknown[] {
     const { host, groupId, networkId } = this.#env
     const { merger } = this
@@ -191,8 +209,9 @@ const repliesShape = listOf(bytes, MAX_REPLIES)
 type Replies = Pick<MachineHost, 'encodeReply' | 'decodeReply'>
 
 /**
- * Sessions as items of a snapshot. A session: its name (length u8, UTF-8) → `[lastUsed, lowWater]`; behind it its outcomes: name and number
- * (u64) → `[index, [reply]]`. Values are canonical CBOR, made when they are read: a view costs nothing.
+ * Presents client sessions as snapshot items. A session's item maps its name (length u8, UTF-8) to
+ * `[lastUsed, lowWater]`. One item per outcome follows, mapping name and command number (u64) to `[index, [reply]]`.
+ * Values are canonical CBOR and are encoded lazily, so creating the view is cheap.
  */
 export function sessionSource(stored: readonly StoredSession[], replies: Replies): SnapshotSource {
   const sessions = stored.map((session) => ({ ...session, key: nameKey(session.session) })).sort((a, b) => Buffer.compare(a.key, b.key))
@@ -214,7 +233,7 @@ export function sessionSource(stored: readonly StoredSession[], replies: Replies
   }
 }
 
-/** Puts sessions together from their items. */
+/** Rebuilds client sessions from the snapshot items of `sessionSource`. */
 export class SessionReceiver {
   readonly #replies: Replies
   readonly #sessions: (Omit<StoredSession, 'outcomes'> & { outcomes: { number: number; outcome: BatchOutcome }[] })[] = []
@@ -227,7 +246,7 @@ export class SessionReceiver {
     return this.#sessions
   }
 
-  /** Throws `ERR_PROTOCOL`. */
+  /** Adds the next items. Throws `ERR_PROTOCOL` if one is malformed. */
   add(items: readonly SnapshotItem[]): void {
     for (const [key, value] of items) {
       const nameEnd = 1 + (key[0] ?? 0)
@@ -247,7 +266,7 @@ export class SessionReceiver {
 
 function nameKey(name: string): Uint8Array {
   const text = Buffer.from(name, 'utf8')
-  return Uint8Array.of(text.length, ...text) // kept with the snapshot, so not a view of the shared pool
+  return Uint8Array.of(text.length, ...text) // a copy, since the key outlives the shared buffer pool
 }
 
 function numberKey(name: Uint8Array, number: number): Uint8Array {

@@ -2,15 +2,16 @@ import { createFifo } from '@mosaik/core'
 import type { Steps } from '../merging.ts'
 import type { BackgroundQueue } from './background-queue.ts'
 
-/** Steps of long work that run at once. A small state is merged without a pause. */
+/** Number of steps of a long task that run synchronously, so that a small state is merged without yielding. */
 const SYNCHRONOUS_STEPS = 4
 
-/** A task returns the steps that remain of it, if it is long work. */
+/** A change to the state. A long task returns its remaining steps. */
 type Task = () => Steps<void> | void
 
 /**
- * Keeps the order of what a member does to its state. Tasks run at once, unless long work such as a merge is under way: then they wait for it,
- * while replication and elections continue. The waiting tasks refer to entries that the log holds anyway.
+ * Serializes all changes to a member's state. A task runs synchronously unless a long task, such as a merge, is in
+ * progress. In that case the task is queued, while replication and elections continue. Queued tasks use little memory,
+ * since they refer to entries that the log holds anyway.
  */
 export class ApplyQueue {
   readonly #background: BackgroundQueue
@@ -23,7 +24,7 @@ export class ApplyQueue {
     this.#onFailed = onFailed
   }
 
-  /** Throws what a task throws while it runs at once. */
+  /** Runs or queues a task. An error from the synchronous part of the task is thrown to the caller. */
   push(task: Task): void {
     if (this.#busy !== undefined) return this.#waiting.push(task)
     const steps = task()
@@ -36,12 +37,12 @@ export class ApplyQueue {
     this.#busy = { stop, done }
   }
 
-  /** Resolves when no task waits. Never rejects. */
+  /** Resolves when the queue is empty. Never rejects. */
   async drained(): Promise<void> {
     await this.#busy?.done
   }
 
-  /** Abandons the long work and the waiting tasks: a snapshot has replaced the state, or the member has ended. */
+  /** Abandons the running task and all queued ones. Used when a snapshot replaces the state or the member stops. */
   clear(): void {
     this.#busy?.stop.abort()
     this.#busy = undefined

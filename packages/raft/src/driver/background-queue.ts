@@ -2,8 +2,8 @@ import type { Clock } from '@mosaik/core'
 import type { Steps } from '../merging.ts'
 
 /**
- * Long work in pieces. Each piece gets a turn of the event loop of its own, in the order in which they were asked for, whoever's they
- * are: so several long works of a node together hold up nothing for longer than the longest piece.
+ * Spreads long work over event-loop iterations. Each step gets its own iteration, in first-come order across all jobs
+ * of the node, so concurrent jobs never block the event loop for longer than one step.
  */
 export class BackgroundQueue {
   readonly #clock: Clock
@@ -14,7 +14,7 @@ export class BackgroundQueue {
     this.#clock = clock
   }
 
-  /** Resolves in a turn in which nobody else does a piece. */
+  /** Resolves in an event-loop iteration that is reserved for the caller's next step. */
   next(): Promise<void> {
     const { promise, resolve } = Promise.withResolvers<void>()
     this.#waiting.push(resolve)
@@ -22,7 +22,10 @@ export class BackgroundQueue {
     return promise
   }
 
-  /** Runs the first step at once, and each further one in a turn of its own. Rejects with what a step throws, or with the signal's reason. */
+  /**
+   * Runs the first step synchronously and each later step in its own event-loop iteration. Rejects with a step's error,
+   * or with the signal's reason.
+   */
   async run<Result>(steps: Steps<Result>, signal?: AbortSignal): Promise<Result> {
     for (;;) {
       signal?.throwIfAborted()

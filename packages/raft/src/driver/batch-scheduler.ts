@@ -3,19 +3,20 @@ import type { Clock } from '@mosaik/core'
 type Task = () => void
 
 /**
- * The turns of the event loop that all groups of a node share: first everything that has happened to any of them, then, in the same turn, what their
- * links have been given meanwhile. So a hundred groups cost one turn and one write to each peer, and no answer waits for a turn of its own.
+ * Batches the work of all groups of a node into one event-loop iteration: first the groups handle their events, then
+ * the links send the resulting frames. A hundred groups thus cost one iteration and one write per peer, and a response
+ * does not wait for a further iteration.
  */
 export class BatchScheduler {
-  /** For groups: `turn` handles what has happened. */
+  /** Clock for groups. Its `turn` schedules a task in the event-handling phase. */
   readonly groups: Clock
-  /** For links: `turn` sends what they have been given. */
+  /** Clock for links. Its `turn` schedules a task in the sending phase. */
   readonly links: Clock
   readonly #clock: Clock
   readonly #first: Task[] = []
   readonly #work: Task[] = []
   readonly #sends: Task[] = []
-  /** A turn is scheduled or running. */
+  /** Whether an iteration is scheduled or running. */
   #isArmed = false
 
   constructor(clock: Clock) {
@@ -24,10 +25,10 @@ export class BatchScheduler {
     this.links = this.#clockWith((task) => this.#add(this.#sends, task))
   }
 
-  /** Runs a task at the start of the next turn. The groups handle in that same turn what the task gives them. */
+  /** Runs a task at the start of the next iteration. The groups handle the task's events in that same iteration. */
   readonly beforeGroups = (task: Task): void => this.#add(this.#first, task)
 
-  /** Lets the links send now what they have been given in this turn. */
+  /** Runs the sending phase now, without waiting for the end of the iteration. */
   readonly sendNow = (): void => runAll(this.#sends)
 
   #clockWith(turn: (task: Task) => void): Clock {
@@ -65,7 +66,10 @@ export class BatchScheduler {
   }
 }
 
-/** Runs and removes the tasks that a list has now. Tasks that are added meanwhile, or that follow one that throws, stay for the next turn. */
+/**
+ * Runs and removes the tasks that are in the list now. Tasks that are added meanwhile, or that follow a task that
+ * throws, stay for the next iteration.
+ */
 function runAll(tasks: Task[]): void {
   let done = 0
   try {

@@ -17,39 +17,41 @@ import type { GroupMetrics } from './status/metrics.ts'
 import type { MemberView } from './status/view.ts'
 import type { Ticker } from './ticker.ts'
 
-/** What a member of a group is made of. */
+/** The identity, settings and services of one member. They do not change while the member runs. */
 export interface MemberEnvironment {
   readonly me: PeerId
   readonly networkId: NetworkId
   readonly groupId: GroupId
   readonly key: GroupKey
   readonly label: GroupLabel
-  /** What messages call the group, as in `collection invoices`. */
+  /** The group's name in log lines and errors, such as `collection invoices`. */
   readonly title: string
   readonly settings: GroupSettings
   readonly clock: Clock
-  /** Runs a task when the program has made the calls of this turn, before the groups handle their events. */
+  /**
+   * Schedules a task after the program's calls in this event-loop iteration, and before the groups handle their events.
+   */
   readonly afterCalls: (task: () => void) => void
-  /** Sends the frames of this turn without waiting for its end. */
+  /** Sends the queued frames now, without waiting for the end of the event-loop iteration. */
   readonly sendNow: () => void
   readonly prng: Prng
-  /** Starts every line with the title. */
+  /** Logger that prefixes every line with `title`. */
   readonly logger: Logger
   readonly bonds: Bonds
-  /** For proof that a member on this machine has ended. */
+  /** Detects that the process of a member on the same machine has exited. Undefined if the endpoint cannot do that. */
   readonly processes: LocalProcesses | undefined
   /** Whether the node's first contact with a bootstrap address is pending. */
   readonly isBootstrapping: () => boolean
   readonly ticker: Ticker
-  /** For long work, of all groups of the node. */
+  /** Queue for long-running work, shared by all groups of the node. */
   readonly background: BackgroundQueue
   readonly store: LogStore
   readonly host: MachineHost
   readonly metrics: GroupMetrics
-  /** The member before this one, of the same node, ends. */
+  /** Resolves when this node's previous member of the same group has stopped. Undefined if there is none. */
   readonly after: Promise<void> | undefined
   readonly onTransition: (transition: GroupTransition) => void
-  /** It is over: closed, or failed. */
+  /** Called once, when the member is closed or fails. */
   readonly onEnd: () => void
 }
 

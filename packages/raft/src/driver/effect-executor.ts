@@ -32,10 +32,13 @@ const STALLED = 'the store has not completed a write for %d ms; check the disk. 
 const POSTPONED =
   'the lineages %s and %s stay apart, since voters of an earlier version cannot merge them without losing writes; upgrade all members'
 
-/** Before a member applies this many entries it sends its acknowledgements, so that the leader does not wait for the member's machine. */
+/**
+ * A member sends its acknowledgements before it applies this many entries or more, so that the leader does not wait for
+ * the member's state machine.
+ */
 const LONG_APPLY = 32
 
-/** Does what the core of a member has decided. */
+/** Executes the effects that a member's Raft core returns, by dispatching them to the driver's components. */
 export class EffectExecutor {
   readonly queue: ApplyQueue
   readonly #context: ExecutorContext
@@ -106,7 +109,7 @@ export class EffectExecutor {
       case 'lineage':
         return this.#enterLineage(effect.lineage, incarnation)
       case 'ended':
-        return env.logger.info('history %s ends here, and is taken in by %s', view.lineage, effect.by)
+        return env.logger.info('lineage %s has ended and merges into lineage %s', view.lineage, effect.by)
       case 'merge-postponed':
         return env.logger.warn(POSTPONED, view.lineage, effect.other)
       case 'need-successor':
@@ -185,7 +188,7 @@ export class EffectExecutor {
     )
   }
 
-  /** For the life that has asked for it only. */
+  /** Fetches and installs a snapshot. The result is ignored if `incarnation` has ended by then. */
   #fetchSnapshot(snapshot: SnapshotMeta, incarnation: Incarnation): void {
     const { snapshots, view } = this.#context
     const { term, index } = snapshot

@@ -25,16 +25,25 @@ import { Runner } from './runner.ts'
 import type { SnapshotManager } from './snapshot/manager.ts'
 
 const helloShape = record<{ incarnation: string }>({ incarnation: incarnationShape })
-/** Between two ticks of an idle group, in heartbeat intervals, less what timers are early: while bonds are heard on time, and otherwise. */
+/**
+ * Time between ticks of a quiescent group, in heartbeat intervals. The first value applies while all bonds are healthy,
+ * the second otherwise. Both are slightly below a whole number because timers may fire early.
+ */
 const QUIESCENT_TICK_INTERVALS = 15.9
 const IDLE_TICK_INTERVALS = 0.9
-/** Who has been heard so many heartbeat intervals ago is on time: an answer may come with the next but one. */
+/**
+ * A bond counts as healthy if its last contact is within this many heartbeat intervals. A response may arrive only with
+ * the second heartbeat after the request.
+ */
 const ON_TIME_INTERVALS = 2.5
-/** How long a node waits for news of others that join a group at the same time, before it founds a history without further delay. */
+/**
+ * Minimum time for which a node waits to learn of other nodes that join at the same time, before it bootstraps a
+ * lineage early, ms.
+ */
 const GATHER_MS = 200
-/** Interval at which a member that may found a lineage checks for the end of that wait, ms. Its ticks are too far apart. */
+/** Interval at which a member checks whether it may bootstrap early, ms. Regular ticks are too far apart for this. */
 const BOOTSTRAP_POLL_MS = 10
-/** Frames up to this size may overtake bulk. */
+/** Frames up to this size may overtake bulk frames. */
 const SMALL_BYTES = 32 * 1024
 
 interface IncarnationContext extends DriverContext {
@@ -134,7 +143,7 @@ class RunningIncarnation implements Incarnation {
     if (before?.hasStamps !== holdings.hasStamps) this.#announce()
   }
 
-  /** An observer announces the quorum 0, since its value decides nothing. */
+  /** Sends this member's status to its peers. An observer announces quorum 0, since its setting has no effect. */
   #announce(): void {
     const quorum = this.#isObserver ? 0 : this.#context.env.settings.quorum
     const [hasStamps, isHandingOver] = [this.#holdings?.hasStamps === true, this.#isHandingOver]
@@ -173,7 +182,10 @@ class RunningIncarnation implements Incarnation {
     this.#tickedAt = now
   }
 
-  /** Whether a node that may have a lineage has not answered yet: a bootstrap node, or a member in the catalog that is not known to be lost. */
+  /**
+   * Whether this node still waits for a node that may know a lineage: a bootstrap node, or a member in the catalog that
+   * is not known to be unreachable.
+   */
   #isContactPending(): boolean {
     const { leader, absences } = this.core.state
     if (leader !== undefined) return false
@@ -182,12 +194,11 @@ class RunningIncarnation implements Incarnation {
     return this.#context.env.isBootstrapping() || this.membership.unbonded().some(isAwaited)
   }
 
-  /** Brings the core's time up to date before an event that starts a wait. */
+  /** Brings the core's time up to date. Call this before submitting an event that starts a timeout. */
   #passNow(): void {
     this.#pass(this.#context.env.clock.monotonic(), this.#context.env.bonds.heard())
   }
 
-  /** While bonds are heard on time, and nothing happens, time means little to this member. */
   canQuiesce(heard: ReadonlyMap<PeerId, number>): boolean {
     return canQuiesce(this.core.state, heard, ON_TIME_INTERVALS * this.#context.env.settings.timing.heartbeatInterval)
   }
@@ -197,8 +208,9 @@ class RunningIncarnation implements Incarnation {
   }
 
   /**
-   * In a network that this node knows, and where nobody it has not met is in the group, nothing is waited for. Nor is it where `minMembers` says how many
-   * begin together.
+   * Lets the core bootstrap a lineage before `bootstrapDelay` has passed. This is allowed if the node is bonded with
+   * every member that it knows of, and has known the network for that long. If `minMembers` says how many members start
+   * together, `GATHER_MS` is long enough.
    */
   #bootstrapEarly(now: number): void {
     const { lineage, options, bootstrap } = this.core.state
@@ -208,7 +220,10 @@ class RunningIncarnation implements Incarnation {
     this.runner.submit({ type: 'all-met' })
   }
 
-  /** A new bond may complete `minMembers`. The wait for news then ends within `GATHER_MS`, since it began with the first peer. */
+  /**
+   * Polls `#bootstrapEarly` for `left` ms after a new bond, which may have completed `minMembers`. Polling for
+   * `GATHER_MS` is enough, since that wait began with the first peer.
+   */
   #pollBootstrap(left: number): void {
     const { clock } = this.#context.env
     const { lineage, options } = this.core.state
@@ -220,7 +235,10 @@ class RunningIncarnation implements Incarnation {
     })
   }
 
-  /** Between two ticks, when patience ends: what is drawn at random keeps candidates apart only if it is kept to. */
+  /**
+   * Schedules an extra tick if the election timeout expires between two regular ticks. Randomized timeouts separate
+   * candidates only if they fire on time.
+   */
   #awaitElection(elapsed: number): void {
     const { lastContactAt, randomizedElectionTimeout, now } = this.core.state
     const due = lastContactAt + randomizedElectionTimeout - now - elapsed
@@ -232,7 +250,7 @@ class RunningIncarnation implements Incarnation {
   tickIn(ms: number): void {
     const { clock, bonds } = this.#context.env
     this.#cancelElection()
-    // Whole milliseconds: of less than a clock can count, time never comes to an end.
+    // Round up: a delay below the clock's resolution would fire without advancing time, and repeat forever.
     this.#cancelElection = clock.after(Math.ceil(ms), () => this.tick(clock.monotonic(), bonds.heard()))
   }
 
@@ -256,7 +274,7 @@ class RunningIncarnation implements Incarnation {
         this.#updateView()
       },
       onDown: (peerId, reason) => {
-        logger.debug('the bond with %s is gone: %s', peerId, reason.name)
+        logger.debug('the bond with %s is closed: %s', peerId, reason.name)
         if (peerId === this.core.state.leader) {
           this.#onForwardLost()
           this.#passNow()
@@ -308,13 +326,16 @@ class RunningIncarnation implements Incarnation {
     if (!isSent || proposals.length < length) this.#onForwardLost()
   }
 
-  /** False: it is lost. */
+  /** Encodes and sends a message. Returns false if the message was dropped. */
   #transmit(to: PeerId, message: Message): boolean {
     const bytes = message.type === 'append' ? this.#encodeAppend(message) : encodeMessage(message)
     return this.membership.send(to, bytes, { bulk: isBulk(message) || bytes.byteLength > SMALL_BYTES })
   }
 
-  /** Followers that keep up are sent the same frame, so the one that was encoded last is kept until the next tick. */
+  /**
+   * Encodes an append. Up-to-date followers all receive the same frame, so the last encoding is cached until the next
+   * tick.
+   */
   #encodeAppend(message: Message & AppendRequest): Uint8Array {
     const known = this.#lastAppend
     if (known !== undefined && isSameAppend(known.message, message)) return known.bytes
@@ -324,7 +345,10 @@ class RunningIncarnation implements Incarnation {
   }
 }
 
-/** A leader only adds to its log within its term, so the same range has the same entries. */
+/**
+ * Whether two appends encode to the same frame. Comparing their ranges is enough, since a leader never changes entries
+ * within its term.
+ */
 function isSameAppend(a: Message & AppendRequest, b: Message & AppendRequest): boolean {
   const [lastOfA, lastOfB] = [a.entries.at(-1), b.entries.at(-1)]
   if (lastOfA === undefined || lastOfB === undefined || a.lineage !== b.lineage || a.term !== b.term || a.commit !== b.commit) return false
@@ -344,7 +368,7 @@ interface Watched {
   hasEnded: (() => boolean) | undefined
 }
 
-/** Finds the voters on this machine whose process has ended. It keeps an entry for each bonded member and each voter. */
+/** Detects voters on this machine whose process has exited. Tracks every bonded member and every voter. */
 class ProcessWatch {
   readonly #processes: LocalProcesses | undefined
   readonly #watched = new Map<PeerId, Watched>()
@@ -357,13 +381,16 @@ class ProcessWatch {
     if (this.#processes !== undefined) this.#watched.set(member.peerId, { member, hasEnded: undefined })
   }
 
-  /** A bonded member has announced the id of its process. */
+  /** Called when a bonded member has announced the id of its process. */
   onAnnounced(peerId: PeerId, process: Uint8Array): void {
     const watched = this.#watched.get(peerId)
     if (watched !== undefined) watched.hasEnded ??= this.#processes?.watch(process)
   }
 
-  /** Returns the voters whose process has ended, each once. `heard`: ms since each bond was last alive. */
+  /**
+   * Returns the voters whose process has exited, each only once. `heard` maps each bonded peer to the ms since its last
+   * contact.
+   */
   takeEnded({ peers, log, options }: Readonly<State>, heard: ReadonlyMap<PeerId, number>): MemberId[] {
     const ended: MemberId[] = []
     for (const [peerId, { member, hasEnded }] of this.#watched) {

@@ -5,13 +5,16 @@ import type { ApplyContext, KeyedStateMachine, SnapshotItem, SnapshotReceiver, S
 import { COMMAND_HEADER_BYTES, MAX_COMMAND_BYTES, MAX_COMMANDS } from '../wire/entry-codec.ts'
 
 const NO_KEY = new Uint8Array()
-const GIVING_ITEMS = 'giving the items of a snapshot'
-/** Members of all versions keep the same replies and states, and read logs as they were written. */
+const LISTING_ITEMS = 'listing the items of a snapshot'
+/**
+ * Default codec for replies and snapshots. Its compatible mode gives the same bytes on members of all versions, and
+ * reads old logs as they were written.
+ */
 const KEPT = cbor({ compatible: true })
-/** What a caller gives is checked more strictly than what every member has to encode. */
+/** Default codec for commands and queries. It checks a caller's input more strictly than `KEPT` does. */
 const GIVEN: Codec<unknown> = { encode: cbor().encode, decode: KEPT.decode }
 
-/** Any user's machine: what it takes and gives is its codecs' business. */
+/** A user's state machine of any type. Its codecs check the values that it takes and returns. */
 export type AnyMachine = KeyedStateMachine<unknown, unknown, unknown, unknown> | StateMachine<unknown, unknown, unknown, unknown, unknown>
 
 export function isKeyed(machine: AnyMachine | undefined): machine is KeyedStateMachine<unknown, unknown, unknown, unknown> {
@@ -24,23 +27,27 @@ function mergingOf(machine: AnyMachine): StateMerging<unknown, unknown> | undefi
   return typeof merging?.restamp === 'function' ? merging : undefined
 }
 
-/** A reply that is remembered: as bytes, since the machine and the caller may go on changing the object that it was. */
+/**
+ * A reply that a client session remembers. It is stored as bytes, since the machine or the caller may later mutate the
+ * reply object.
+ */
 class KeptReply {
   readonly bytes: Uint8Array
 
   constructor(bytes: Uint8Array) {
-    this.bytes = new Uint8Array(bytes) // a view would keep the encoder's whole block for as long as the session lasts
+    this.bytes = new Uint8Array(bytes) // a copy: a view would keep the encoder's whole buffer alive with the session
   }
 }
 
-/** For groups that only elect. */
+/** Returns an empty state machine, for groups that only elect a leader. */
 export function electionMachine(): AnyMachine {
   return { name: 'election', apply: () => undefined, query: () => undefined, snapshot: () => null, install: () => {} }
 }
 
 /**
- * A user's state machine behind bytes. What goes wrong on the way in (a command that does not fit its type) is the caller's error;
- * what goes wrong while commands are applied ends the group on this node, since the other members have applied them.
+ * Wraps a user's state machine with its codecs. An error while encoding, such as a command of the wrong type, fails
+ * only that call. An error while applying a command fails the group on this node, since the other members have applied
+ * that command.
  */
 export class MachineHost {
   /** Undefined unless the machine merges states. */
@@ -65,11 +72,14 @@ export class MachineHost {
     return this.#machine.name
   }
 
-  /** Throws `ERR_INVALID_DATUM`, and `ERR_TOO_LARGE` with the commands: what passes here fits into a frame, and into the log. */
+  /**
+   * Encodes a batch, and checks that it fits into a frame and a log entry. Throws `ERR_INVALID_DATUM`, or
+   * `ERR_TOO_LARGE` with the commands.
+   */
   encodeCommands(commands: readonly unknown[]): Uint8Array[] {
     const { length } = commands
     if (length > MAX_COMMANDS) throw tooLarge(`${length} commands in a batch; ${MAX_COMMANDS} are allowed`, commands)
-    const header = length === 1 ? 0 : COMMAND_HEADER_BYTES // many small commands are more than their bytes
+    const header = length === 1 ? 0 : COMMAND_HEADER_BYTES // in a batch, each command has a header
     const payloads = new Array<Uint8Array>(length)
     let bytes = 0
     for (let i = 0; i < length; i++) {
@@ -88,7 +98,7 @@ export class MachineHost {
     return this.#commands.decode(payload)
   }
 
-  /** Answers the reply, to be kept. Throws `ERR_GROUP_FAILED`. */
+  /** Applies one command, and returns its reply in the form that a client session stores. Throws `ERR_GROUP_FAILED`. */
   apply(payload: Uint8Array, context: ApplyContext): unknown {
     try {
       return this.#keep(this.#machine.apply(this.#commands.decode(payload), context))
@@ -110,7 +120,7 @@ export class MachineHost {
     return typeof reply === 'object' && reply !== null ? new KeptReply(this.#replies.encode(reply)) : reply
   }
 
-  /** Throws what the machine throws: a query changes nothing. */
+  /** Runs a query. The machine's errors go to the caller unchanged, since a query cannot corrupt the state. */
   query(query: unknown): unknown {
     this.#queries.encode(query)
     return this.#machine.query(query)
@@ -124,14 +134,14 @@ export class MachineHost {
     return new KeptReply(bytes)
   }
 
-  /** What the caller gets: nobody else has it. */
+  /** Converts a stored reply to a fresh copy for the caller. */
   openReply(kept: unknown): unknown {
     return kept instanceof KeptReply ? this.#replies.decode(kept.bytes) : kept
   }
 
   /**
-   * The state as it is now, for later: of a machine without items its encoded value is the only one. Throws `ERR_GROUP_FAILED`, also
-   * while the items are read.
+   * Returns an immutable view of the current state. A machine without keyed items yields one item, its encoded
+   * snapshot. Throws `ERR_GROUP_FAILED`, also while the items are read.
    */
   source(): SnapshotSource {
     const machine = this.#machine
@@ -141,13 +151,19 @@ export class MachineHost {
     )
   }
 
-  /** The state as people may want it: its value, or a view of its items. Throws `ERR_GROUP_FAILED`. */
+  /**
+   * Returns the state for the `superseded` event: the machine's snapshot, or a view of its items. Throws
+   * `ERR_GROUP_FAILED`.
+   */
   state(): unknown {
     const machine = this.#machine
     return this.#guarded('taking a snapshot', () => (isKeyed(machine) ? machine.source() : machine.snapshot()))
   }
 
-  /** Builds another state aside. Throws `ERR_GROUP_FAILED`, also from the receiver. */
+  /**
+   * Returns a receiver that builds a new state beside the current one. This method and the receiver throw
+   * `ERR_GROUP_FAILED`.
+   */
   receiver(stamps?: readonly SnapshotItem[]): SnapshotReceiver {
     const machine = this.#machine
     const doing = 'installing a snapshot'
@@ -165,7 +181,7 @@ export class MachineHost {
     const items = (from?: Uint8Array): Iterable<SnapshotItem> => this.#guardedItems(source, from)
     const pack = source.packItems?.bind(source)
     if (pack === undefined) return { count: source.count, items }
-    return { count: source.count, items, packItems: (...args) => this.#guarded(GIVING_ITEMS, () => pack(...args)) }
+    return { count: source.count, items, packItems: (...args) => this.#guarded(LISTING_ITEMS, () => pack(...args)) }
   }
 
   *#guardedItems(source: SnapshotSource, from: Uint8Array | undefined): Generator<SnapshotItem, void, undefined> {
@@ -175,9 +191,9 @@ export class MachineHost {
         given++
         yield item
       }
-      if (from === undefined && given !== source.count) throw new Error(`it has ${source.count} items and gave ${given}`)
+      if (from === undefined && given !== source.count) throw new Error(`its count is ${source.count}, but it returned ${given} items`)
     } catch (cause) {
-      throw this.#failure(GIVING_ITEMS, cause)
+      throw this.#failure(LISTING_ITEMS, cause)
     }
   }
 

@@ -4,12 +4,18 @@ import { entryCountOf, sizeOf } from '../logic/entry.ts'
 import type { Event } from '../logic/events.ts'
 import type { Proposal } from '../logic/messages.ts'
 
-/** Proposals of one step; one that has more bytes goes alone. Far below what a frame, and a write of the log, may have. */
+/**
+ * Maximum entries and bytes proposed in one step. A larger proposal gets a step of its own. Both limits are far below
+ * those of a frame and of a log write.
+ */
 const MAX_STEP_ENTRIES = 4_096
 const MAX_STEP_BYTES = 1024 * 1024
-/** Once appends have taken this long, the next one waits for an iteration of the event loop. A member that catches up applies each at once. */
+/**
+ * Once appends have taken this many ms, the next one waits for the next event-loop iteration. A member that is catching
+ * up applies each append synchronously, and would otherwise block the event loop.
+ */
 const APPEND_MS = 4
-/** A longer queue of events is handled without a pause, so that it cannot keep growing. */
+/** A queue with more events than this is never postponed, so that it cannot keep growing. */
 const MAX_POSTPONED = 256
 
 /** The part of a core that a runner needs. */
@@ -21,35 +27,36 @@ export interface RunnerInit {
   readonly core: SteppedCore
   readonly clock: Clock
   readonly send: (effect: SendEffect) => void
-  /** Everything but sends and writes that the core wants done. */
+  /** Executes any effect other than a send. */
   readonly perform: (effect: Exclude<Effect, SendEffect>) => void
-  /** Anything but time has passed, for the first time since `takeActivity`. */
+  /** Called on the first activity since `takeActivity`. Activity is any event other than a tick without effects. */
   readonly onActivity?: () => void
-  /** A step threw: this is a fault of ours, and the group ends on this node. */
+  /** Called when a step or an effect throws, which fails the group on this node. */
   readonly onError: (error: unknown) => void
 }
 
 /**
- * Runs one core: gathers what happens in a turn of the event loop, steps through it in order, and has the effects carried
- * out. A message that says what must not be lost waits here until the write that it names is durable.
+ * Drives one Raft core: collects the events of an event-loop iteration, steps the core through them in order, and
+ * dispatches the effects. A message that depends on a write, such as a vote or an acknowledgement, is held until that
+ * write is durable.
  */
 export class Runner {
   readonly #init: RunnerInit
   #events: Event[] = []
-  /** Those that it is just stepping through, and which of them are withdrawn. */
+  /** The events that are being processed now. `#withdrawn` holds those of them that must be skipped. */
   #stepping: readonly Event[] = []
   readonly #withdrawn = new Set<Event>()
   #scheduled = false
   #running = false
   #stopped = false
-  /** A closing member may be stopped after any turn, so it postpones nothing. */
+  /** Whether the member is closing. It may then be stopped after any iteration, so no event is postponed. */
   #isClosing = false
   #hasActivity = true
   #durable = 0
-  /** Bytes and entries of the newest event with proposals. */
+  /** Bytes and entries in the newest `propose` event. */
   #proposedBytes = 0
   #proposedEntries = 0
-  /** In order of the writes they wait for. */
+  /** Messages that wait for a write to become durable, in the order of their writes. */
   #held: SendEffect[] = []
   readonly #notifier: CommitNotifier
 
@@ -58,7 +65,7 @@ export class Runner {
     this.#notifier = new CommitNotifier(init.clock, (effect) => this.#send(effect))
   }
 
-  /** Something happened; it is handled when this turn is over. */
+  /** Queues an event. It is processed at the end of this event-loop iteration. */
   submit(event: Event): void {
     if (this.#stopped) return
     this.#events.push(event)
@@ -66,7 +73,10 @@ export class Runner {
     if (!this.#running) this.#schedule()
   }
 
-  /** Proposals of one turn travel together, or are written together by a leader, as many as may: a step is one forward, or one write. */
+  /**
+   * Queues proposals. Consecutive proposals share one step, up to its limits, and a step becomes one forwarded message
+   * on a follower or one write on a leader.
+   */
   propose(proposals: readonly Proposal[]): void {
     for (const proposal of proposals) {
       const [bytes, entries] = [sizeOf(proposal.data), entryCountOf(proposal.data)]
@@ -85,28 +95,29 @@ export class Runner {
   }
 
   /**
-   * What is proposed and not stepped through yet will not be. There is another leader, and whoever has proposed it does so again, in order,
-   * with what the last leader may have lost: it must not come to the new one before that.
+   * Discards all proposals that the core has not processed yet. Called when the leader changes: the proposers then send
+   * everything again in order, and newer proposals must not reach the new leader before the ones that the old leader
+   * may have lost.
    */
   withdraw(): void {
     for (const event of this.#stepping) if (event.type === 'propose') this.#withdrawn.add(event)
     this.#events = this.#events.filter(({ type }) => type !== 'propose')
   }
 
-  /** Everything up to this write is durable. */
+  /** Called when all writes up to this one are durable. */
   stored(write: number): void {
     this.#durable = write
     this.submit({ type: 'stored', write })
   }
 
-  /** Whether anything but time has passed since this was last asked. */
+  /** Returns whether there was any activity since the previous call. */
   takeActivity(): boolean {
     const had = this.#hasActivity
     this.#hasActivity = false
     return had
   }
 
-  /** Nothing is stepped or sent from now on. */
+  /** Stops processing events and sending messages for good. */
   stop(): void {
     this.#stopped = true
     this.#events = []
@@ -168,7 +179,8 @@ export class Runner {
   }
 
   #send(effect: SendEffect): void {
-    // Nothing overtakes what is held for the same peer: messages keep their order. A departure does, since the member may stop right after it.
+    // Messages to one peer keep their order, so none overtakes a held one. A departure is the exception, since the
+    // member may stop right after sending it.
     if (effect.message.type === 'departure') this.#init.send(effect)
     else if (effect.after > this.#durable || this.#held.some(({ to }) => to === effect.to)) this.#held.push(effect)
     else this.#init.send(effect)
@@ -189,8 +201,9 @@ export class Runner {
 }
 
 /**
- * What is committed, for followers that are told nothing else: held for two turns of the event loop. A caller that waited for the commit
- * gives its next command within them, and the append says it, too: half as many messages for one caller after another.
+ * Delays heartbeats that only announce a new commit index by two event-loop iterations. A caller that waited for the
+ * commit usually makes its next call within that time, and the resulting append carries the commit index anyway. This
+ * halves the number of messages for sequential calls.
  */
 export class CommitNotifier {
   readonly #clock: Clock
@@ -202,7 +215,10 @@ export class CommitNotifier {
     this.#send = send
   }
 
-  /** Whether it holds the message. To be asked of all: what else tells a follower about commits replaces what is held for it. */
+  /**
+   * Returns whether the notifier has taken the message to send it later. Every message must be passed in, since any
+   * append or heartbeat replaces the delayed heartbeat for that follower.
+   */
   takes(effect: SendEffect): boolean {
     const { to, message } = effect
     if (message.type === 'append') this.#held.delete(to)

@@ -5,9 +5,12 @@ import type { PendingProposals } from './calls/pending-proposals.ts'
 import type { DriverContext } from './context.ts'
 import type { LineageMigration } from './lineage/migration.ts'
 
-/** Limit of a `close()` that is given no timeout, ms. */
+/** Default timeout of `close()`, ms. */
 const DEFAULT_TIMEOUT_MS = 5_000
-/** Part of the time that unfinished merges leave for the handover: half of it, and at most this much, ms. */
+/**
+ * Merges must stop early to leave time for handing over leadership and state: half of the timeout, but at most this
+ * many ms.
+ */
 const HANDOVER_MS = 2_000
 
 interface ShutdownContext extends DriverContext {
@@ -15,7 +18,10 @@ interface ShutdownContext extends DriverContext {
   readonly migration: LineageMigration
 }
 
-/** The orderly departure of a member within one deadline: unfinished merges first, then leadership, state and vote. */
+/**
+ * Makes a member leave its group within one deadline. The member first finishes its merges, then hands over leadership
+ * and state, and gives up its vote.
+ */
 export class GracefulShutdown {
   readonly #context: ShutdownContext
   readonly #merging = new AbortController()
@@ -33,13 +39,16 @@ export class GracefulShutdown {
     return this.#running !== undefined
   }
 
-  /** Resolves when the member has said goodbye. A `timeout` (ms from now) replaces the deadline of an earlier call. */
+  /**
+   * Resolves when the member has announced its departure. A `timeout` (ms from now) replaces the deadline of an earlier
+   * call.
+   */
   run(timeout?: number): Promise<void> {
     if (!this.#isOver && (timeout !== undefined || this.#running === undefined)) this.#limit(timeout ?? DEFAULT_TIMEOUT_MS)
     return (this.#running ??= this.#leave())
   }
 
-  /** Stops waiting: the core has departed, or the member has ended. */
+  /** Stops waiting, because the core has departed or the member has stopped. */
   end(): void {
     this.#isOver = true
     for (const cancel of this.#cancelTimers) cancel()
@@ -55,7 +64,7 @@ export class GracefulShutdown {
       clock.after(ms, () => {
         this.#isLate = true
         this.#context.incarnation?.close(true)
-        clock.turn(() => this.end()) // after the core has sent its goodbye
+        clock.turn(() => this.end()) // after the core has announced its departure
       }),
     ]
   }
@@ -64,7 +73,7 @@ export class GracefulShutdown {
     if (this.#isOver) return
     const { signal } = this.#merging
     const aborted = new Promise<void>((resolve) => signal.addEventListener('abort', () => resolve(), { once: true }))
-    await Promise.race([aborted, this.#finishMerges(signal).catch(() => {})]) // what it leaves undone is in the warning
+    await Promise.race([aborted, this.#finishMerges(signal).catch(() => {})]) // `#warn` reports unfinished merges
     const { incarnation, calls } = this.#context
     if (incarnation !== undefined && !this.#isOver) {
       calls.flush()
@@ -97,8 +106,8 @@ function remainingWork(s: State): string[] {
   const lagging = [...laggingPeers(s), ...peersBehind(s)].map(({ id }) => shortId(id.peerId))
   const remaining = lagging.length === 0 ? [] : [`the state has not fully reached ${lagging.join(', ')}`]
   if (leavesLastCopy(s))
-    remaining.push('its lineage has no leader, and the members that stay are in another lineage, which lacks its state')
+    remaining.push('its lineage has no leader, and the remaining members are in another lineage, which lacks its state')
   if (!leavesVoteBehind(s)) return remaining
-  const effect = s.options.durable ? ', so the others may wait for its disk until group.recover() is called' : ''
+  const effect = s.options.durable ? ', so the other members may wait for it to return until group.recover() is called' : ''
   return [...remaining, `${s.leading === undefined ? 'this member is still a voter' : 'no member has taken over as leader'}${effect}`]
 }

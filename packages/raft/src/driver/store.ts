@@ -8,10 +8,13 @@ import { decodeEntryData, lineageShape, memberShape } from '../wire/entry-codec.
 import { snapshotShape } from '../wire/message-codec.ts'
 import { count, incarnationShape, maybe, record, type Shape, toCanonical, UnsupportedError } from '../wire/shape.ts'
 
-/** How long a member that ends waits for its store to finish opening and to close. */
+/** Time for which a stopping member waits for its store to finish opening and to close, ms. */
 const CLOSE_MS = 3_000
 
-/** One member's use of a store. A store that hangs does not keep the member from ending, and one that opens too late is closed then. */
+/**
+ * Opens and closes a member's store. A store that hangs does not keep the member from stopping, and a store that opens
+ * after the member has stopped is closed then.
+ */
 export class StoreLease {
   readonly #store: LogStore
   readonly #clock: Clock
@@ -34,7 +37,7 @@ export class StoreLease {
     return opening
   }
 
-  /** Never rejects. */
+  /** Closes the store, waiting at most `CLOSE_MS`. Never rejects. */
   async close(): Promise<void> {
     const closed = this.#isOpen
       .then((isOpen) => (isOpen ? this.#store.close() : undefined))
@@ -50,8 +53,9 @@ export class StoreLease {
 }
 
 /**
- * What a store calls its group: the machine's name and a hint of the key. Not the group's id, which changes with every consensus setting and
- * with the machine's version: a group that restarts with another election timeout keeps its stores.
+ * Returns the name under which a store records its group: the machine's name and a hint of the key. The group's id is
+ * not used, because it changes with every consensus setting and with the machine's version, and a group that restarts
+ * with another election timeout must keep its stores.
  */
 export function storeGroup(key: GroupKey, machine: string): string {
   return `${machine}#${Buffer.from(groupHint(key)).toString('hex')}`
@@ -62,8 +66,11 @@ export type StoredChunks = Pick<NewSnapshot, 'chunks' | 'annexChunks'>
 const EMPTY_LOG = { term: 0, index: 0 }
 
 /**
- * The member begins again with nothing, since what it has does not fit its history. A store that keeps ended histories keeps this one, too:
- * resolves with its directory. `name`: the history that it was. `pending`: the chunks of a state that the member has yet to contribute.
+ * Empties the store of a member that restarts with no state. A store that archives ended lineages archives the current
+ * log, and the result is the archive's directory.
+ *
+ * @param name id of the lineage that the log belongs to
+ * @param pending chunks of the state that the member has yet to contribute, which stay in the store
  */
 export async function resetStore(
   store: LogStore,
@@ -81,7 +88,7 @@ export async function resetStore(
 }
 
 /**
- * Reads what this program keeps in a store. Fields that it does not know are refused, not ignored: with the next write they would be lost.
+ * Decodes a record from a store. Unknown fields are rejected and not ignored, since the next write would lose them.
  * Throws `ERR_STORAGE`.
  */
 export function decodeStored<T>(bytes: Uint8Array, what: string, shape: Shape<T>): T {
@@ -95,19 +102,19 @@ export function decodeStored<T>(bytes: Uint8Array, what: string, shape: Shape<T>
   }
 }
 
-/** Why `what` cannot be read, and what to do. */
+/** Returns the `ERR_STORAGE` error for an unreadable part of a store, which `what` names. */
 export function unreadable(what: string, cause: unknown): MosaikError {
   if (MosaikError.is(cause, 'ERR_STORAGE')) return cause
   const detail = cause instanceof Error ? cause.message : String(cause)
   const message =
     cause instanceof UnsupportedError
       ? `a later version has written the ${what} in this store (${detail}). Run that version or a later one; the data is intact`
-      : `the ${what} in this store cannot be read (${detail}): another program has written it, or the store returns other bytes than it was given. ` +
-        'Check which store this is; to join without it, give this node another one and keep this one'
+      : `the ${what} in this store cannot be read (${detail}): another program has written it, or the store has corrupted it. ` +
+        'Check that this is the right store. To join without its data, keep it and give this node an empty store'
   return new MosaikError('ERR_STORAGE', message, { cause })
 }
 
-/** What a store keeps beside entries: the core's hard state and which life of the node it belongs to. */
+/** The hard state as a store keeps it: the core's hard state, and the id of the incarnation that it belongs to. */
 export interface StoredState extends HardState {
   readonly incarnation: string
 }
@@ -120,7 +127,7 @@ const storedStateShape: Shape<StoredState> = record<StoredState>({
   commit: count,
 })
 
-/** Throws `ERR_STORAGE`. */
+/** Decodes a stored hard state. Throws `ERR_STORAGE`. */
 export const decodeStoredState = (bytes: Uint8Array): StoredState => decodeStored(bytes, 'hard state', storedStateShape)
 
 export const encodeStoredState = (state: StoredState): Uint8Array => canonical(toCanonical(state))
@@ -130,18 +137,23 @@ const storedSnapshotShape = record<{ incarnation: string; snapshot: SnapshotMeta
   snapshot: snapshotShape,
 })
 
-/** What an open store remembers, with the incarnation that it belongs to. */
+/**
+ * Reads the incarnation id, hard state, snapshot metadata and log from an open store. Returns undefined for a new
+ * store.
+ */
 export async function restoreFrom(
   store: LogStore,
 ): Promise<{ readonly incarnation: string; readonly restored: RestoredState } | undefined> {
   if (store.hardState === undefined) return undefined
   const { incarnation, ...hardState } = decodeStoredState(store.hardState)
-  // One of nothing only ended a history: see `anew`.
-  const isOfNothing = (store.snapshot?.at.index ?? 0) === 0
+  // A snapshot at index 0 holds no state and only marks the end of a lineage; see `resetStore`.
+  const isEmptySnapshot = (store.snapshot?.at.index ?? 0) === 0
   const held =
-    store.snapshot === undefined || isOfNothing ? undefined : decodeStored(store.snapshot.meta, 'head of the snapshot', storedSnapshotShape)
+    store.snapshot === undefined || isEmptySnapshot
+      ? undefined
+      : decodeStored(store.snapshot.meta, 'head of the snapshot', storedSnapshotShape)
   const snapshot = held?.incarnation === incarnation ? held.snapshot : undefined
-  // What is kept behind the snapshot is not needed for going on.
+  // The core does not need the entries that the snapshot covers.
   const entries = await store.entries(Math.max(store.first, (snapshot?.index ?? 0) + 1), store.last.index)
   return { incarnation, restored: { hardState, snapshot, entries: entries.map(decodeEntry) } }
 }

@@ -1,55 +1,61 @@
 import type { Clock, PeerId } from '@mosaik/core'
 
-/** A resting tick is called at every so many beats. */
+/** A quiescent callback is called once in this many beats. A beat is one firing of an interval's timer. */
 const QUIESCENT_BEATS = 32
-/** A peer that was heard so many beats ago is late, and nobody rests. */
+/**
+ * A peer is late if its last contact was this many beats ago. All callbacks run on every beat while any peer is late.
+ */
 const LATE_BEATS = 5
 
 /**
- * `now` by the monotonic clock; `heard`: how many ms ago each bonded peer was there, the same map for all. True: it may rest, which means that it is called
- * at every 32nd beat, until it is woken or a peer is late.
+ * A periodic callback. `now` is the monotonic time, and `heard` maps each bonded peer to the ms since its last contact;
+ * all callbacks share that map. A callback that returns true becomes quiescent: it runs only on every 32nd beat, until
+ * it is woken or a peer is late.
  */
 export type TickCallback = (now: number, heard: ReadonlyMap<PeerId, number>) => boolean | void
 
 export interface TickerInit {
   readonly clock: Clock
   readonly heard: () => ReadonlyMap<PeerId, number>
-  /** A tick threw: a fault of ours, and the others go on. */
+  /** Called when a callback throws, which is a bug. The other callbacks still run. */
   readonly onError: (error: unknown) => void
 }
 
 export interface TickHandle {
-  /** Called at every beat again. */
+  /** Makes a quiescent callback run on every beat again. */
   wake(): void
   cancel(): void
 }
 
 interface Entry {
   readonly tick: TickCallback
-  /** The set that it is in; undefined once it is cancelled. */
+  /** The set that holds this entry: `awake` or one of `quiescent`. Undefined once the entry is cancelled. */
   set: Set<Entry> | undefined
 }
 
 interface Interval {
   readonly awake: Set<Entry>
-  /** By the beat at which they are called. */
+  /** Quiescent entries, grouped by the beat on which they run. */
   readonly quiescent: readonly Set<Entry>[]
   beats: number
   cancel: () => void
 }
 
-/** The time of all groups of a node: one timer for each interval that any of them has, however many they are. */
+/** Drives the ticks of all groups of a node, with one timer per distinct interval however many groups there are. */
 export class Ticker {
   readonly #init: TickerInit
   readonly #intervals = new Map<number, Interval>()
-  /** Spreads those that rest over the beats. */
+  /** Counter that spreads quiescent entries evenly over the beats. */
   #spread = 0
 
   constructor(init: TickerInit) {
     this.#init = init
   }
 
-  /** Calls `tick` every `ms` until it is cancelled, unless it rests; the first time within `ms`, together with the others. */
+  /**
+   * Calls `tick` every `ms` until it is cancelled, or less often while it is quiescent. The first call comes within
+   * `ms`, together with the other callbacks of that interval.
+   */
   every(ms: number, tick: TickCallback): TickHandle {
     let interval = this.#intervals.get(ms)
     if (interval === undefined) {
@@ -93,7 +99,7 @@ export class Ticker {
     const heard = this.#init.heard()
     const isAnyLate = heard.values().some((ago) => ago >= LATE_BEATS * ms)
     for (const entry of awake) {
-      // To one of the other beats, since this one is not over.
+      // Choose any beat but the current one, whose quiescent entries are still to run below.
       const next = (beat + 1 + (this.#spread++ % (QUIESCENT_BEATS - 1))) % QUIESCENT_BEATS
       if (this.#call(entry, now, heard) && entry.set === awake) move(entry, quiescent[next])
     }

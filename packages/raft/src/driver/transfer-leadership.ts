@@ -5,8 +5,9 @@ import type { DriverContext } from './context.ts'
 const TRANSFER_TIMEOUT_MS = 15_000
 
 /**
- * Hands leadership to `to`, or to anybody else. Asks again while nothing comes of it: a leader that is about to change forgets
- * what it was asked. Throws `ERR_TIMEOUT`, and `ERR_INVALID_OPTION` as soon as it is known that `to` only observes.
+ * Transfers leadership to `to`, or to any other voter, and resolves when the new leader is known. The request is
+ * repeated, since it is lost if the leader changes meanwhile. Throws `ERR_TIMEOUT`, or `ERR_INVALID_OPTION` as soon as
+ * `to` is known to be an observer.
  */
 export async function transferAndWait(to: PeerId | undefined, context: DriverContext): Promise<void> {
   const { clock, settings } = context.env
@@ -30,14 +31,14 @@ export async function transferAndWait(to: PeerId | undefined, context: DriverCon
   }
 }
 
-/** Whoever else has no vote may get one. */
+/** Returns whether `peer` is a voter, learner or observer, or undefined if it is not a member. */
 function standingOf(peer: PeerId, { view }: DriverContext): Member['standing'] | undefined {
   return view.members.value.find(({ peerId }) => peerId === peer)?.standing
 }
 
 function tooLate(to: PeerId | undefined, context: DriverContext): MosaikError {
   const standing = to === undefined ? 'voter' : standingOf(to, context)
-  const why = standing === 'voter' ? context.missing() : standing === undefined ? 'it is not here' : 'it has not been given a vote'
+  const why = standing === 'voter' ? context.missing() : standing === undefined ? 'it is not a connected member' : 'it is not a voter'
   return new MosaikError('ERR_TIMEOUT', `leadership was not handed to ${to ?? 'another member'} within ${TRANSFER_TIMEOUT_MS} ms: ${why}`)
 }
 

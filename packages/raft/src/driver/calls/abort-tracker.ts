@@ -1,14 +1,20 @@
 import type { Clock } from '@mosaik/core'
 import { YoungMap } from '../../logic/young-map.ts'
 
-/** Beyond this many new signals in a period, further ones are polled at first. A listener costs Node about as much as a whole call costs. */
+/**
+ * Maximum number of new signals per period that get a listener immediately. Further signals are polled at first,
+ * because adding a listener costs Node about as much as a whole call.
+ */
 const MAX_LISTENERS = 500
 const PERIOD_MS = 100
 const POLL_MS = 1
 /** A signal that still has waiters after this many polls gets a listener. */
 const MAX_POLLS = 50
 
-/** The waiters of one signal form a linked list, so that one that has ended leaves no reference behind. Only `AbortTracker` sets these fields. */
+/**
+ * A call that can be aborted. The waiters of one signal form a linked list, so that a finished waiter leaves no
+ * reference behind. Only `AbortTracker` sets these fields.
+ */
 export interface Waiter<T> {
   earlier: T | undefined
   later: T | undefined
@@ -19,7 +25,7 @@ class Listener<T extends Waiter<T>> {
   readonly signal: AbortSignal
   first: T | undefined
   last: T | undefined
-  /** 0 once it has been added to the signal. */
+  /** Remaining polls of the signal. 0 once this listener has been added to the signal. */
   pollsLeft = 0
   readonly #onAbort: (waiter: T, reason: unknown) => void
 
@@ -35,8 +41,9 @@ class Listener<T extends Waiter<T>> {
 }
 
 /**
- * Tells which waiters an `AbortSignal` ends. A signal gets one listener for all of its waiters, since Node scans all listeners to add or remove one.
- * At a high rate of new signals an abort may be told one poll late, so the owner must check a waiter's signal before it ends the waiter otherwise.
+ * Reports the waiters whose `AbortSignal` has aborted. All waiters of a signal share one listener, because Node scans
+ * all listeners to add or remove one. When new signals arrive at a high rate, an abort may be reported one poll late,
+ * so the owner must check a waiter's signal before it settles the waiter.
  */
 export class AbortTracker<T extends Waiter<T>> {
   readonly #clock: Clock
@@ -46,7 +53,7 @@ export class AbortTracker<T extends Waiter<T>> {
   #periodEnd = -Infinity
   #listenersLeft = 0
 
-  /** `onAbort` must release the waiter. */
+  /** `onAbort` must call `release` for the waiter. */
   constructor(clock: Clock, onAbort: (waiter: T, reason: unknown) => void) {
     this.#clock = clock
     this.#onAbort = onAbort
@@ -80,7 +87,7 @@ export class AbortTracker<T extends Waiter<T>> {
     return this.#listenersLeft-- > 0
   }
 
-  /** Must be called once for every waiter that ends. */
+  /** Stops tracking a waiter. Must be called exactly once for every waiter that finishes. */
   release(signal: AbortSignal, waiter: T): void {
     const listener = this.#listeners.get(signal) as Listener<T>
     const { earlier, later } = waiter

@@ -7,12 +7,12 @@ export interface CallOutcome {
   readonly replies: readonly unknown[]
 }
 
-/** One way of calling a group, such as `execute` of one handle. */
+/** Describes how one method of a group handle, such as `execute`, turns an outcome into its result or error. */
 export interface CallMethod<Result> {
   readonly kind: 'execute' | 'feed'
-  /** What it throws fails only this call. */
+  /** Converts the outcome to the caller's result. If it throws, only this call fails. */
   readonly resultOf: (outcome: CallOutcome) => Result
-  /** Rejects with the error that the caller gets for `error`. */
+  /** Converts `error` to the error that the caller sees, and rejects with it. */
   readonly failureOf: (error: unknown, call: PendingCall<unknown>) => Promise<never>
 }
 
@@ -21,22 +21,25 @@ export interface CallLimits {
   readonly signal?: AbortSignal | undefined
 }
 
-/** A call whose fate is not known yet. It is a class, since V8 may allocate literals that outlive a few collections in its old generation. */
+/**
+ * A call whose outcome is not known yet. This is a class because V8 may allocate object literals directly in its old
+ * generation once they tend to survive a few collections.
+ */
 export class PendingCall<Result> {
   readonly method: CallMethod<Result>
-  /** Handed back with an error. */
+  /** The caller's commands, which an error returns in `error.commands`. */
   readonly commands: readonly unknown[]
   readonly signal: AbortSignal | undefined
   readonly site: CallSite | undefined
   readonly deadline: number
   readonly promise: Promise<Result>
-  /** Replaced if the session ends before the call was sent. */
+  /** The encoded commands. They are encoded again if the client session ends before the call is sent. */
   data!: SealedCommands
-  /** When it was last handed to a leader; undefined while it waits for one. */
+  /** Monotonic time at which the call was last proposed. Undefined while it waits to be proposed. */
   triedAt: number | undefined
-  /** This leader has appended it. */
+  /** Whether the current leader has appended the call. */
   accepted = false
-  /** A leader may have it. */
+  /** Whether any leader may have received the call. */
   sent = false
   isOver = false
   earlier: PendingCall<unknown> | undefined

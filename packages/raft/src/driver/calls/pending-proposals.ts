@@ -9,42 +9,43 @@ import type { DriverContext } from '../context.ts'
 import { AbortTracker } from './abort-tracker.ts'
 import { type CallLimits, type CallMethod, type CallOutcome, PendingCall } from './call.ts'
 
-/** Calls that may wait for their fate on one member; one more is refused. */
+/** Maximum number of pending calls on one member. Further calls are refused. */
 export const MAX_CALLS = 65_536
 /**
- * Of calls that a leader has been given and has not appended; a larger one goes alone. It fits well into what may wait for a peer: what
- * is beyond that would be lost, and sent again and again on a slow link.
+ * Maximum bytes of calls that have been proposed but not yet appended by the leader. A larger call is sent alone. The
+ * limit is well below the size of a peer's send queue, which would drop the excess and so cause endless retries on a
+ * slow link.
  */
 const WINDOW_BYTES = 8 * 1024 * 1024
-/** About what a frame adds to each proposal. */
+/** Approximate framing overhead of one proposal, in bytes. */
 const PROPOSAL_BYTES = 24
 
 type AnyCall = PendingCall<unknown>
 
 /**
- * The commands of this member whose fate is not known yet. They are numbered within a session, proposed in order, and proposed again
- * until they are seen applied (or, for `feed`, appended): the numbers make sure that each counts once. The calls of one turn are
- * proposed together, when the turn is over.
+ * Tracks this member's commands until their outcome is known. Commands are numbered within a client session, proposed
+ * in order, and retried until they are applied (for `feed`: appended). The numbers let the group apply each command
+ * only once. All calls of one event-loop iteration are proposed together, at its end.
  */
 export class PendingProposals {
   readonly #context: DriverContext
   readonly #clock: Clock
-  /** By number of the first command: in the order of the calls. */
+  /** Pending calls by the number of their first command, in call order. */
   readonly #calls = new YoungMap<number, AnyCall>()
-  /** Those that the leader has not been given, in order, with some that are over. */
+  /** Calls that have not been proposed yet, in order. The queue may still hold calls that have finished. */
   readonly #waiting = createFifo<AnyCall>()
   readonly #sealer = new CommandSealer()
   readonly #aborts: AbortTracker<AnyCall>
   #isFlushDue = false
-  /** Bytes of those that it has been given and has not appended. */
+  /** Bytes of the calls that have been proposed but not yet appended by the leader. */
   #inFlightBytes = 0
   #session: ClientSession
   #sessionCount = 0
   #next = 1
-  /** Nothing below waits. */
+  /** Lower bound on the command numbers of pending calls. */
   #low = 1
   #hasLeader = false
-  /** A try came to nothing: nothing new goes out before that has gone out again, so that the order stays. */
+  /** Whether a proposal may have been lost. To preserve order, new calls are held back until it is sent again. */
   #mustRetry = false
   #error: Error | undefined
 
@@ -86,7 +87,7 @@ export class PendingProposals {
     if (signal !== undefined) this.#aborts.add(signal, call)
     if (this.#calls.size === 0) this.#context.wake()
     this.#calls.set(number, call)
-    // Otherwise the call goes out later, with all that waits.
+    // Otherwise the call is sent later, with all other waiting calls.
     if (this.#hasLeader && !this.#mustRetry) this.#enqueue(call)
     return call.promise
   }
@@ -98,7 +99,7 @@ export class PendingProposals {
     this.#context.env.afterCalls(this.flush)
   }
 
-  /** Proposes the calls of this turn now. */
+  /** Proposes the calls of this event-loop iteration now. */
   readonly flush = (): void => {
     this.#isFlushDue = false
     if (this.#hasLeader && !this.#mustRetry) this.#proposeNext()
@@ -117,21 +118,28 @@ export class PendingProposals {
     call.reject(error)
   }
 
-  /** The first number that waits, or `next`. A map with many deleted entries is slow at telling its first. */
+  /**
+   * Returns the lowest pending command number, or `next` if there is none. It counts upwards because finding the first
+   * key of a map with many deleted entries is slow.
+   */
   #lowest(next: number): number {
     while (this.#low < next && !this.#calls.has(this.#low)) this.#low++
     return this.#low
   }
 
-  /** Why a call is not taken, if it is not. */
+  /** Returns the error with which a new call must be refused, if any. */
   #refusal(signal: AbortSignal | undefined, commands: readonly unknown[]): { readonly error: unknown } | undefined {
     if (signal?.aborted === true) return { error: signal.reason }
     if (this.#error !== undefined) return { error: this.#error }
     if (this.#calls.size < MAX_CALLS) return undefined
-    return { error: new MosaikError('ERR_OFFLINE', `${MAX_CALLS} calls wait for this group already; wait for some of them`, { commands }) }
+    return {
+      error: new MosaikError('ERR_OFFLINE', `${MAX_CALLS} calls to this group are already pending; await some of them before making more`, {
+        commands,
+      }),
+    }
   }
 
-  /** There is a leader, another one, or none: what is under way goes out again, in order. */
+  /** Called when the leader changes or is lost. The next leader receives all pending calls again, in order. */
   leaderChanged(hasLeader: boolean): void {
     this.#hasLeader = hasLeader
     this.#mustRetry = false
@@ -140,7 +148,7 @@ export class PendingProposals {
     if (hasLeader) this.#proposeNext(true)
   }
 
-  /** The leader has appended it. */
+  /** Called when the leader has appended the call with this number. */
   accepted(number: number, index: Index): void {
     const call = this.#calls.get(number)
     if (call === undefined) return
@@ -151,11 +159,12 @@ export class PendingProposals {
       this.#calls.delete(number)
       this.#resolve(call, { index, replies: [] })
     }
-    // Calls that the machine makes while it applies wait for the next turn, or a lone member would never return to the event loop.
+    // Calls that the machine makes inside `apply` wait for the next event-loop iteration. Otherwise a single-member
+    // group would never return to the event loop.
     if (!this.#mustRetry && !this.#isFlushDue) this.#proposeNext()
   }
 
-  /** A try came to nothing, or may have: on the next tick everything that waits goes out again, in order. */
+  /** Records that a proposal may have been lost. The next tick resends, in order, all calls that are not appended. */
   markRetry(): void {
     this.#mustRetry = true
   }
@@ -164,35 +173,41 @@ export class PendingProposals {
     if (session === this.#session.name) this.#session.opened()
   }
 
-  /** The replicated state is another one: a snapshot has taken the place of entries. What it says of this member has been told before. */
+  /**
+   * Called after a snapshot has replaced the state. `opened` and `applied` have already reported what the snapshot says
+   * about this member's session.
+   */
   restored(): void {
     const { state } = this.#context
     if (state !== undefined) this.#session.skipped(applyPositionOf(state))
   }
 
-  /** A batch of this member has been applied here. */
+  /** Settles the call that belongs to an applied batch, if the batch is this member's. */
   applied(session: string, number: number, outcome: CallOutcome | undefined): void {
     if (session !== this.#session.name) return
     const call = this.#forget(number)
     if (call === undefined) return
-    if (outcome === undefined) this.#reject(call, unknown('what came of it is forgotten', call))
+    if (outcome === undefined) this.#reject(call, unknown('the group no longer remembers its outcome', call))
     else if (outcome.replies.length === 0 && call.method.kind === 'execute') this.#reject(call, appliedElsewhere(call))
     else this.#resolve(call, outcome)
   }
 
-  /** The last proposal of a member that leaves: nothing of its session need be remembered. */
+  /** Returns the proposal that expires this member's session when it leaves, or undefined if no session is open. */
   closingProposal(): Proposal | undefined {
     const { isOpen, name } = this.#session
     return isOpen ? { id: 0, data: { kind: 'session-expire', session: name } } : undefined
   }
 
-  /** The group has forgotten the session: what became of its commands cannot be told any more. */
+  /**
+   * Called when the group has forgotten a session. If it is this member's, the calls that were already sent fail, since
+   * their outcome cannot be determined any more.
+   */
   expired(session: string): void {
     if (session !== this.#session.name) return
-    for (const call of this.#beginSession()) this.#reject(call, unknown('the session of this member has expired', call))
+    for (const call of this.#beginSession()) this.#reject(call, unknown("this member's client session has expired", call))
   }
 
-  /** Time has passed: tries again what has had no answer, gives up what is due. */
+  /** Fails the calls whose deadline has passed, and retries the proposals that have timed out. */
   tick(): void {
     if (this.size === 0 && !this.#mustRetry) return
     const now = this.#clock.monotonic()
@@ -211,7 +226,7 @@ export class PendingProposals {
     this.#proposeNext(mustResend)
   }
 
-  /** Nothing comes of what waits, nor of any later call. */
+  /** Rejects all pending and future calls with `error`. */
   fail(error: Error): void {
     this.#error = error
     for (const call of this.#calls.values()) this.#reject(call, error)
@@ -219,15 +234,20 @@ export class PendingProposals {
   }
 
   /**
-   * Their history has ended. Calls of which it certainly has nothing go on in the next one. `mayHave` tells of those that have been sent, by session
-   * and number. With `keepsStamps` the session continues, so that a call adds once even if a deposed leader contributes a copy of it later.
+   * Called when this member has left its lineage. Calls that the old lineage certainly lacks continue in the new one,
+   * and the others fail with `error`. `mayHave` returns whether the old lineage may have a call that was sent.
+   *
+   * With `keepsStamps` the session keeps its name, so that a call takes effect once even if a deposed leader later
+   * contributes a copy of it.
    */
   supersede(error: Error, mayHave: (session: string, number: number) => boolean, keepsStamps = false): void {
     for (const call of this.#calls.values()) call.sent &&= mayHave(call.data.session, call.data.number)
     for (const call of keepsStamps ? this.#reopenSession() : this.#beginSession()) this.#reject(call, error)
   }
 
-  /** Continues the session in another lineage with the calls that have never been sent. Returns the others. */
+  /**
+   * Continues the session in another lineage with the calls that were never sent. Removes and returns the sent ones.
+   */
   #reopenSession(): readonly AnyCall[] {
     const sent = [...this.#calls.values()].filter((call) => call.sent)
     for (const { data } of sent) this.#calls.delete(data.number)
@@ -236,7 +256,7 @@ export class PendingProposals {
     return sent
   }
 
-  /** Takes along what has never been sent. Returns the others. */
+  /** Starts a new session and moves the calls that were never sent into it. Removes and returns the sent ones. */
   #beginSession(): readonly AnyCall[] {
     const calls = [...this.#calls.values()]
     this.#calls.clear()
@@ -262,12 +282,12 @@ export class PendingProposals {
     return call
   }
 
-  /** It is not on its way to the leader any more. */
+  /** Removes a call from the count of bytes in flight. */
   #arrived(call: AnyCall): void {
     if (call.triedAt !== undefined && !call.accepted) this.#inFlightBytes -= bytesOf(call)
   }
 
-  /** Nothing is on its way: whatever the leader has not appended waits. */
+  /** Queues all calls that the leader has not appended for sending, and resets the count of bytes in flight. */
   #requeue(): void {
     this.#inFlightBytes = 0
     this.#waiting.clear()
@@ -278,10 +298,13 @@ export class PendingProposals {
     }
   }
 
-  /** In order, as much as may be on its way. `again`: a leader that has refused some takes them from here on. */
+  /**
+   * Proposes waiting calls in order until the window is full. `again` marks a retry: a leader that has refused earlier
+   * proposals accepts this session's proposals again from this one on.
+   */
   #proposeNext(again = false): void {
     if (this.#waiting.length === 0 || !this.#isAdmitted()) return
-    let calls: AnyCall[] | undefined // mostly one, whose list then takes no more memory than that
+    let calls: AnyCall[] | undefined // usually one call, and an array literal then allocates only one slot
     for (let call = this.#waiting.first; call !== undefined; call = this.#waiting.first) {
       const isDue = !call.accepted && !call.isOver
       if (isDue && this.#inFlightBytes > 0 && this.#inFlightBytes + bytesOf(call) > WINDOW_BYTES) break
@@ -294,7 +317,7 @@ export class PendingProposals {
     if (calls !== undefined) this.#propose(calls, again)
   }
 
-  /** Whether the session lets commands out now. One that never will is given up. */
+  /** Returns whether the client session allows sending now. A session that never will is replaced. */
   #isAdmitted(): boolean {
     const state = this.#context.isHandingOver ? undefined : this.#context.state
     const admission = state === undefined ? 'later' : this.#session.admits(applyPositionOf(state))
@@ -327,7 +350,7 @@ export class PendingProposals {
   }
 }
 
-/** About as many bytes as the call takes on the wire. */
+/** Returns the approximate size of a call on the wire, in bytes. */
 function bytesOf({ data }: AnyCall): number {
   return data.end - data.start + PROPOSAL_BYTES
 }
@@ -343,16 +366,22 @@ function appliedElsewhere({ commands }: AnyCall): MosaikError {
 }
 
 /**
- * The session under which a member numbers its commands. Its opening travels with them until it has been seen applied, so it may be asked
- * for several times. A group forgets sessions: opened once more after that, this one would let commands in that have been applied before.
- * A leader opens none twice in its term. In a later term the member first catches up with the earlier ones, and so knows what became of it.
+ * The client session in which a member numbers its commands. A `session-open` entry accompanies the commands until the
+ * member sees that entry applied, so it may be proposed several times.
+ *
+ * The group eventually forgets sessions, and reopening a forgotten session would let duplicates through. Two rules
+ * prevent that. A leader never opens a session twice in its term. In a later term, the member first applies the entries
+ * of earlier terms, and so learns whether the session was opened.
  */
 class ClientSession {
   readonly name: string
   #isOpen = false
-  /** When its opening was first sent to a leader of the newest term in which it was. */
+  /**
+   * The latest term in which `session-open` was proposed, and the index that the log had reached at the first such
+   * proposal.
+   */
   #asked: { readonly term: Term; readonly reached: Index } | undefined
-  /** A snapshot has taken the place of entries that may have opened it. */
+  /** Whether a snapshot has replaced entries that may have opened this session. */
   #isDoubtful = false
 
   constructor(name: string) {
@@ -367,7 +396,7 @@ class ClientSession {
     this.#isOpen = true
   }
 
-  /** Whether commands may go out now, later, or never under this name. */
+  /** Returns whether commands may be sent in this session now, later or never. */
   admits({ term, isCurrent, reached }: ApplyPosition): 'now' | 'later' | 'never' {
     if (this.#isOpen || this.#asked?.term === term) return 'now'
     if (this.#asked !== undefined) {
@@ -378,7 +407,7 @@ class ClientSession {
     return 'now'
   }
 
-  /** A snapshot has replaced the state, with its sessions. */
+  /** Called when a snapshot has replaced the state, including its client sessions. */
   skipped({ installing }: ApplyPosition): void {
     if (!this.#isOpen && this.#asked !== undefined && installing > this.#asked.reached) this.#isDoubtful = true
   }

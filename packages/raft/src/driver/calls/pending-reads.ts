@@ -3,7 +3,7 @@ import type { DriverContext } from '../context.ts'
 import { AbortTracker, type Waiter } from './abort-tracker.ts'
 import type { CallLimits } from './call.ts'
 
-/** Strong queries that may wait on one member; one more is refused. */
+/** Maximum number of pending strong queries on one member. Further queries are refused. */
 const MAX_READS = 65_536
 
 interface Read extends Waiter<Read> {
@@ -16,23 +16,26 @@ interface Read extends Waiter<Read> {
   isOver: boolean
 }
 
-/** The reads of one turn. The core confirms them as one read, which begins after the last of them. */
+/** The reads of one event-loop iteration. They share one ReadIndex request, which starts after the last of them. */
 interface Batch {
   readonly id: number
   reads: Read[]
-  /** Number of `reads` that are not over. */
+  /** Number of `reads` that have not finished. */
   waiting: number
-  /** The core is asking for a position; otherwise the batch waits for a leader. */
+  /** Whether the core is working on the ReadIndex request. If false, the batch waits for a leader. */
   isAsked: boolean
 }
 
-/** Linearizable reads that wait for their position. Refused ones are asked again until their deadline: a read can be repeated. */
+/**
+ * Tracks linearizable reads until their read index is confirmed and applied. Reads are safe to repeat, so a refused
+ * read is retried until its deadline.
+ */
 export class PendingReads {
   readonly #context: DriverContext
   readonly #clock: Clock
   readonly #batches = new Map<number, Batch>()
   readonly #aborts: AbortTracker<Read>
-  /** The batch that takes new reads. The core has not heard of it yet. */
+  /** The batch that new reads join. It has not been submitted to the core yet. */
   #open: Batch | undefined
   #size = 0
   #next = 1
@@ -77,10 +80,13 @@ export class PendingReads {
     })
   }
 
-  /** Why a query is not taken, if it is not. */
+  /** Returns the error with which a new query must be refused, if any. */
   #refusal(): Error | undefined {
     if (this.#error !== undefined || this.#size < MAX_READS) return this.#error
-    return new MosaikError('ERR_OFFLINE', `${MAX_READS} strong queries wait for this group already; wait for some of them`)
+    return new MosaikError(
+      'ERR_OFFLINE',
+      `${MAX_READS} strong queries to this group are already pending; await some of them before making more`,
+    )
   }
 
   #begin(): Batch {
@@ -107,7 +113,7 @@ export class PendingReads {
     this.#batches.delete(id)
     this.#context.env.metrics.reads.completed(id)
     if (batch.waiting > 1) this.#context.env.metrics.count('raft.reads.gathered', batch.waiting)
-    // The map's discarded tables may still refer to the batch, which must not keep the reads alive.
+    // A discarded hash table of the map may still refer to the batch. Emptying the batch lets the reads be collected.
     for (const read of batch.reads.splice(0)) {
       if (!read.isOver && read.signal?.aborted === true) this.#fail(read, read.signal.reason)
       if (read.isOver) continue
@@ -131,7 +137,7 @@ export class PendingReads {
     for (const batch of this.#batches.values()) {
       for (const read of batch.reads) {
         if (read.isOver || now < read.deadline) continue
-        this.#fail(read, new MosaikError('ERR_OFFLINE', `the query was not answered in time: ${this.#context.missing()}`))
+        this.#fail(read, new MosaikError('ERR_OFFLINE', `the query timed out: ${this.#context.missing()}`))
       }
       if (batch.waiting < batch.reads.length) batch.reads = batch.reads.filter(({ isOver }) => !isOver)
       if (batch.waiting > 0 && !batch.isAsked && this.#hasLeader) this.#ask(batch)
@@ -143,7 +149,7 @@ export class PendingReads {
     for (const { reads } of this.#batches.values()) for (const read of reads) if (!read.isOver) this.#fail(read, error)
   }
 
-  /** The core is another one, which has been asked nothing yet. */
+  /** Marks all batches as not submitted, because the leader is lost or the core has been replaced. */
   restart(): void {
     this.#hasLeader = false
     for (const batch of this.#batches.values()) batch.isAsked = false

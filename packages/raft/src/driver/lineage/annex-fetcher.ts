@@ -5,26 +5,29 @@ import type { DriverContext } from '../context.ts'
 import { type FetchRequest, SnapshotFetcher } from '../snapshot/fetcher.ts'
 import { SnapshotInstaller } from '../snapshot/installer.ts'
 
-/** Members that are asked for one annex. */
+/** Maximum number of members that are asked for one annex. */
 const MAX_SOURCES = 8
-/** Pause before the sources are listed again while a peer has not announced its version, ms. */
+/** Delay before the sources are listed again if a peer has not announced its version yet, ms. */
 const ANNOUNCEMENT_MS = 50
 
 export interface AnnexRequest extends Pick<FetchRequest, 'meta' | 'onVerified'> {
-  /** Members that may have the snapshot. */
+  /** Returns the members that may have the snapshot. */
   readonly peers: () => readonly PeerId[]
-  /** Gets undefined if the snapshot is only to be had without an annex. */
+  /** Called with the annex, or with undefined if the snapshot is available only without one. */
   readonly onDone: (annex: ReceivedAnnex | undefined) => void
-  /** No member has delivered the annex, although the snapshot may have one. */
+  /** Called if no member has delivered the annex, although the snapshot may have one. */
   readonly onGivenUp: () => void
 }
 
-/** Fetches the annex of a snapshot. No majority has agreed on its root, so all its parts come from one member. */
+/**
+ * Fetches a snapshot's annex, the extra data that merges need. No majority has agreed on the annex's root hash, so all
+ * its parts must come from the same member.
+ */
 export class AnnexFetcher {
   readonly #context: DriverContext
   readonly #request: AnnexRequest
   readonly #tried = new Set<PeerId>()
-  /** Whether a member has the snapshot without an annex that this member can read. */
+  /** Whether some member has the snapshot but no annex that this member can read. */
   #isAbsent = false
   #fetch: SnapshotFetcher | undefined
   #cancel: () => void
@@ -86,10 +89,10 @@ export class AnnexFetcher {
       onRefused: () => {},
       onDone: () => {
         const annex = receiver.annex()
-        if (annex === undefined) fail('it has none', true)
+        if (annex === undefined) fail('that member has no annex', true)
         else onDone(annex)
       },
-      onGivenUp: () => fail('it does not serve that snapshot', false),
+      onGivenUp: () => fail('that member does not serve the snapshot', false),
       onError: (error) => fail(error, true),
     })
   }

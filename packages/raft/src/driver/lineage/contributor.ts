@@ -9,17 +9,23 @@ import type { Applier } from '../applier.ts'
 import type { DriverContext } from '../context.ts'
 import type { StateMerger } from './state-merger.ts'
 
-/** Bytes of pieces that may be proposed and not yet applied. A larger piece goes alone. */
+/** Maximum bytes of pieces that are proposed but not yet applied. A larger piece is sent alone. */
 const WINDOW_BYTES = 1024 * 1024
-/** Multiples of `forwardTimeout` without progress after which a member sends a piece again that was lost, or of which it has heard nothing. */
+/**
+ * Time without progress before a piece is sent again, in multiples of `forwardTimeout`: for a piece that is known to be
+ * lost, and for one that got no response.
+ */
 const [LOST_AFTER, SILENT_AFTER] = [0.125, 5]
-/** A piece of which a member has heard nothing may still be on a link of this many bytes per ms. */
+/** Slowest assumed link, in bytes per ms. A piece's timeout is extended by its transfer time on such a link. */
 const NARROW_LINK = 10
-/** Time without progress after which the leader drops the pieces of a contribution, ms: without a bond to its sender, and with one. */
+/**
+ * Time without progress after which the leader drops the pieces of a contribution, ms: if it has no bond with the
+ * sender, and if it has one.
+ */
 const [ABANDONED_MS, STALLED_MS] = [60_000, 3_600_000]
 const NO_RECORD = new Uint8Array()
 
-/** The next pieces that the lineage lacks, and how many of them have been proposed. */
+/** The next pieces that the lineage lacks. The first `sent` of them have been proposed. */
 interface Window {
   readonly pieces: PieceData[]
   sent: number
@@ -30,8 +36,11 @@ interface ContributorContext extends DriverContext {
 }
 
 /**
- * Proposes the states that this member had in other lineages to its current one, in numbered pieces, until it has applied and stored each
- * merge. Members with the same state produce the same numbers, so that any of them can continue. The one whose piece was accepted last sends.
+ * Proposes contributions to the current lineage. A contribution is the state that this member had in another lineage.
+ * It is sent in numbered pieces until this member has applied and stored the merge.
+ *
+ * Members with the same state produce the same pieces, so any of them can continue a contribution. Only the member
+ * whose piece was accepted last keeps sending.
  */
 export class Contributor {
   readonly #context: ContributorContext
@@ -39,22 +48,22 @@ export class Contributor {
   #pending: readonly Contribution[] = []
   #running = new AbortController()
   #wakeUp = Promise.withResolvers<void>()
-  /** Whether pieces under way may have been lost. */
+  /** Whether pieces in flight may have been lost. */
   #isLost = false
-  /** Term in which the pieces under way were sent. */
+  /** Term in which the pieces in flight were sent. */
   #term = 0
-  /** The last sender of each contribution whose pieces wait. */
+  /** The last sender of each partly received contribution, by contribution id. */
   readonly #senders = new Map<string, PeerId>()
   /**
-   * Whether only one piece may be under way, as at the start and after a loss. Copies of a whole window would fill a narrow link, and every
-   * member's log.
+   * Whether only one piece may be in flight, as at the start and after a loss. Resending a whole window would fill a
+   * slow link, and every member's log, with duplicates.
    */
   #isProbing = true
-  /** When a piece of the pending contribution was last accepted or sent as a probe. */
+  /** Monotonic time at which a piece of the current contribution was last accepted or sent as a probe. */
   #progressAt = 0
   /** The sender of the latest accepted piece, if that is another member. */
   #otherSender: PeerId | undefined
-  /** On the leader: for each contribution that waits, its number of pieces and since when that has not changed. */
+  /** On the leader: the number of pieces of each partly received contribution, and when that number last changed. */
   #waiting = new Map<string, { readonly pieces: number; readonly since: number }>()
 
   constructor(context: ContributorContext) {
@@ -62,12 +71,12 @@ export class Contributor {
     this.#merger = context.applier.merger
   }
 
-  /** The states that are not merged yet, in the order in which they are proposed. */
+  /** The contributions that are not merged yet, in the order in which they are proposed. */
   get pending(): readonly Contribution[] {
     return this.#pending
   }
 
-  /** Stops proposing, and keeps `contributions` until `start`. */
+  /** Stops proposing. `contributions` become the pending ones, and are sent after the next `start`. */
   hold(contributions: readonly Contribution[] = this.#pending): void {
     this.#running.abort()
     this.#pending = contributions
@@ -86,17 +95,17 @@ export class Contributor {
     })
   }
 
-  /** Something has happened that the contribution may wait for. */
+  /** Makes the sending loop check its conditions again. */
   wake(): void {
     this.#wakeUp.resolve()
   }
 
-  /** Proposals were refused or lost. The first of them goes out again soon. */
+  /** Records that proposals were refused or lost, so that the first unapplied piece is sent again soon. */
   lost(): void {
     this.#isLost = true
   }
 
-  /** The lineage has accepted a piece. */
+  /** Called when a piece from any member has been applied. */
   accepted({ session, sender }: PieceData): void {
     this.#senders.set(session, sender)
     if (session !== this.#pending[0]?.id) return
@@ -131,14 +140,20 @@ export class Contributor {
     this.#context.onMerged(contribution.lineages)
   }
 
-  /** Whether the lineage has applied the very log that made the state. That holds even where its coverage has forgotten the stamps. */
+  /**
+   * Whether the current lineage has applied the log that produced the contribution. Unlike a check of the coverage,
+   * this works even after the stamps have been forgotten.
+   */
   #isInLog({ lastWrite }: Contribution): boolean {
     const state = this.#context.state
     if (lastWrite === undefined || state === undefined || lastWrite.number > state.applied) return false
     return containmentTestOf({ line: state.log.binding.line, terms: state.log.termsUpTo(state.applied) })(lastWrite)
   }
 
-  /** Waits until this member has stamps and what the lineage had when it joined, which may be all that it would contribute. */
+  /**
+   * Waits until this member has stamps and has applied all entries that the lineage had when it joined. Those entries
+   * may already include the whole contribution.
+   */
   async #catchUp(signal: AbortSignal): Promise<void> {
     let target = Number.POSITIVE_INFINITY
     await this.#until((s) => {
@@ -149,7 +164,10 @@ export class Contributor {
     }, signal)
   }
 
-  /** Sends the pieces that the lineage lacks. Returns when they are merged, or when the lineage has dropped earlier ones. */
+  /**
+   * Sends the pieces that the lineage lacks. Returns when the contribution is merged, or when the lineage has dropped
+   * its earlier pieces.
+   */
   async #send(contribution: Contribution, signal: AbortSignal): Promise<void> {
     const { env } = this.#context
     const merger = this.#merger
@@ -173,7 +191,10 @@ export class Contributor {
     }
   }
 
-  /** Whether there is a leader, and no other member is sending the same state. A sender without a bond is given less time. */
+  /**
+   * Whether there is a leader and no other member is sending the same contribution. This member takes over from a
+   * stalled sender, and sooner if it has no bond with that sender.
+   */
   #maySend(): boolean {
     const state = this.#context.state
     if (state?.leader === undefined || state.installing !== undefined) return false
@@ -183,7 +204,7 @@ export class Contributor {
     )
   }
 
-  /** Proposes the pieces of the window that may be under way now. */
+  /** Proposes the pieces of the window that are due, starting over with a probe after a timeout. */
   #flush(window: Window): void {
     const { forwardTimeout } = this.#context.env.settings
     const term = this.#context.state?.term ?? 0
@@ -227,7 +248,7 @@ export class Contributor {
       if (known?.pieces !== pieces) this.#waiting.set(id, { pieces, since: this.#now })
       else if (this.#now - known.since < timeout) this.#waiting.set(id, known)
       else {
-        env.logger.warn('%d pieces of a state are dropped, since no member continues them', pieces)
+        env.logger.warn('dropping %d pieces of an unfinished merge, since no member is sending the rest', pieces)
         this.#context.incarnation?.runner.propose([
           { id: 0, data: { kind: 'piece', session: id, number: pieces, part: 'drop', record: NO_RECORD, sender: env.me }, again: true },
         ])

@@ -9,7 +9,10 @@ export function lineageEvent({ id, parent, fork }: Lineage): GroupEvent {
   return { type: 'lineage', lineage: id, ...(parent !== undefined && { parent }), ...(fork !== undefined && { fork: fork.index }) }
 }
 
-/** The present history after those that it goes on from, as far back as the log and the snapshot tell. */
+/**
+ * Returns the stored lineage's ancestors, as far back as the log and the snapshot record them, followed by the lineage
+ * itself.
+ */
 export function storedLineages({ hardState, snapshot, entries }: RestoredState): readonly Lineage[] {
   const known = new Map<string, Lineage>()
   if (snapshot !== undefined) known.set(snapshot.lineage.id, snapshot.lineage)
@@ -19,11 +22,14 @@ export function storedLineages({ hardState, snapshot, entries }: RestoredState):
   return [...known.values(), hardState.lineage]
 }
 
-/** Reports the elections and new lineages that a member witnesses. The leader that it finds when it joins a lineage was elected earlier, and is not reported. */
+/**
+ * Reports the elections and new lineages that a member observes. A leader that was already in office when the member
+ * joined is not reported.
+ */
 export class TransitionReporter {
   readonly #member: MemberEnvironment
   /** Lineage and term of the latest leader that this member has known. */
-  #leaderChanged: { readonly lineage: LineageId; readonly term: Term } | undefined
+  #lastLeader: { readonly lineage: LineageId; readonly term: Term } | undefined
 
   constructor(member: MemberEnvironment) {
     this.#member = member
@@ -31,16 +37,18 @@ export class TransitionReporter {
 
   leaderChanged(leader: PeerId | undefined, lineage: LineageId | undefined, term: Term): void {
     if (leader === undefined || lineage === undefined) return
-    const isObserved = leader === this.#member.me || (this.#leaderChanged?.lineage === lineage && this.#leaderChanged.term < term)
-    this.#leaderChanged = { lineage, term }
+    const isObserved = leader === this.#member.me || (this.#lastLeader?.lineage === lineage && this.#lastLeader.term < term)
+    this.#lastLeader = { lineage, term }
     if (isObserved) this.#report('elected', lineage, { leader, term })
   }
 
-  /** This member has entered a lineage: as its founder, from its parent, or as a newcomer. */
+  /**
+   * Called when this member has entered a lineage: by bootstrapping it, by recovering from its parent, or by joining.
+   */
   entered({ id, parent }: Lineage, previous: LineageId | undefined, isFounder: boolean): void {
     if (parent === undefined && isFounder) this.#report('founded', id)
     if (parent === undefined || parent !== previous) return
-    this.#leaderChanged = { lineage: id, term: this.#leaderChanged?.term ?? 0 }
+    this.#lastLeader = { lineage: id, term: this.#lastLeader?.term ?? 0 }
     this.#report('recovered', id)
   }
 

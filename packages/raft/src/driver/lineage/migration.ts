@@ -25,11 +25,14 @@ import type { Contributor } from './contributor.ts'
 import { lineageEvent } from './events.ts'
 import type { Resubmission } from './resubmission.ts'
 
-/** Entries decoded in a turn of the event loop. */
+/** Number of entries decoded per event-loop iteration. */
 const DECODE_BATCH = 4_096
-/** Ended lineages that a member has not handed over yet. A store keeps no more than this many. */
+/** Maximum number of ended lineages that wait to be handed over. A store keeps no more than this either. */
 const MAX_NAMED = 16
-/** States that wait to be contributed. A member merges a further one with the latest itself, and only it reports what that displaces. */
+/**
+ * Maximum number of pending contributions. Beyond it, the member merges the new state with the latest pending one
+ * locally, so only this member reports the entries that this merge displaces.
+ */
 const MAX_PENDING = 3
 
 interface MigrationContext extends DriverContext {
@@ -40,22 +43,29 @@ interface MigrationContext extends DriverContext {
   readonly contributor: Contributor
 }
 
-/** What a member had in a lineage, until it has caught up with its next one and can tell how to hand that over. */
+/**
+ * The data that a member had in a former lineage. The member keeps it until it has caught up with its new lineage and
+ * can determine which writes are missing there.
+ */
 interface FormerLineage {
   readonly line: readonly Lineage[]
   readonly entries: readonly Entry[]
   readonly coverage: readonly StampRange[]
-  /** Its state with stamps from the content, if that can be merged and had no stamps; `pending` if its state is being contributed already. */
+  /**
+   * The former state, with stamps derived from its content, if it can be merged and had no stamps. `pending` if the
+   * contributor already holds that state.
+   */
   readonly contribution: Contribution | 'pending' | undefined
-  /** Undefined if the event `superseded` has been emitted. */
+  /** Data for the `superseded` event. Undefined if the event has already been emitted. */
   readonly unreported: { readonly former: unknown; directory: string | undefined } | undefined
 }
 
 type Successor = Extract<Effect, { type: 'need-successor' }>
 
 /**
- * Takes a member from a lineage that has ended or is stuck to a living one. It stays a member of its lineage, with everything it holds, until
- * the other one's state has arrived. Then it joins as a new incarnation, and contributes its state or proposes the commands that are missing.
+ * Moves a member from a lineage that has ended, or has lost its majority, to a live one. The member stays in its old
+ * lineage and keeps all its data until the new lineage's snapshot has arrived. It then joins as a new incarnation and
+ * hands over its writes, by contributing its state or by resubmitting the missing commands.
  */
 export class LineageMigration {
   readonly #context: MigrationContext
@@ -65,30 +75,33 @@ export class LineageMigration {
   /** Ended lineages that were handed over before `#resume`. The store lists them until their marks are durable. */
   readonly #handedOver: string[] = []
   #isMoving = false
-  /** On a leader: members of other lineages, and when each was last seen there. They leave their bonds for a moment when they join. */
+  /**
+   * On a leader: the members of other lineages that are expected to join, and when each was last seen. They are
+   * remembered because their bonds close briefly while they join.
+   */
   readonly #expected = new Map<PeerId, number>()
-  /** Oldest first. */
+  /** The lineages that wait to be handed over, oldest first. */
   readonly #formerLineages: FormerLineage[] = []
-  /** Index that the current incarnation must have applied before it hands over what remains. */
+  /** Index that the current incarnation must have applied before it hands over a former lineage. */
   #caughtUpAt: { readonly incarnation: Incarnation; readonly index: number } | undefined
 
   constructor(context: MigrationContext) {
     this.#context = context
   }
 
-  /** Whether this member holds writes that its current lineage may lack. Its calls and strong reads wait for them. */
+  /** See `DriverContext.isHandingOver`. */
   get isHandingOver(): boolean {
     const { resubmission, contributor } = this.#context
     return this.#hasStoredLineages || this.#formerLineages.length > 0 || resubmission.isBusy || contributor.pending.length > 0
   }
 
-  /** Finds out whether a restart has interrupted a handover. To be awaited before the first incarnation begins. */
+  /** Checks whether a restart has interrupted a handover. Must be awaited before the first incarnation starts. */
   async open(): Promise<void> {
     const { store, settings } = this.#context.env
     this.#hasStoredLineages = settings.resubmit && ((await store.ended?.()) ?? []).length > 0
   }
 
-  /** Describes the merge that this member should see through before it leaves, or returns undefined if there is none. */
+  /** Describes the merge that this member should finish before it leaves, or returns undefined if there is none. */
   unfinished(): string | undefined {
     const { contributor, resubmission } = this.#context
     if (contributor.pending.length > 0) return 'the state that this member had in another lineage has not been merged'
@@ -136,7 +149,10 @@ export class LineageMigration {
     })
   }
 
-  /** Keeps the writes of an ended incarnation for the handover to the next lineage. `isSound` says that its state has not diverged. */
+  /**
+   * Keeps the writes of an ended incarnation for the handover to the next lineage. `isSound` is true if the
+   * incarnation's state has not diverged.
+   */
   async remember({ core: { state } }: Incarnation, isSound: boolean): Promise<void> {
     const { env, applier } = this.#context
     const { line } = state.log.binding
@@ -148,13 +164,16 @@ export class LineageMigration {
     this.#keep({ line, entries, coverage: applier.merger.coverage.ranges(), contribution, unreported })
   }
 
-  /** Where the store keeps what is remembered. */
+  /** Records the directory in which the store has archived the log of the last `remember` call. */
   setArchiveDirectory(directory: string): void {
     const unreported = this.#formerLineages.at(-1)?.unreported
     if (unreported !== undefined) unreported.directory = directory
   }
 
-  /** What the current lineage has of the ended ones is known once this member has applied all that it had when the member joined. */
+  /**
+   * Hands over the oldest former lineage once this member has applied all entries that the current lineage had when it
+   * joined. Only then can it determine which writes are missing.
+   */
   tick(): void {
     this.#noteExpected()
     const incarnation = this.#context.incarnation
@@ -190,7 +209,11 @@ export class LineageMigration {
     const { logger } = this.#context.env
     if (this.#formerLineages.push(formerLineages) <= MAX_NAMED) return
     const lineage = this.#formerLineages.shift()?.line.at(-1)?.id
-    logger.warn('this member has left %d lineages without a leader, and gives up what it held of %s', MAX_NAMED, lineage)
+    logger.warn(
+      'this member has left more than %d lineages without reaching a leader; its unmerged writes from lineage %s are discarded',
+      MAX_NAMED,
+      lineage,
+    )
   }
 
   #handOver({ line, entries, coverage, contribution, unreported }: FormerLineage, by: LogOutline, state: State): void {
@@ -198,7 +221,8 @@ export class LineageMigration {
     const [lineage, heir] = [line.at(-1)?.id, by.line.at(-1)?.id]
     if (lineage === undefined || heir === undefined) return
     const all = unmergedCommandsOf(line, by, entries)
-    // If the lineage has stamps for commands in this log, it would take the same entries with stamps from their content for new ones.
+    // If the lineage already has stamps for commands of this log, contributing the state would duplicate them: the same
+    // entries would look new under stamps derived from their content.
     const isCovered = ({ data }: Entry): boolean => data.kind === 'commands' && applier.merger.covers(data)
     const covered = typeof contribution === 'object' ? entries.findLast(isCovered) : undefined
     const legacy = this.#uncovered(all, covered?.index)
@@ -215,7 +239,7 @@ export class LineageMigration {
     view.events.publish(event)
   }
 
-  /** Proposes the commands of ended lineages that a restart has kept this member from handing over. */
+  /** Resubmits the commands of ended lineages in the store whose handover was interrupted by a restart. */
   async #resume(by: LogOutline): Promise<void> {
     const { env, resubmission, contributor } = this.#context
     const incarnation = this.#context.incarnation
@@ -227,7 +251,7 @@ export class LineageMigration {
           .then((stored) => this.#decode(stored))
           .catch((cause: unknown) => this.#context.fail(unreadable(`ended lineage in ${directory}`, cause)))
         if (left === undefined) return
-        // In another history meanwhile: `by` does not tell what that has.
+        // The member has moved to another lineage meanwhile, which `by` does not describe. Start over.
         if (this.#context.incarnation !== incarnation) return void (this.#mustResume = true)
         const founded = left.flatMap(({ data }) => (data.kind === 'founding' ? [{ ...data, id: data.lineage }] : []))
         const own = founded.length > 0 ? founded : [{ id: name as Lineage['id'] }]
@@ -245,7 +269,8 @@ export class LineageMigration {
     const { state } = incarnation.core
     const [own, by] = [state.lineage, descent.line.at(-1)]
     if (own === undefined || by === undefined || this.#context.incarnation !== incarnation || this.#hasEnded()) return
-    // A lineage that was only stuck may have recovered while the state was fetched, or this member may have followed it into that very child.
+    // A lineage that had only lost its majority may have recovered during the fetch, and this member may even have
+    // followed it into the target lineage.
     if (state.closing !== undefined || own.id === by.id || (state.ended === undefined && !needsRecovery(state)))
       return incarnation.runner.submit({ type: 'successor-failed' })
     this.#isMoving = true
@@ -259,11 +284,12 @@ export class LineageMigration {
     const coverage = applier.merger.coverage.ranges()
     await snapshots.reset()
     if (this.#hasEnded()) return
-    // State, history and position change together: whoever reads one reads the others.
+    // State, lineage and position change in one synchronous step, so that readers always see matching values.
     const views = installer.commit()
     const legacy = this.#uncovered(all)
     resubmission.enqueue(containmentTestOf(descent), [], () => {})
-    // The snapshot may be older than what this member had. So it keeps everything until it has caught up, whatever the other log is said to have.
+    // The snapshot may be older than this member's former state. So the member keeps all its former data until it has
+    // caught up, even entries that the new log is reported to have.
     if (contribution !== 'pending' && (contribution !== undefined || env.settings.resubmit)) {
       this.#keep({ line, entries: held, coverage, contribution, unreported: undefined })
     }
@@ -280,8 +306,8 @@ export class LineageMigration {
     env.metrics.count('raft.superseded', event.entries.length)
     view.events.publish(event)
     calls.supersede(
-      new MosaikError('ERR_SUPERSEDED', `the history ${own.id} of this group has lost against ${by.id}`),
-      whatMayBeIn(state, held),
+      new MosaikError('ERR_SUPERSEDED', `lineage ${own.id} of this group was superseded by lineage ${by.id}`),
+      mayContainTest(state, held),
       contribution === 'pending',
     )
     view.events.publish(lineageEvent(by))
@@ -290,8 +316,9 @@ export class LineageMigration {
   }
 
   /**
-   * Applies the rest of the log, which may hold acknowledged writes. A state with stamps then becomes the first pending contribution, since it
-   * may hold the earlier ones. A state without stamps gets them from its content, and is returned.
+   * Turns this member's state into a contribution, after applying the uncommitted rest of the log, which may hold
+   * acknowledged writes. A state with stamps becomes the first pending contribution, since it may include the earlier
+   * ones. A state without stamps derives them from its content and is returned.
    */
   async #capture({ log, commit, ended }: State, lineage: LineageId, lastWrite: BatchName | undefined): Promise<Contribution | 'pending'> {
     const { env, applier, contributor } = this.#context
@@ -310,14 +337,20 @@ export class LineageMigration {
     return 'pending'
   }
 
-  /** Removes the commands up to the index `after`, and those that the current state covers. Ancestry alone does not always tell. */
+  /**
+   * Removes the commands up to index `after`, and those that the current state covers. The ancestry of the lineages
+   * alone does not always reveal these.
+   */
   #uncovered({ entries, proposals, isComplete }: UnmergedCommands, after = 0): UnmergedCommands {
     const { merger } = this.#context.applier
     const isMissing = proposals.map((data, i) => (entries[i] as Entry).index > after && !merger.covers(data))
     return { entries: entries.filter((_, i) => isMissing[i]), proposals: proposals.filter((_, i) => isMissing[i]), isComplete }
   }
 
-  /** Returns the log up to `last`, as far back as the store has it: the store keeps entries for longer than the core. */
+  /**
+   * Returns the log up to `last`, starting at the store's first entry. The store keeps entries for longer than the
+   * core.
+   */
   async #held({ log }: State, last: number): Promise<Entry[]> {
     const { store } = this.#context.env
     const older = store.first < log.first ? await this.#decode(await store.entries(store.first, log.base.index)) : []
@@ -335,7 +368,8 @@ export class LineageMigration {
 
   #done(work: Promise<void>): void {
     work.catch((error: unknown) => {
-      if (this.#context.ended === undefined) this.#context.env.logger.warn('an ended history could not be handed over: %o', error)
+      if (this.#context.ended === undefined)
+        this.#context.env.logger.warn('the writes of an ended lineage could not be handed over: %o', error)
     })
   }
 }
@@ -346,10 +380,10 @@ function asFailure(cause: unknown): MosaikError {
 }
 
 /**
- * Which batches a lineage may have. Once its end is committed it has what `entries` say, and nothing is added. A member that leaves a stuck
- * lineage cannot know.
+ * Returns a test of whether the old lineage may contain a batch. If the lineage's end is committed, it contains exactly
+ * `entries`. If it has only lost its majority, it may contain any batch.
  */
-function whatMayBeIn({ ended }: State, entries: readonly Entry[]): (session: string, number: number) => boolean {
+function mayContainTest({ ended }: State, entries: readonly Entry[]): (session: string, number: number) => boolean {
   if (ended === undefined) return () => true
   const names = new Set(entries.flatMap(({ data }) => (data.kind === 'commands' ? [`${data.session} ${data.number}`] : [])))
   return (session, number) => names.has(`${session} ${number}`)

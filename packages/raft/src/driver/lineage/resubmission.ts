@@ -8,9 +8,12 @@ import { MERGE_VERSION, noVoterLacks } from '../../logic/versions.ts'
 import type { Applier } from '../applier.ts'
 import type { DriverContext } from '../context.ts'
 
-/** Proposed at a time; the next go out when these are known to be applied, so that the order stays. */
+/** Maximum bytes proposed at a time. To preserve order, the next batches wait until these are applied. */
 const CHUNK_BYTES = 1024 * 1024
-/** Tries for which a member waits for other members to propose earlier commands, counted from the last one that arrived. */
+/**
+ * How long a member waits for other members to resubmit earlier commands, in multiples of `forwardTimeout` since the
+ * last such command arrived.
+ */
 const EARLIER_TRIES = 5
 
 interface ResubmissionContext extends DriverContext {
@@ -18,39 +21,47 @@ interface ResubmissionContext extends DriverContext {
 }
 
 /**
- * Proposes to a history what another one held that has ended: in order, each batch once, however many members of the ended history do the
- * same. A batch goes by a name that all of them give it (see `parting.ts`), in place of session and number, so that the replicated table of
- * sessions drops it when it comes again. When that session is forgotten nobody can tell any more, and the batch is given up, with a log line.
+ * Proposes the commands of an ended lineage to the current one, in order. Each batch is applied once, however many
+ * members resubmit it: all of them give it the same session and number (see `logic/lineage/unmerged.ts`), so the
+ * replicated client sessions drop the duplicates. If the group has forgotten that session, duplicates cannot be
+ * detected, and the batch is dropped with a warning.
  */
 export class Resubmission {
   readonly #context: ResubmissionContext
   #batches: CommandsData[] = []
-  /** Of the first batches, those that have not been seen applied since they were proposed. */
+  /** Batches that have been proposed and not yet seen applied. They precede `#batches`. */
   readonly #awaited = new Map<string, CommandsData>()
   #triedAt: number | undefined
-  /** Since when there is a leader. */
+  /** Monotonic time at which the current leader became known. Undefined without a leader. */
   #leaderSince: number | undefined
   #onDone: (() => void)[] = []
-  /** Commands before the batches that this member has applied and no longer holds, how many of them were missing since when, and the last look. */
+  /**
+   * Earlier commands that this member has applied but no longer has in its log, so that other members must resubmit
+   * them. `missing` counts those that have not arrived, `since` is the time of the last progress, and `lookedAt` the
+   * time of the last check.
+   */
   #earlier: { readonly ranges: readonly StampRange[]; missing: number; since: number; lookedAt: number } | undefined
 
   constructor(context: ResubmissionContext) {
     this.#context = context
   }
 
-  /** Batches that are not known to have been applied. */
+  /** Number of batches that are not known to have been applied. */
   get size(): number {
     return this.#awaited.size + this.#batches.length
   }
 
-  /** Whether commands of an ended lineage are still on their way, from this member or from others. */
+  /** Whether commands of an ended lineage are still being resubmitted, by this member or by others. */
   get isBusy(): boolean {
     return this.size > 0 || this.#earlier !== undefined
   }
 
   /**
-   * The member goes on in another history, which has whatever `isNative` holds of. `onDone`: all of `proposals` is known to have been applied, or
-   * given up. `covered`: the coverage of the ended lineage, if `proposals` may lack its first commands.
+   * Queues `proposals` after this member has moved to another lineage.
+   *
+   * @param isNative returns whether the new lineage already contains a batch; such batches leave the queue
+   * @param onDone called when all `proposals` have been applied or dropped
+   * @param covered the ended lineage's coverage, if `proposals` may lack that lineage's first commands
    */
   enqueue(
     isNative: (data: CommandsData) => boolean,
@@ -59,7 +70,8 @@ export class Resubmission {
     covered: readonly StampRange[] = [],
   ): void {
     const queued = [...this.#awaited.values(), ...this.#batches].filter((data) => !isNative(data))
-    // An older lineage may be read from the store after a newer one, which has only the end of its commands, has been queued.
+    // An older lineage may be read from the store after a newer one was queued that holds only the later commands. The
+    // older commands must go first.
     const isOlder = this.#earlier !== undefined && fills(this.#earlier.ranges, proposals)
     this.#batches = isOlder ? proposals.concat(queued) : queued.concat(proposals)
     this.#awaited.clear()
@@ -67,7 +79,7 @@ export class Resubmission {
     this.#onDone.push(onDone)
     const ranges = [...before(this.#earlier?.ranges ?? [], isOlder ? proposals : []), ...before(covered, proposals)]
     this.#earlier = ranges.length === 0 ? undefined : { ranges, missing: Number.POSITIVE_INFINITY, since: 0, lookedAt: 0 }
-    if (proposals.length > 0) this.#context.env.logger.info('%d batches of an ended history are proposed again', proposals.length)
+    if (proposals.length > 0) this.#context.env.logger.info('resubmitting %d batches of commands from an ended lineage', proposals.length)
     if (!this.isBusy) this.#finish()
   }
 
@@ -77,18 +89,21 @@ export class Resubmission {
     this.tick()
   }
 
-  /** The member is over. */
+  /** Called when the member stops. Warns if batches remain. */
   close(): void {
     if (this.size > 0)
-      this.#context.env.logger.warn('%d batches of an ended history have not been seen applied: the group has ended here', this.size)
+      this.#context.env.logger.warn(
+        'this member has stopped; %d batches of commands from an ended lineage may not have been applied',
+        this.size,
+      )
   }
 
-  /** A batch has been applied, now or before. */
+  /** Called when a batch has been applied, or recognized as a duplicate. */
   applied(session: string, number: number): void {
     if (this.#awaited.size > 0 && this.#awaited.delete(keyOf(session, number)) && this.#awaited.size === 0) this.#proposeNext()
   }
 
-  /** Whether any batch of this session has been applied is not known any more. */
+  /** Drops the batches of an expired session, since the group can no longer detect their duplicates. */
   expired(session: string): void {
     if (this.size === 0) return
     const before = this.size
@@ -96,11 +111,15 @@ export class Resubmission {
     this.#batches = this.#batches.filter((data) => data.session !== session)
     const lost = before - this.size
     if (lost > 0)
-      this.#context.env.logger.warn('%d batches of an ended history are not proposed again: their session %s is forgotten', lost, session)
+      this.#context.env.logger.warn(
+        '%d batches of commands from an ended lineage are not resubmitted, since their client session %s has expired',
+        lost,
+        session,
+      )
     if (lost > 0 && this.#awaited.size === 0) this.#proposeNext()
   }
 
-  /** Time has passed: what has not been seen applied goes out again. */
+  /** Proposes the next batches, or retries those that were not applied within `forwardTimeout`. */
   tick(): void {
     if (this.#leaderSince === undefined || !this.isBusy) return
     const { env, state } = this.#context
@@ -108,7 +127,7 @@ export class Resubmission {
     const now = env.clock.monotonic()
     if (this.#awaitsEarlier(now)) return
     if (this.size === 0) return this.#finish()
-    // Of what version voters are they tell with their first heartbeat.
+    // Voters announce their version with their first heartbeat, so give them time to do that.
     if (now - this.#leaderSince < env.settings.forwardTimeout && !this.#votersKnowCallers()) return
     if (this.#triedAt !== undefined && now - this.#triedAt < env.settings.forwardTimeout) return
     if (this.#awaited.size === 0) this.#proposeNext()
@@ -121,7 +140,7 @@ export class Resubmission {
     if (earlier === undefined) return false
     const { settings, logger } = this.#context.env
     const missing = this.#context.applier.merger.coverage.countMissing(earlier.ranges)
-    // Nobody can propose without a leader, so such a pause counts as one try at most.
+    // No member can propose without a leader, so a period without one counts as one `forwardTimeout` at most.
     earlier.since += Math.max(0, now - earlier.lookedAt - settings.forwardTimeout)
     earlier.lookedAt = now
     if (missing < earlier.missing) Object.assign(earlier, { missing, since: now })

@@ -10,8 +10,9 @@ interface StampRepairContext extends DriverContext {
 }
 
 /**
- * Gets stamps for a member whose snapshot has none, because an earlier version stored or served it. The member fetches the annex of that
- * snapshot, rebuilds the state with it, and applies the later entries again. Its entries and its position stay the same.
+ * Obtains stamps (the ids of writes, which merges need) for a member whose snapshot has none because an earlier version
+ * stored or served it. The member fetches that snapshot's annex, rebuilds the state with it, and applies the later
+ * entries again. The state's content and position do not change.
  */
 export class StampRepair {
   readonly #context: StampRepairContext
@@ -39,7 +40,8 @@ export class StampRepair {
     const { index } = rebuilt.meta
     if (state.snapshot?.index !== index || state.installing !== undefined || state.applied !== state.applying) return
     const entries = state.log.slice(index + 1, state.applied)
-    // A later snapshot was taken without stamps, and would replace this one. The next attempt uses that one.
+    // A later snapshot was taken without stamps and would replace this one. The next attempt repairs the later
+    // snapshot.
     if (entries.some(({ data }) => data.kind === 'snapshot-mark')) return
     const saved = snapshots.adopt(rebuilt)
     applier.apply(entries, { isQuiet: true })

@@ -5,9 +5,11 @@ import type { PreparedMerge, StateMerging, Steps } from '../../merging.ts'
 import { decodeCoverage, encodeCoverage } from '../../wire/annex.ts'
 import type { AnnexView, ReceivedAnnex, Records } from '../../wire/annex.ts'
 
-/** Contributions whose pieces may wait at the same time. The first piece of another one is ignored, and its sender tries again. */
+/**
+ * Maximum number of partly received contributions. The first piece of a further one is ignored, and its sender retries.
+ */
 const MAX_STAGED = 16
-/** Merged contributions whose ids are remembered. An older one would be merged again, which changes nothing. */
+/** Number of merged contributions whose ids are remembered. An older one would be merged again, which is harmless. */
 const MAX_MERGED = 64
 
 interface Pieces {
@@ -16,11 +18,15 @@ interface Pieces {
 }
 
 /**
- * The part of a member's replicated state that merges need: its coverage and, if the machine merges states, the pieces that wait. Members with
- * stamps have the same at the same index.
+ * The part of a member's replicated state that merges need: the coverage (the set of writes that the state includes)
+ * and, if the machine merges states, the pieces of partly received contributions. All members with stamps hold the same
+ * data at the same index.
  */
 export class StateMerger {
-  /** The coverage is empty while a machine that merges states has no stamps. For any other machine, it may lack older commands. */
+  /**
+   * The writes that the state includes. Empty while a machine that merges states has no stamps. For any other machine,
+   * older commands may be missing.
+   */
   coverage: CoverageSet = new CoverageSet()
   readonly #merging: StateMerging<unknown, unknown> | undefined
   #hasStamps = false
@@ -39,12 +45,12 @@ export class StateMerger {
     return this.#hasStamps
   }
 
-  /** Whether the state holds writes that are in no entry of the log. */
+  /** Whether the state holds merged writes, which are in no log entry. */
   get hasMerged(): boolean {
     return this.#merged.length > 0
   }
 
-  /** Ids of the contributions whose pieces wait. */
+  /** Ids of the partly received contributions. */
   get stagedIds(): Iterable<string> {
     return this.#staged.keys()
   }
@@ -59,31 +65,34 @@ export class StateMerger {
     return pieces === undefined ? 0 : pieces.coverage.length + pieces.entries.length
   }
 
-  /** Whether a command must not run because a merge has brought its effect. Without a merge, members of all versions apply the same. */
+  /**
+   * Whether a command must be skipped because a merge has already brought its effect. Nothing is skipped before the
+   * first merge, so that members of all versions apply the same commands.
+   */
   skips(session: string, number: number): boolean {
     return this.#merged.length > 0 && this.coverage.has(session, number)
   }
 
-  /** Whether a batch has been applied or merged here. */
+  /** Whether this state includes a batch, by applying or by merging it. */
   covers(data: CommandsData): boolean {
     const { session, number } = data.caller ?? data
     return this.coverage.has(session, number)
   }
 
-  /** Gives all entries stamps from their content, and forgets everything else. */
+  /** Derives stamps for all entries from their content, and clears the coverage and all contributions. */
   *beginStamps(): Steps<void> {
     if (this.#merging === undefined) return
     yield* this.#merging.restamp()
     this.restore({ coverage: [], stamps: [], staged: [], merged: [] })
   }
 
-  /** Whether `piece` is the next one of its contribution. Any other is a copy, or has overtaken one that was lost. */
+  /** Whether `piece` is the next piece of its contribution. Any other piece is a duplicate, or follows a lost one. */
   expects({ session: id, number }: PieceData): boolean {
     if (this.isMerged(id) || number !== this.piecesOf(id)) return false
     return number > 0 || this.#staged.size < MAX_STAGED
   }
 
-  /** Keeps an expected piece, or drops those of its contribution. */
+  /** Stores an expected piece. A `drop` or `end` piece discards the contribution's stored pieces. */
   stage({ session: id, part, record }: PieceData): void {
     if (part === 'drop' || part === 'end') return void this.#staged.delete(id)
     const pieces = this.#staged.get(id) ?? { coverage: [], entries: [] }
@@ -111,7 +120,7 @@ export class StateMerger {
     return (yield* this.#prepare(records)).prepared.isChanged
   }
 
-  /** Returns a view of the current state for a contribution. */
+  /** Returns an immutable view of the current state, in the form of a contribution. */
   records(): Records {
     return { coverage: encodeCoverage(this.coverage.ranges()), entries: this.#machine.records() }
   }
@@ -120,7 +129,7 @@ export class StateMerger {
     return this.#machine.abridge(record)
   }
 
-  /** Returns a view for a snapshot, or undefined if there is nothing to keep. */
+  /** Returns an immutable view for a snapshot's annex, or undefined if the annex would be empty. */
   view(): AnnexView | undefined {
     const coverage = this.coverage.ranges()
     if (!this.#hasStamps && coverage.length === 0) return undefined
@@ -136,7 +145,7 @@ export class StateMerger {
     this.#merged = merged
   }
 
-  /** Only members with stamps ask for it. */
+  /** The machine's merge methods. Only members with stamps use this, and their machines have them. */
   get #machine(): StateMerging<unknown, unknown> {
     return this.#merging as StateMerging<unknown, unknown>
   }
@@ -145,14 +154,15 @@ export class StateMerger {
     const incoming = yield* rangesOf(records)
     const theirs = new CoverageSet(incoming)
     yield
-    // A dry run continues beside later commands, so the machine gets a copy of the coverage that belongs to its copy of the state.
+    // A dry run continues while later commands are applied, so the machine gets a copy of the coverage that matches its
+    // copy of the state.
     const own = this.coverage.ranges()
     const [ours, merged] = [new CoverageSet(own), new CoverageSet([...own, ...incoming])]
     return { prepared: yield* this.#machine.merge(records.entries, { ours, theirs, merged }), merged }
   }
 }
 
-/** Decodes the coverage of a state. Every member skips a malformed record, as it refuses a malformed command. */
+/** Decodes the coverage of a contribution. A malformed record is skipped, in the same way on every member. */
 function* rangesOf({ coverage }: Records): Steps<StampRange[]> {
   const ranges: StampRange[] = []
   for (const record of coverage) {

@@ -8,21 +8,27 @@ export interface ChunkedStateInit {
   readonly sections: readonly SnapshotSource[]
   readonly maxItems: number
   readonly starts: readonly ChunkStart[]
-  /** Of all chunks, one behind the other. */
+  /** The concatenated hashes of all chunks. */
   readonly hashes: Uint8Array
 }
 
-/** A state at a mark, in chunks under one root: it keeps where they begin, and makes them again from views when they are wanted. */
+/**
+ * An immutable state, divided into chunks under one root hash. It stores only the hash and start position of each
+ * chunk, and encodes a chunk again from the state's views on demand.
+ */
 export class ChunkedState {
-  /** The hash of the list of the hashes of the chunks, in hex. */
+  /** The hash of `hashes`, in hex. */
   readonly root: string
-  /** 32 bytes for each chunk: with it every chunk can be verified under the root alone. */
+  /**
+   * The hashes of all chunks, 32 bytes each. A receiver verifies this list against the root, and each chunk against the
+   * list.
+   */
   readonly hashes: Uint8Array
   readonly #init: Omit<ChunkedStateInit, 'hashes'>
 
   constructor({ hashes, ...init }: ChunkedStateInit) {
     this.#init = init
-    this.hashes = new Uint8Array(hashes) // not a view of the shared pool
+    this.hashes = new Uint8Array(hashes) // a copy, so as not to retain the shared buffer pool
     this.root = rootOf(hashes)
   }
 
@@ -30,14 +36,14 @@ export class ChunkedState {
     return this.#init.starts.length
   }
 
-  /** From 0. */
+  /** Encodes the chunk with this number, counted from 0. Returns undefined if there is no such chunk. */
   chunk(number: number): Uint8Array | undefined {
     const { sections, maxItems, starts } = this.#init
     const start = starts[number]
     return start === undefined ? undefined : new Chunker(sections, maxItems, start).next()?.bytes
   }
 
-  /** All of them, each in a turn of its own. */
+  /** Yields all chunks, encoding one per event-loop iteration. */
   async *chunks(background: BackgroundQueue): AsyncGenerator<Uint8Array, void, undefined> {
     const { sections, maxItems } = this.#init
     const chunker = new Chunker(sections, maxItems)
@@ -54,7 +60,10 @@ export function rootOf(hashes: Uint8Array): string {
   return Buffer.from(hashOf(hashes)).toString('hex')
 }
 
-/** Hashes a state, each chunk in a turn of its own. Throws `ERR_GROUP_FAILED`, or what the signal aborts with. */
+/**
+ * Divides a state into chunks and hashes them, one per event-loop iteration. Throws `ERR_GROUP_FAILED`, or the signal's
+ * reason.
+ */
 export async function chunkState(
   sections: readonly SnapshotSource[],
   maxItems: number,
@@ -76,5 +85,5 @@ export async function chunkState(
 
 function tooLarge(maxItems: number): MosaikError {
   const why = `the state has more than ${MAX_CHUNKS} chunks of ${maxItems} items (sync.fetchBatchSize)`
-  return new MosaikError('ERR_GROUP_FAILED', `${why}: too large for a snapshot`)
+  return new MosaikError('ERR_GROUP_FAILED', `${why}, which is too large for a snapshot`)
 }

@@ -6,36 +6,39 @@ import type { DriverContext } from '../context.ts'
 import { rootOf } from './chunked-state.ts'
 import type { SnapshotInstaller } from './installer.ts'
 
-/** Parts asked for at a time, of all sources; half as many after one that does not come in time, one more after as many that do. */
+/**
+ * Maximum number of outstanding part requests, across all sources. The window halves after a timeout, and grows by one
+ * after a whole window has arrived in time.
+ */
 const WINDOW = 8
-/** Parts that may wait for one before them. */
+/** Maximum number of parts that are fetched ahead of the last installed one. */
 const MAX_AHEAD = 16
-/** How long it waits for somebody to come whom it could ask, ms. */
+/** Delay before the fetcher looks for a source again if there is none, ms. */
 const NO_SOURCE_RETRY_MS = 200
 
-/** How far a fetch has come; another one of the same snapshot can go on from there. */
+/** The progress of a fetch. A later fetch of the same snapshot can resume from it. */
 export interface FetchProgress {
   readonly installer: SnapshotInstaller
-  /** The hashes of the chunks; undefined until they have come. */
+  /** The concatenated hashes of all chunks, which arrive as part 0. Undefined until then. */
   hashes: Uint8Array | undefined
 }
 
 export interface FetchRequest {
   /** Returns the members that may have the snapshot. */
   readonly peers: () => readonly PeerId[]
-  /** Whether it is given up when nobody is there whom it could ask. */
+  /** Whether to give up as soon as `peers` is empty, instead of waiting for a source. */
   readonly needsSource: boolean
   readonly meta: SnapshotMeta
-  /** Fetches the snapshot's annex, whose list of hashes is taken as it comes. Default false. */
+  /** Fetches the snapshot's annex, whose list of hashes cannot be verified against a root. Default false. */
   readonly isAnnex?: boolean
   readonly progress: FetchProgress
   readonly onVerified: (bytes: number) => void
-  /** A part did not verify. */
+  /** Called when a part from `peer` fails verification. */
   readonly onRefused: (peer: PeerId) => void
   readonly onDone: () => void
-  /** Nobody has it (any more). */
+  /** Called when no member has delivered the snapshot. */
   readonly onGivenUp: () => void
-  /** What was verified cannot be taken in. */
+  /** Called when a verified chunk cannot be installed. */
   readonly onError: (error: unknown) => void
 }
 
@@ -44,16 +47,19 @@ interface Asked {
   readonly cancel: () => void
 }
 
-/** One state on its way here: chunks from several members at once, each verified, added in their order, failing sources replaced. */
+/**
+ * Fetches one snapshot from several members in parallel. It verifies each chunk, installs the chunks in order, and
+ * replaces sources that fail.
+ */
 export class SnapshotFetcher {
   readonly #context: DriverContext
   readonly #request: FetchRequest
   readonly #logger: Logger
   readonly #sources: SnapshotSources
   readonly #asked = new Map<number, Asked>()
-  /** Who was given up on and may still answer. */
+  /** For each part, the peers whose request timed out and who may still respond. */
   readonly #late = new Map<number, Set<PeerId>>()
-  /** Verified chunks that wait for those before them. */
+  /** Verified chunks that wait for earlier chunks to be installed. */
   readonly #ready = new Map<number, Uint8Array>()
   #window = WINDOW
   #isAdding = false
@@ -81,17 +87,20 @@ export class SnapshotFetcher {
       asked.cancel()
       this.#asked.delete(part)
     }
-    if (frame.type === 'gone') return this.#failed(peer, part, 'does not have it', true)
+    if (frame.type === 'gone') return this.#failed(peer, part, 'does not have the part', true)
     if (!this.#isGenuine(part, frame.bytes)) {
       this.#request.onRefused(peer)
-      return this.#failed(peer, part, 'sent what does not verify', false)
+      return this.#failed(peer, part, 'sent bytes that do not match the hash', false)
     }
     this.#sources.answered(peer)
     this.#request.onVerified(frame.bytes.byteLength)
     this.#take(part, frame.bytes)
   }
 
-  /** The bond with `peer` has ended, and its requests with it. They go to other members now, and not after their timeout. */
+  /**
+   * Called when the bond with `peer` has closed. Its outstanding requests go to other members now, without waiting for
+   * their timeout.
+   */
   disconnected(peer: PeerId): void {
     const lost = [...this.#asked].filter(([, asked]) => asked.peer === peer)
     for (const [part, { cancel }] of lost) {
@@ -115,7 +124,7 @@ export class SnapshotFetcher {
     const { progress } = this.#request
     const other = this.#asked.get(part)
     if (other !== undefined) {
-      // It came late, and somebody else has been asked meanwhile.
+      // This is a late response, and the part has since been requested from another peer.
       other.cancel()
       this.#asked.delete(part)
       this.#sources.answered(other.peer)
@@ -144,7 +153,7 @@ export class SnapshotFetcher {
     if (!this.#isAdding && !this.#isOver && this.#request.progress.hashes !== undefined) void this.#add()
   }
 
-  /** Each chunk in a turn of its own. */
+  /** Installs the chunks that are ready, in order and one per event-loop iteration. */
   async #add(): Promise<void> {
     const { background } = this.#context.env
     const { progress, onDone, onError } = this.#request
@@ -181,7 +190,7 @@ export class SnapshotFetcher {
       const peer = this.#sources.pick(clock.monotonic())
       if (peer === undefined) return this.#wait()
       this.#expect(part, peer)
-      // What is lost on the way is noticed by the silence that follows.
+      // A dropped request needs no handling here, since it times out.
       this.#context.incarnation?.sendFrame(
         peer,
         encodeSnapshotFrame({ type: 'ask', index: meta.index, part, ...(isAnnex === true && { annexOf: meta.root }) }),
@@ -190,8 +199,9 @@ export class SnapshotFetcher {
   }
 
   /**
-   * Starts the timeout of a request. It starts again while the peer's bytes keep arriving, since a second request would only put a copy into the
-   * same narrow link. A slow peer is still replaced once others have overtaken it by a whole window.
+   * Starts the timeout of a request. The timeout restarts while bytes from the peer keep arriving, since a second
+   * request would only add a copy to the same slow link. A slow peer is still replaced once other peers are a whole
+   * window ahead of it.
    */
   #expect(part: number, peer: PeerId): void {
     const { clock, settings } = this.#context.env
@@ -210,7 +220,9 @@ export class SnapshotFetcher {
     this.#asked.set(part, { peer, cancel })
   }
 
-  /** The first that is neither here nor on its way, if there is room for it. */
+  /**
+   * Returns the first part that is neither received nor requested, or undefined if there is none or the window is full.
+   */
   #nextPart(): number | undefined {
     const { hashes, installer } = this.#request.progress
     if (this.#asked.size + 1 > this.#window) return undefined
@@ -220,11 +232,11 @@ export class SnapshotFetcher {
     return undefined
   }
 
-  /** Everybody rests, or nobody is there. */
+  /** Waits for a source when all of them are backing off or there is none. */
   #wait(): void {
     const { clock } = this.#context.env
     const { needsSource, peers } = this.#request
-    if (needsSource && peers().length === 0) return this.#giveUp('nobody who has it is here any more')
+    if (needsSource && peers().length === 0) return this.#giveUp('no member that has it is connected any more')
     const rest = (this.#sources.nextAt() ?? clock.monotonic() + NO_SOURCE_RETRY_MS) - clock.monotonic()
     this.#cancelWait = clock.after(Math.max(1, rest), () => this.#ask())
   }
@@ -238,20 +250,20 @@ export class SnapshotFetcher {
     this.#ask()
   }
 
-  /** Every part that comes begins the time anew. */
+  /** Restarts the timeout after which a fetch without progress is abandoned. */
   #resetIdleTimeout(): void {
     const { clock, settings } = this.#context.env
     const { sync } = settings
     this.#cancelIdleTimeout()
     this.#cancelIdleTimeout = clock.after(sync.snapshotRequestTimeout, () =>
-      this.#giveUp(`nothing of it has come for ${sync.snapshotRequestTimeout} ms`),
+      this.#giveUp(`no part has arrived for ${sync.snapshotRequestTimeout} ms`),
     )
   }
 
   #giveUp(why: string): void {
     const { meta, progress, onGivenUp } = this.#request
     this.stop()
-    this.#logger.warn('the snapshot at %d was not fetched (%d chunks are here): %s', meta.index, progress.installer.count, why)
+    this.#logger.warn('the snapshot at %d was not fetched (%d chunks received): %s', meta.index, progress.installer.count, why)
     onGivenUp()
   }
 }
@@ -260,16 +272,18 @@ const MIN_BACKOFF_MS = 200
 const MAX_BACKOFF_MS = 5_000
 
 interface Source {
-  /** Parts that it has been asked for. */
+  /** Number of outstanding requests to this source. */
   asked: number
-  /** In a row. */
+  /** Number of consecutive failures. */
   failures: number
   retryAt: number
-  /** Its last answer was that it has nothing. */
+  /** Whether the source's last response was that it lacks the snapshot. */
   isGone: boolean
 }
 
-/** Who may be asked for a snapshot: those who fail rest for ever longer, and the leader comes last. */
+/**
+ * Chooses the member to request a part from. Failing members back off exponentially, and the leader is the last resort.
+ */
 class SnapshotSources {
   readonly #peers: () => readonly PeerId[]
   readonly #leader: () => PeerId | undefined
@@ -281,7 +295,10 @@ class SnapshotSources {
     this.#leader = leader
   }
 
-  /** Whoever has least to do; in turns among equals. Counts as asked. */
+  /**
+   * Returns the source with the fewest outstanding requests, round-robin among equals, and counts one more request for
+   * it.
+   */
   pick(now: number): PeerId | undefined {
     const ready = this.#peers().filter((peer) => this.#of(peer).retryAt <= now)
     const leader = this.#leader()
@@ -295,13 +312,13 @@ class SnapshotSources {
     return best
   }
 
-  /** When the first of those who rest may be asked again. */
+  /** Returns the earliest time at which a source's backoff ends, or undefined if there is no source. */
   nextAt(): number | undefined {
     const rests = this.#peers().map((peer) => this.#of(peer).retryAt)
     return rests.length === 0 ? undefined : Math.min(...rests)
   }
 
-  /** Everybody who is there has said that it has nothing. */
+  /** Whether every source has responded that it lacks the snapshot. */
   get areAllGone(): boolean {
     const peers = this.#peers()
     return peers.length > 0 && peers.every((peer) => this.#of(peer).isGone)
@@ -318,7 +335,7 @@ class SnapshotSources {
     const source = this.#of(peer)
     source.asked = Math.max(0, source.asked - 1)
     source.isGone = isGone
-    // What was under way when it began to rest is the same failure.
+    // Requests that were outstanding when the backoff began count as the same failure.
     if (source.retryAt > now) return
     source.retryAt = now + Math.min(MAX_BACKOFF_MS, MIN_BACKOFF_MS * 2 ** source.failures)
     source.failures++

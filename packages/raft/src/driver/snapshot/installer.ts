@@ -2,14 +2,14 @@ import type { SnapshotItem, SnapshotSource } from '../../types.ts'
 import { hashOf, Unchunker } from '../../wire/chunks.ts'
 import { ChunkedState, rootOf } from './chunked-state.ts'
 
-/** Builds a whole state aside: sessions and machine. */
+/** Builds a whole state, both client sessions and machine, beside the current one. */
 export interface StateReceiver {
   add(section: number, items: readonly SnapshotItem[]): void
-  /** It is the state from now on; answers the view of it. */
+  /** Makes the received state the current one, and returns views of its sections. */
   commit(): readonly SnapshotSource[]
 }
 
-/** Chunks on their way into a state that is built aside. */
+/** Decodes the chunks of a snapshot into a new state, which replaces the current one on `commit`. */
 export class SnapshotInstaller {
   readonly #receiver: StateReceiver
   readonly #maxItems: number
@@ -21,24 +21,27 @@ export class SnapshotInstaller {
     this.#maxItems = maxItems
   }
 
-  /** How many chunks have come. */
+  /** Number of chunks added so far. */
   get count(): number {
     return this.#hashes.length
   }
 
-  /** In their order. `hash` is known where it has been verified already. Throws `ERR_PROTOCOL` and `ERR_GROUP_FAILED`. */
+  /**
+   * Adds the next chunk. Pass `hash` if it is already known from verification. Throws `ERR_PROTOCOL` and
+   * `ERR_GROUP_FAILED`.
+   */
   add(chunk: Uint8Array, hash: Uint8Array = hashOf(chunk)): void {
     const { section, items } = this.#unchunker.read(chunk)
     if (items.length > 0) this.#receiver.add(section, items)
     this.#hashes.push(hash)
   }
 
-  /** Of what has come. */
+  /** Root hash of the chunks added so far. */
   get root(): string {
     return rootOf(Buffer.concat(this.#hashes))
   }
 
-  /** All chunks have come: they are the state from now on. */
+  /** Makes the received state the current one. Call this after the last chunk. */
   commit(): ChunkedState {
     this.#unchunker.end()
     const sections = this.#receiver.commit()

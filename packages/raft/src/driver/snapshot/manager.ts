@@ -18,7 +18,10 @@ import { type FetchProgress, SnapshotFetcher } from './fetcher.ts'
 import { SnapshotInstaller } from './installer.ts'
 import { SnapshotSender } from './sender.ts'
 
-/** Own snapshots kept while their root is not settled, and views that wait to be hashed. */
+/**
+ * Maximum number of local snapshots that wait for a majority to confirm their root, and also of those that wait to be
+ * hashed.
+ */
 const MAX_HELD = 4
 const NO_INCARNATION = '0000000000000000'
 
@@ -27,55 +30,58 @@ interface SnapshotContext extends DriverContext {
   readonly contributor: Contributor
 }
 
-/** A state at a mark. */
+/** The state at a `snapshot-mark` entry. */
 interface Snapshot {
   readonly state: ChunkedState
   readonly annex: AnnexView | undefined
 }
 
-/** A state that has been built again from the newest snapshot, with stamps. */
+/** A state that has been rebuilt from the newest snapshot, with stamps added. */
 export interface RebuiltState {
   readonly meta: SnapshotMeta
   readonly installer: SnapshotInstaller
 }
 
 export interface FetchListener {
-  /** It is the machine's state from now on; nothing of it is stored yet. */
+  /** Called when the fetched state has replaced the machine's state, before it is stored. */
   onSwapped(): void
-  /** It is stored in place of the log. */
+  /** Called when the snapshot has replaced the log in the store. */
   onDone(): void
-  /** Nobody has it (any more). */
+  /** Called when no member has delivered the snapshot. */
   onGivenUp(): void
-  /** The group cannot go on here. */
+  /** Called with an error that fails the group on this node. */
   onError(error: Error): void
 }
 
 export interface FetchCallbacks {
-  /** Who may have it. */
+  /** Returns the members that may have the snapshot. */
   readonly peers: () => readonly PeerId[]
-  /** All of it has come and has been verified. */
+  /** Called when all chunks have arrived and been verified. The state is not committed yet. */
   onFetched(installer: SnapshotInstaller): Promise<void>
-  /** Nobody has it (any more). */
+  /** Called when no member has delivered the snapshot. */
   onGivenUp(): void
   onError(error: Error): void
 }
 
-/** What a member begins with in another history, besides its state. */
+/** The data, besides the snapshot, with which a member starts in another lineage. */
 interface NextIncarnation {
   readonly incarnation: string
   readonly hardState: Uint8Array
-  /** Of the history that has ended. */
+  /** Id of the lineage that has ended. */
   readonly name: string
 }
 
-/** An own snapshot, hashed. */
+/** A local snapshot that has been hashed. */
 export interface TakenSnapshot {
   readonly root: string
-  /** How many it has: how much work that was. */
+  /** Number of chunks, as a measure of the work that the snapshot took. */
   readonly chunks: number
 }
 
-/** Takes part in handing states from member to member: hashes and keeps the own ones, serves the settled ones, fetches from others. */
+/**
+ * Manages a member's snapshots: hashes its own, stores and serves those whose root a majority has confirmed, and
+ * fetches snapshots from other members.
+ */
 export class SnapshotManager {
   readonly counts: SnapshotCounts = { taken: 0, installed: 0, chunksServed: 0, bytesServed: 0, bytesFetched: 0, partsRefused: 0 }
   readonly #context: SnapshotContext
@@ -86,10 +92,13 @@ export class SnapshotManager {
   #aborter = new AbortController()
   #fetch: SnapshotFetcher | undefined
   #annexFetch: { readonly root: string; readonly fetcher: AnnexFetcher; readonly onStopped: () => void } | undefined
-  /** The latest request for a state. The core tracks requests within and across lineages apart, so it is told when one replaces the other. */
+  /**
+   * The latest fetch request. The core tracks fetches within its lineage separately from fetches from another lineage,
+   * so it must be notified when one kind replaces the other.
+   */
   #requested: { readonly listener: FetchCallbacks; readonly isOtherLineage: boolean } | undefined
-  /** Of a fetch that was given up. */
-  #left: { readonly meta: SnapshotMeta; readonly progress: FetchProgress } | undefined
+  /** Progress of an unfinished fetch, from which a later fetch of the same snapshot resumes. */
+  #partial: { readonly meta: SnapshotMeta; readonly progress: FetchProgress } | undefined
   #hashing: Promise<unknown> = Promise.resolve()
   #waiting = 0
   #saves: Promise<void> = Promise.resolve()
@@ -111,35 +120,36 @@ export class SnapshotManager {
   }
 
   /**
-   * An own snapshot, from the views of its sections, hashed after those before it; kept until it is known whether it is everyone's.
-   * Undefined when this life is over first, or when too many wait already. Throws `ERR_GROUP_FAILED`.
+   * Takes a snapshot from the views of the state's sections. Snapshots are hashed one after another, and kept until a
+   * majority confirms their root. Resolves with undefined if the incarnation ends first or too many snapshots are
+   * waiting. Throws `ERR_GROUP_FAILED`.
    */
   take({ index }: SnapshotMeta, sections: readonly SnapshotSource[]): Promise<TakenSnapshot | undefined> {
     if (this.#waiting >= MAX_HELD) {
-      this.#context.env.logger.warn('no snapshot is taken at %d: %d others are still being hashed', index, this.#waiting)
+      this.#context.env.logger.warn('skipping the snapshot at index %d, since %d earlier ones are still being hashed', index, this.#waiting)
       return Promise.resolve(undefined)
     }
     this.#waiting++
     const { signal } = this.#aborter
     const annex = this.#context.applier.merger.view()
     const work = this.#hashing.then(() => this.#hold(index, sections, annex, signal)).finally(() => this.#waiting--)
-    this.#hashing = work.catch(() => {}) // whoever asked is told
+    this.#hashing = work.catch(() => {}) // the caller receives the error through `work`
     return work
   }
 
-  /** A majority has this root: it is served, and stored. */
+  /** Serves and stores a local snapshot, after a majority has confirmed its root. */
   async settle(meta: SnapshotMeta): Promise<void> {
     const snapshot = this.#held.get(meta.index)
     if (snapshot === undefined) return
     for (const index of this.#held.keys()) if (index <= meta.index) this.#held.delete(index)
-    if (this.#left !== undefined && this.#left.meta.index <= meta.index) this.#left = undefined
+    if (this.#partial !== undefined && this.#partial.meta.index <= meta.index) this.#partial = undefined
     this.#offer(meta, snapshot)
     await this.#save(meta, snapshot)
   }
 
   /**
-   * Installs the state that the store holds, a chunk in a turn, and returns the contributions that were stored with it. Throws `ERR_STORAGE` when
-   * the state is not what it was.
+   * Installs the store's snapshot, one chunk per event-loop iteration, and returns the contributions that were stored
+   * with it. Throws `ERR_STORAGE` if the snapshot is corrupt.
    */
   async installStored(meta: SnapshotMeta): Promise<Contribution[]> {
     const { store, background } = this.#context.env
@@ -155,7 +165,7 @@ export class SnapshotManager {
         } else begin().add(chunk)
       }
       const { root } = begin()
-      if (root !== meta.root) throw new MosaikError('ERR_STORAGE', `it has the root ${root} instead of ${meta.root}`)
+      if (root !== meta.root) throw new MosaikError('ERR_STORAGE', `its root hash is ${root} instead of ${meta.root}`)
       this.#offer(meta, { state: begin().commit(), annex: this.#context.applier.merger.view() })
       return annex.contributions()
     } catch (cause) {
@@ -164,20 +174,20 @@ export class SnapshotManager {
     }
   }
 
-  /** Fetches a state that a majority has vouched for. One at a time: another one takes the place of the one before. */
+  /** Fetches and installs a snapshot whose root a majority has confirmed. Cancels any fetch in progress. */
   fetch(meta: SnapshotMeta, listener: FetchListener): void {
     const onFetched = (installer: SnapshotInstaller): Promise<void> => this.#install(meta, installer, listener)
     this.#begin(meta, { ...listener, peers: this.#peers, onFetched }, false)
   }
 
-  /** Fetches the state of another history. What becomes of it is the listener's business. */
+  /** Fetches the snapshot of another lineage. The listener decides whether to install it. */
   fetchFromOtherLineage(meta: SnapshotMeta, listener: FetchCallbacks): void {
     this.#begin(meta, listener, true)
   }
 
   /**
-   * The member goes on with this state, in another history: it is served from now on, and stored in place of all that the store holds.
-   * Resolves with the directory that keeps the ended history, if the store keeps one.
+   * Starts the member in another lineage with this state: serves the state, and stores it in place of the store's whole
+   * content. Resolves with the directory in which the store has archived the ended lineage, if it keeps archives.
    */
   async succeed(meta: SnapshotMeta, state: ChunkedState, { incarnation, ...next }: NextIncarnation): Promise<string | undefined> {
     const { store } = this.#context.env
@@ -190,12 +200,12 @@ export class SnapshotManager {
     return undefined
   }
 
-  /** Returns the chunks of a snapshot of nothing, which holds only this member's pending contributions. */
+  /** Returns the chunks of an empty snapshot that holds only this member's pending contributions. */
   contributionChunks(): Promise<StoredChunks> {
     return this.#chunksOf(undefined)
   }
 
-  /** Returns the contributions in a stored snapshot of nothing. Throws `ERR_STORAGE`. */
+  /** Returns the contributions in a stored empty snapshot (see `contributionChunks`). Throws `ERR_STORAGE`. */
   async storedContributions(): Promise<Contribution[]> {
     const [annex, unchunker] = [new AnnexReceiver(), new Unchunker()]
     try {
@@ -209,7 +219,10 @@ export class SnapshotManager {
     }
   }
 
-  /** Builds the state of the newest snapshot again, with the stamps of another member. Returns undefined if none has them now. */
+  /**
+   * Rebuilds the state of the newest snapshot with stamps from another member. Returns undefined if no member can
+   * provide them now.
+   */
   async rebuildWithAnnex(): Promise<RebuiltState | undefined> {
     const { background } = this.#context.env
     if (this.#newest === undefined || this.#fetch !== undefined || this.#annexFetch !== undefined) return undefined
@@ -225,20 +238,23 @@ export class SnapshotManager {
     return { meta, installer }
   }
 
-  /** Makes a rebuilt state the machine's at once. Resolves when it is stored. */
+  /** Makes a rebuilt state the machine's state synchronously. Resolves when it is stored. */
   adopt({ meta, installer }: RebuiltState): Promise<void> {
     const snapshot = { state: installer.commit(), annex: this.#context.applier.merger.view() }
     this.#offer(meta, snapshot)
     return this.#save(meta, snapshot)
   }
 
-  /** Fetches the annex first: a state that has arrived then has its stamps, even if its source ends right afterwards. */
+  /**
+   * Starts a fetch. The annex comes first, so that a fetched state has its stamps even if the source stops right
+   * afterwards.
+   */
   #begin(meta: SnapshotMeta, listener: FetchCallbacks, isOtherLineage: boolean): void {
     const replaced = this.#fetch === undefined && this.#annexFetch === undefined ? undefined : this.#requested
     this.#stopFetching()
     if (replaced?.isOtherLineage === !isOtherLineage) replaced.listener.onGivenUp()
     this.#requested = { listener, isOtherLineage }
-    const left = this.#left?.meta.root === meta.root && this.#left.meta.index === meta.index ? this.#left.progress : undefined
+    const left = this.#partial?.meta.root === meta.root && this.#partial.meta.index === meta.index ? this.#partial.progress : undefined
     if (left?.hashes !== undefined) return this.#fetchState(meta, left, listener, isOtherLineage)
     const onDone = (annex: ReceivedAnnex | undefined): void => {
       try {
@@ -281,7 +297,7 @@ export class SnapshotManager {
     { peers, onFetched, onGivenUp, onError }: FetchCallbacks,
     isOtherLineage: boolean,
   ): void {
-    this.#left = { meta, progress }
+    this.#partial = { meta, progress }
     const { signal } = this.#aborter
     this.#fetch = new SnapshotFetcher(this.#context, {
       peers,
@@ -291,11 +307,15 @@ export class SnapshotManager {
       onVerified: (bytes) => void (this.counts.bytesFetched += bytes),
       onRefused: (peer) => {
         this.counts.partsRefused++
-        this.#context.env.logger.warn('a part of the snapshot at %d from %s does not verify', meta.index, peer)
+        this.#context.env.logger.warn(
+          'a part of the snapshot at %d from %s does not match its hash, and is requested again',
+          meta.index,
+          peer,
+        )
       },
       onDone: () => {
         this.#fetch = undefined
-        this.#left = undefined
+        this.#partial = undefined
         onFetched(progress.installer).catch((error: unknown) => {
           if (!signal.aborted) onError(failure(meta, error))
         })
@@ -308,7 +328,7 @@ export class SnapshotManager {
     })
   }
 
-  /** Throws `ERR_PROTOCOL`. */
+  /** Handles a snapshot request or response from `peer`. Throws `ERR_PROTOCOL` if the frame is malformed. */
   receive(peer: PeerId, bytes: Uint8Array): void {
     const frame = decodeSnapshotFrame(bytes)
     if (frame.type === 'ask') this.#sender.ask(peer, frame.index, frame.part, frame.annexOf)
@@ -321,7 +341,7 @@ export class SnapshotManager {
     this.#annexFetch?.fetcher.disconnected(peer)
   }
 
-  /** Another life begins, with nothing. Resolves when nothing of this one is on its way to the store. */
+  /** Discards all snapshots and fetches before a new incarnation starts. Resolves when no save is in progress. */
   async reset(): Promise<void> {
     this.close()
     this.#aborter = new AbortController()
@@ -329,9 +349,9 @@ export class SnapshotManager {
   }
 
   close(): void {
-    this.#aborter.abort(new MosaikError('ERR_CLOSED', 'this life of the member is over'))
+    this.#aborter.abort(new MosaikError('ERR_CLOSED', 'this incarnation of the member has ended'))
     this.#stopFetching()
-    this.#left = undefined
+    this.#partial = undefined
     this.#newest = undefined
     this.#requested = undefined
     this.#held.clear()
@@ -377,7 +397,7 @@ export class SnapshotManager {
     )
   }
 
-  /** Returns the chunks that a store gets: the annex, then the state. A store that forgets when it is closed gets none. */
+  /** Returns the chunks to store: the annex, then the state. A store that is not durable gets no chunks. */
   async #chunksOf(snapshot: Snapshot | undefined, signal?: AbortSignal): Promise<StoredChunks> {
     const { store, background, settings } = this.#context.env
     if (!store.durable) return { chunks: [] }
@@ -394,7 +414,7 @@ export class SnapshotManager {
     }
   }
 
-  /** One after the other, as the store wants it. */
+  /** Stores a snapshot. Saves are queued, since a store accepts only one at a time. */
   #save(meta: SnapshotMeta, snapshot: Snapshot, reset?: { readonly term: number; readonly index: Index }): Promise<void> {
     const { store } = this.#context.env
     const { signal } = this.#aborter
@@ -412,7 +432,7 @@ export class SnapshotManager {
       }
     }
     const saved = this.#saves.then(save)
-    this.#saves = saved.catch(() => {}) // whoever asked is told
+    this.#saves = saved.catch(() => {}) // the caller receives the error through `saved`
     return saved
   }
 }

@@ -5,23 +5,26 @@ import type { DriverContext } from '../context.ts'
 import type { SnapshotCounts } from '../status/metrics.ts'
 import type { ChunkedState } from './chunked-state.ts'
 
-/** Chunks that have just been made, for others who want the same. */
+/** Number of recently encoded chunks that are cached for other peers. */
 const CACHED = 16
-/** Questions that wait, of all peers and of one; one more is told to ask somebody else. */
+/**
+ * Maximum number of queued requests, in total and per peer. A further request is refused, so its sender tries another
+ * member.
+ */
 const MAX_WAITING = 256
 const MAX_WAITING_OF_PEER = 32
-/** Older snapshots that are kept; one more, and the one that was not asked for the longest time goes. */
+/** Maximum number of older snapshots that are kept. Beyond it, the least recently requested one is dropped. */
 const MAX_OLDER = 3
 
-/** Returns the annex of a snapshot, which is encoded when it is first asked for. */
+/** Returns the annex of a snapshot, encoding it on the first call. */
 export type LazyAnnex = () => Promise<ChunkedState>
 
 interface Offered {
   readonly state: ChunkedState
   readonly annex: LazyAnnex | undefined
-  /** Ends its time; undefined for the newest, which stays. */
+  /** Cancels the expiry timer. Undefined for the newest snapshot, which does not expire. */
   cancel: (() => void) | undefined
-  /** -1: never. */
+  /** Monotonic time of the last request, or -1 if there was none. */
   askedAt: number
 }
 
@@ -29,11 +32,11 @@ interface PartRequest extends PartName {
   readonly peer: PeerId
 }
 
-/** Hands out the parts of settled snapshots, one in a turn of the event loop. */
+/** Serves the parts of confirmed snapshots to other members, one part per event-loop iteration. */
 export class SnapshotSender {
   readonly #context: DriverContext
   readonly #counts: SnapshotCounts
-  /** By index, oldest first. */
+  /** The snapshots that are served, by index, oldest first. */
   readonly #offered = new Map<Index, Offered>()
   readonly #cache = new Map<string, Uint8Array>()
   readonly #waiting: PartRequest[] = []
@@ -44,7 +47,7 @@ export class SnapshotSender {
     this.#context = context
   }
 
-  /** From now on the newest; who is fetching an older one may finish. */
+  /** Starts serving a new snapshot. Older ones stay available for a while, so that fetches in progress can finish. */
   offer(index: Index, state: ChunkedState, annex?: LazyAnnex): void {
     this.#drop(index)
     if (this.#offered.size > MAX_OLDER) this.#drop(this.#leastWanted())
@@ -79,7 +82,7 @@ export class SnapshotSender {
         if (request.annexOf === undefined) this.#answer(request, this.#part(request.index, request.part))
         else this.#answer(request, await this.#annexPart(request))
       } catch (error) {
-        this.#context.env.logger.error('part %d of the snapshot at %d could not be made: %o', request.part, request.index, error)
+        this.#context.env.logger.error('part %d of the snapshot at %d could not be encoded: %o', request.part, request.index, error)
         this.#refuse(request)
       }
     }
@@ -89,7 +92,7 @@ export class SnapshotSender {
   #answer(request: PartRequest, bytes: Uint8Array | undefined): void {
     const { peer, ...name } = request
     if (bytes === undefined) return this.#refuse(request)
-    // What is lost on the way is noticed by the silence that follows.
+    // A dropped response needs no handling here, since the peer's request times out.
     if (this.#context.incarnation?.sendFrame(peer, encodeSnapshotFrame({ type: 'part', ...name, bytes })) !== true) return
     this.#counts.chunksServed++
     this.#counts.bytesServed += bytes.byteLength
@@ -131,7 +134,7 @@ export class SnapshotSender {
     offered.cancel = this.#context.env.clock.after(this.#context.env.settings.sync.snapshotTtl, () => this.#drop(index))
   }
 
-  /** Of all that are there, the oldest of those that were not asked for the longest time. */
+  /** Returns the index of the least recently requested snapshot, the oldest among equals. */
   #leastWanted(): Index {
     const [first, ...others] = [...this.#offered]
     return others.reduce((least, each) => (each[1].askedAt < least[1].askedAt ? each : least), first as [Index, Offered])[0]

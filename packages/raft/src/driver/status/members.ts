@@ -5,7 +5,7 @@ import type { Peer } from '../../logic/peer.ts'
 import { standingOf, type State } from '../../logic/state.ts'
 import type { GroupDescription, Member, MemberStatus } from '../../types.ts'
 
-/** Who is in the group as this node knows it: the voters, and everyone bonded. */
+/** Returns the members that this node knows: all voters, this node, and the bonded members of its lineage. */
 export function membersOf(state: Readonly<State>): Member[] {
   const { me } = state.options
   const members = new Map<string, Member>()
@@ -26,14 +26,14 @@ export function sameMembers(a: readonly Member[], b: readonly Member[]): boolean
   )
 }
 
-/** Voters of the newest configuration, those that this node reaches, and how many make a majority. */
+/** Counts the voters of the newest configuration: all of them, the reachable ones, and the size of a majority. */
 export function votersOf(state: Readonly<State>): GroupDescription['voters'] {
   const { configuration } = state.log
   const total = configuration.voters.length
   return { total, up: total - missingVoters(state as State).length, needed: majorityOf(configuration) }
 }
 
-/** The same, with whether each is there and what the leader knows of it. */
+/** Returns the members with their reachability and, on the leader, their lag and the time since their last contact. */
 export function statusOf(state: Readonly<State>): MemberStatus[] {
   return membersOf(state).map((member) => ({ ...member, ...contactWith(state, member) }))
 }
@@ -51,7 +51,7 @@ function contactWith(s: Readonly<State>, { peerId, incarnation }: Member): Omit<
   return { isReachable, ...(absence !== undefined && { silence: s.now - absence.since }) }
 }
 
-/** How many of the leader's entries a member lacks; undefined where that is not known. */
+/** Returns how many of the leader's entries a peer lacks, or undefined if this node does not know. */
 export function lagOf(state: Readonly<State>, { progress }: Peer): number | undefined {
   return state.leading === undefined || progress === undefined ? undefined : state.log.lastIndex - progress.match
 }

@@ -23,22 +23,22 @@ const PREFIX = 'mosaik.groups'
 const ROLES: readonly Role[] = ['follower', 'pre-candidate', 'candidate', 'leader']
 const MS_PER_SECOND = 1_000
 
-/** What an exchange has done so far. */
+/** Running totals of a member's snapshot activity. */
 export interface SnapshotCounts {
   taken: number
   installed: number
   chunksServed: number
   bytesServed: number
   bytesFetched: number
-  /** Parts that did not verify. */
+  /** Number of fetched parts that failed verification. */
   partsRefused: number
 }
 
-/** As it is at the moment. */
+/** The current values from which a group's gauges are set. */
 export interface MetricsSample {
   readonly state: Readonly<State>
   readonly sessions: number
-  /** Nodes of the group that this leader cannot reach. */
+  /** Number of the group's nodes that this leader cannot reach. */
   readonly apart: number
   readonly calls: number
   readonly reads: number
@@ -52,13 +52,13 @@ const GAUGES = [
 ] as const // prettier-ignore
 type GaugeName = (typeof GAUGES)[number]
 
-/** What one group of this node counts; the names are those in docs/reference/metrics.md. */
+/** The metrics of one group on this node. They are listed in docs/reference/metrics.md. */
 export class GroupMetrics implements TrafficCounter {
-  /** From a write of the leader's to its commit. */
+  /** Latency from the leader's append of an entry to its commit. */
   readonly commits: LatencySampler
-  /** From handing proposals to the leader to its answer. */
+  /** Latency from forwarding proposals to the leader's response. */
   readonly forwards: LatencySampler
-  /** From a strong query to its result. */
+  /** Latency from a strong query to its result. */
   readonly reads: LatencySampler
   readonly #metrics: MetricsScope
   readonly #clock: Clock
@@ -70,7 +70,7 @@ export class GroupMetrics implements TrafficCounter {
   readonly #messagesReceived: Counter
   readonly #bytesReceived: Counter
   readonly #counters = new Map<string, Counter>()
-  /** What has been told of counts that are kept elsewhere. */
+  /** The last reported value of each total that is counted elsewhere, by metric name. */
   readonly #reported = new Map<string, number>()
   #leader: PeerId | undefined
   #state: Readonly<State> | undefined
@@ -104,7 +104,7 @@ export class GroupMetrics implements TrafficCounter {
     this.#bytesReceived.add(bytes)
   }
 
-  /** The machine has applied a batch of entries. */
+  /** Records the duration of applying a batch of entries that started at monotonic time `began`. */
   appliedSince(began: number): void {
     this.#applied.observe((this.#clock.monotonic() - began) / MS_PER_SECOND)
   }
@@ -114,20 +114,20 @@ export class GroupMetrics implements TrafficCounter {
     if (role !== 'leader') this.commits.forget()
   }
 
-  /** Who leads, or that nobody is known to. */
+  /** Records a new leader, or that no leader is known. */
   leaderChanged(leader: PeerId | undefined): void {
     this.forwards.forget()
     if (leader !== undefined && leader !== this.#leader) this.count('raft.leader.changes')
     this.#leader = leader ?? this.#leader
   }
 
-  /** A call was refused, or has come to nothing. */
+  /** Counts a call that was refused or has failed. */
   failed(call: 'command' | 'query', error: unknown): void {
     const code = MosaikError.is(error) ? error.code : 'aborted'
     this.#metrics.counter(`${PREFIX}.calls.failed`, { ...this.#labels, call, code }).add()
   }
 
-  /** Something rare has happened. */
+  /** Adds to a counter, which is created on first use. */
   count(name: string, n = 1): void {
     if (n === 0) return
     let counter = this.#counters.get(name)
@@ -138,7 +138,10 @@ export class GroupMetrics implements TrafficCounter {
     counter.add(n)
   }
 
-  /** Updates the gauges. Metrics that say when they are read are updated only then, however often this is called in between. */
+  /**
+   * Updates the gauges from `sample`. If the registry has a hook that runs before it is read, later updates happen only
+   * in that hook, however often this is called.
+   */
   watch(sample: () => MetricsSample | undefined): void {
     const look = (): void => {
       this.#cancel = undefined
@@ -150,7 +153,7 @@ export class GroupMetrics implements TrafficCounter {
     this.#cancel = this.#metrics.beforeText?.(look)
   }
 
-  /** Nothing is there any more. */
+  /** Sets all gauges to 0 and closes the group's metrics. */
   close(): void {
     this.#cancel?.()
     for (const gauge of this.#gauges.values()) gauge.set(0)
@@ -181,7 +184,7 @@ export class GroupMetrics implements TrafficCounter {
       'queries.waiting': reads,
     }
     for (const [name, gauge] of this.#gauges) gauge.set(values[name])
-    // Each life of the member counts its own.
+    // Each incarnation counts ignored messages from 0.
     if (state !== this.#state) {
       this.#addDelta('raft.ignored', this.#state?.ignored ?? 0)
       this.#reported.delete('raft.ignored')
@@ -201,7 +204,7 @@ export class GroupMetrics implements TrafficCounter {
   }
 }
 
-/** Entries that the member which is farthest behind lacks, as the leader knows it; 0 elsewhere. */
+/** Returns how many entries the slowest member lacks. Returns 0 on members that do not lead. */
 function largestLag(state: Readonly<State>): Index {
   let largest = 0
   for (const peer of state.peers.values()) largest = Math.max(largest, lagOf(state, peer) ?? 0)
@@ -211,8 +214,8 @@ function largestLag(state: Readonly<State>): Index {
 const CAPACITY = 64
 
 /**
- * Measures how long it takes to get from one moment to another, for things that are numbered in order. A sample: of those that
- * are under way at most 64 are measured, so that it costs next to nothing however many there are.
+ * Measures the latency of operations that are numbered in ascending order. It tracks at most 64 operations at a time
+ * and ignores the rest, so its cost does not grow with the load.
  */
 export class LatencySampler {
   readonly #clock: Clock
@@ -227,7 +230,7 @@ export class LatencySampler {
     this.#seconds = seconds
   }
 
-  /** It begins now. What begins again is not measured. */
+  /** Records the start of an operation. Retries, whose numbers are not above the last tracked one, are not measured. */
   begin(number: number): void {
     if (this.#count === CAPACITY) return
     if (this.#count > 0 && number <= (this.#numbers[(this.#start + this.#count - 1) % CAPACITY] as number)) return
@@ -236,7 +239,7 @@ export class LatencySampler {
     this.#since[at] = this.#clock.monotonic()
   }
 
-  /** Everything up to this number has got there. */
+  /** Records that all operations up to this number have completed. */
   reached(number: number): void {
     if (this.#count === 0 || (this.#numbers[this.#start] as number) > number) return
     const now = this.#clock.monotonic()
@@ -246,13 +249,13 @@ export class LatencySampler {
     }
   }
 
-  /** This one has got there; those before it that have not are not waited for. */
+  /** Records that this operation has completed, and stops tracking earlier ones. */
   completed(number: number): void {
     while (this.#count > 0 && (this.#numbers[this.#start] as number) < number) this.#drop()
     if (this.#count > 0 && this.#numbers[this.#start] === number) this.reached(number)
   }
 
-  /** What is under way does not get there. */
+  /** Stops tracking all operations in progress. */
   forget(): void {
     this.#count = 0
   }

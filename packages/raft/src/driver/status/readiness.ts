@@ -9,37 +9,52 @@ import type { Incarnation } from '../context.ts'
 
 /** Tracks whether a member has caught up with its lineage since it last had no leader. */
 export class Readiness {
-  /** The index that the lineage had reached when this incarnation learned of a leader. Only a handover moves it. */
+  /**
+   * The index that this member must apply to be ready: the lineage's last index when it learned of a leader. Only a
+   * handover from another lineage raises it.
+   */
   #target: { readonly incarnation: Incarnation; index: Index; isReached: boolean } | undefined
-  /** The incarnation that has been ready. After an election it only has to catch up, so that a slow merge takes no replica out of service. */
+  /**
+   * The incarnation that has been ready once. After an election it only has to catch up, so that a slow merge does not
+   * take replicas out of service.
+   */
   #established: Incarnation | undefined
-  /** Members that may hold writes of another lineage, and when each was last seen so. They leave their bonds for a moment when they join. */
+  /**
+   * Members that may hold writes of another lineage, and when that was last observed. They are remembered because their
+   * bonds close briefly while they join.
+   */
   readonly #awaited = new Map<PeerId, number>()
-  /** The incarnation that has founded, or waited for its leader. If it leads before it is ready, it takes the founder's place. */
+  /**
+   * The incarnation that has bootstrapped the lineage, or has waited for its leader's handover. If it leads before it
+   * is ready, it takes over the founder's duty to wait for other members.
+   */
   #heir: Incarnation | undefined
-  /** The latest term with a leader, and until when that leader may still announce that it has taken the founder's place. */
+  /**
+   * The latest term with a leader, and the deadline for that leader to announce that it has taken over the founder's
+   * duty.
+   */
   #succession: { readonly term: Term; readonly until: number } | undefined
 
   /**
-   * Says what a member with a leader still lacks, or returns undefined once it has caught up.
+   * Returns why a member that has a leader is not ready yet, or undefined once it has caught up.
    *
    * @param unfinishedMerge describes a merge that this member takes part in
    */
   check(incarnation: Incarnation, now: number, unfinishedMerge: () => string | undefined): string | undefined {
     const { state } = incarnation.core
     const { isCurrent, reached } = applyPositionOf(state)
-    // The next leader needs time to announce that it waits, too.
+    // Restart the timeouts: a new leader needs time to announce that it is also waiting for these members.
     if (this.#target === undefined) for (const peerId of this.#awaited.keys()) this.#awaited.set(peerId, now)
     if (this.#target?.incarnation !== incarnation || this.#target.index > reached)
       this.#target = { incarnation, index: reached, isReached: false }
     const target = this.#target
     if (target.isReached) return undefined
     const isNew = this.#established !== incarnation
-    if (this.#awaited.size > 0) target.index = reached // what they hand over lies beyond the first target
+    if (this.#awaited.size > 0) target.index = reached // their writes will land after the first target
     if (isNew) this.#noteAwaited(incarnation, now)
     if (!isCurrent || state.applied < target.index) return `this member has applied ${state.applied} of ${reached} entries`
     const unmet = isNew ? unmetMembers(incarnation, this.#isFounder(incarnation)) : []
-    if (unmet.length > 0) return `this member has not met ${unmet.join(', ')}`
+    if (unmet.length > 0) return `this member has not joined up with ${unmet.join(', ')} yet`
     if (this.#awaited.size > 0) return `${[...this.#awaited.keys()].join(', ')} may hold or know of writes that this lineage lacks`
     const merge = isNew ? unfinishedMerge() : undefined
     if (merge !== undefined) return merge
@@ -48,7 +63,10 @@ export class Readiness {
     return undefined
   }
 
-  /** Whether this member founds a lineage, or may do so, without having met all members and merged what they hold. Its peers are then not ready either. */
+  /**
+   * Whether this member has bootstrapped a lineage, or may do so, while it has not yet connected to all members and
+   * merged their writes. Its peers are not ready in that case either.
+   */
   bootstrapsBesideOthers(incarnation: Incarnation): boolean {
     const { lineage } = incarnation.core.state
     if (this.#established === incarnation) return false
@@ -68,7 +86,7 @@ export class Readiness {
       this.#succession = { term: state.term, until: now + state.options.timing.electionTimeout }
     const successor = now < this.#succession.until ? state.leader : undefined
     if (this.#isFounder(incarnation) || (state.leader !== undefined && incarnation.handingOver.has(state.leader))) this.#heir = incarnation
-    // A new bond does not tell at once which lineage its peer has.
+    // Keep waiting for these members after they bond, since a new bond does not reveal its peer's lineage at once.
     if (this.#isFounder(incarnation)) for (const peerId of unbondedMembers(incarnation)) this.#awaited.set(peerId, now)
     for (const [peerId, peer] of state.peers) {
       const isPostponed = state.merge.postponed.has(peer.introduction?.lineage as LineageId)
@@ -81,13 +99,16 @@ export class Readiness {
     for (const [peerId, at] of this.#awaited) if (now - at >= state.options.timing.electionTimeout) this.#awaited.delete(peerId)
   }
 
-  /** Called while the member has no leader: it may miss writes meanwhile. */
+  /** Called when the member loses its leader. It may miss writes from then on, so it must catch up again. */
   reset(): void {
     this.#target = undefined
   }
 }
 
-/** A founder, or a member that is alone in its lineage, may be beside another lineage, which has the state. */
+/**
+ * Returns the members that this one must still connect to. For a founder, or a member that is alone in its lineage,
+ * they may be in another lineage that holds the real state.
+ */
 function unmetMembers(incarnation: Incarnation, isFounder: boolean): readonly PeerId[] {
   const { peers, lineage } = incarnation.core.state
   const isAlone = !peers.values().some(({ introduction }) => introduction?.lineage === lineage?.id)
@@ -95,7 +116,7 @@ function unmetMembers(incarnation: Incarnation, isFounder: boolean): readonly Pe
   return isFounder ? unbondedMembers(incarnation) : []
 }
 
-/** Leaves out the nodes that `requireTicket` keeps out, since no bond with them is to come. */
+/** Returns the members without a bond, except those that `requireTicket` excludes, since they will never bond. */
 function unbondedMembers(incarnation: Incarnation): readonly PeerId[] {
   return unbondedNodes(incarnation).flatMap((entry) => (incarnation.membership.admits(entry) ? [entry.peerId] : []))
 }

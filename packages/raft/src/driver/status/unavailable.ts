@@ -7,34 +7,38 @@ import { standingOf, type State } from '../../logic/state.ts'
 const NAMED = 4
 const TAIL = 6
 
-/** What stands between this node and an answer, in words. `leaderless`: for how long no leader has been known, ms. */
+/**
+ * Describes, for error messages, why this node cannot complete calls. `leaderless` is the time without a known leader,
+ * ms.
+ */
 export function explainUnavailable(state: Readonly<State> | undefined, leaderless: number): string {
   if (state === undefined) return 'the group has not started on this node'
   const s = state as State
   if (s.halted !== undefined) return `this member has stopped: ${s.halted}`
   if (s.lineage === undefined) return founding(s)
   const { configuration } = s.log
-  if (s.installing !== undefined) return `a snapshot of everything up to ${s.installing.index} is on its way here`
-  if (s.leader === s.options.me.peerId) return `this node leads, and has not heard ${needed(s)}: ${reach(s)}`
+  if (s.installing !== undefined) return `this member is fetching a snapshot up to index ${s.installing.index}`
+  if (s.leader === s.options.me.peerId) return `this node leads, but has not heard from ${needed(s)}: ${reach(s)}`
   if (s.leader !== undefined) return `the leader ${s.leader} has not answered`
   const since = `no leader for ${seconds(leaderless)}`
-  if (configuration.voters.length === 0) return `${since}: this node has nothing of the log yet; ${connected(s)}`
-  return `${since}: ${reach(s)}${prospects(s)} in ${shortId(s.lineage.id)}`
+  if (configuration.voters.length === 0) return `${since}: this node has not received the log yet; ${connected(s)}`
+  return `${since}: ${reach(s)}${prospects(s)} (lineage ${shortId(s.lineage.id)})`
 }
 
 function founding(s: State): string {
   const { preference, minMembers, quorum, timing } = s.options
-  if (preference === 'observer')
-    return `no history is known yet, and an observer founds none: waiting for a member that does; ${connected(s)}`
+  if (preference === 'observer') return `waiting for another member to start the group, since an observer cannot; ${connected(s)}`
   const candidates = [...s.peers.values()].filter(
     ({ introduction }) => introduction !== undefined && introduction.preference !== 'observer',
   )
   const here = 1 + candidates.length
   const option = quorum === minMembers ? 'quorum' : 'minMembers' // the core's minMembers is the greater of the two
-  if (here < minMembers) return `no history is known yet: ${here} of ${minMembers} members (${option}) are here`
+  const absent = minMembers - here
+  if (absent > 0)
+    return `waiting for ${absent} more ${absent === 1 ? 'member' : 'members'} (${option}: ${minMembers}); do all use the same key?`
   const left = s.bootstrap.startedAt + timing.bootstrapDelay - s.now
-  const when = left > 0 ? `one is founded in ${seconds(left)} at the earliest` : 'one is being founded'
-  return `no history is known yet, and ${when}; ${connected(s)}`
+  const when = left > 0 ? `starts in ${seconds(left)} at the earliest` : 'is starting now'
+  return `no existing group was found, so a new one ${when}; ${connected(s)}`
 }
 
 function connected({ peers }: State): string {
@@ -53,7 +57,7 @@ function reach(s: State): string {
   return `${count - missing.length} of ${count} voters reachable (${majorityOf(configuration)} needed)${waiting}${shortfall(s)}`
 }
 
-/** Describes how far this member is from `quorum`. Empty if it reaches enough members. */
+/** Describes how far this member is from `quorum`. Returns an empty string if it reaches enough members. */
 function shortfall(s: State): string {
   if (s.options.quorum === 1 || reachesEnoughMembers(s)) return ''
   const others = [...s.peers.values()].filter((peer) => peer.mayVote && !isOfOtherLineage(s, peer)).length
@@ -65,18 +69,18 @@ function names(voters: readonly Voter[]): string {
   return voters.length > NAMED ? `${named.join(', ')} and ${voters.length - NAMED} more` : named.join(', ')
 }
 
-/** What happens if nobody comes. */
+/** Describes what happens next if no missing voter returns. */
 function prospects(s: State): string {
   if (shortfall(s) !== '') return ', so there is no election or recovery'
-  if (reachesQuorum(s)) return standingOf(s) === 'voter' ? '; an election is under way' : '; they elect one'
-  if (s.options.preference === 'observer') return '; an observer waits for others to recover'
+  if (reachesQuorum(s)) return standingOf(s) === 'voter' ? '; an election is under way' : '; the voters are electing a leader'
+  if (s.options.preference === 'observer') return '; this observer waits for other members to recover the group'
   const lost = missingVoters(s).filter((voter) => !isGoneForGood(s, voter))
   const { recoveryTimeout } = s.options.timing
-  if (lost.length === 0) return '; the others are gone for good, so recovery is under way'
+  if (lost.length === 0) return '; the missing voters are gone for good, so recovery is under way'
   const left = voterWaitDeadline(s) - s.now
   if (recoveryTimeout === Number.POSITIVE_INFINITY && lost.every(({ durable }) => !durable))
     return '; no recovery (recoveryTimeout is never)'
-  if (left === Number.POSITIVE_INFINITY) return '; no recovery while one of them has its log on disk'
+  if (left === Number.POSITIVE_INFINITY) return '; no recovery while a missing voter has its log on disk'
   return left > 0 ? `; recovery in ${seconds(left)}` : '; recovery is under way'
 }
 

@@ -17,7 +17,7 @@ interface ViewSource {
   readonly core: Core
 }
 
-/** What a member shows of its group, to all handles on it. */
+/** The observable state of a member's group, shared by all its handles. */
 export class MemberView {
   readonly leader: WatchSource<PeerId | undefined> = createWatch<PeerId | undefined>(undefined)
   readonly role: WatchSource<Role> = createWatch<Role>('follower')
@@ -27,7 +27,7 @@ export class MemberView {
   readonly bonds: WatchSource<readonly Bond[]> = createWatch<readonly Bond[]>([])
   readonly events: Broadcast<GroupEvent> = createBroadcast<GroupEvent>({ backlog: EVENTS_BACKLOG })
   lineage: LineageId | undefined
-  /** Nodes of the group that this leader cannot reach. */
+  /** Nodes of the group that this leader cannot reach, as last reported by the `apart` event. */
   apart: readonly PeerId[] = []
   readonly #unreachable = new UnreachableMembers()
   readonly #clock: Clock
@@ -39,7 +39,7 @@ export class MemberView {
     this.#leaderLostAt = clock.monotonic()
   }
 
-  /** Since nobody leads, or since it began: ms. Means nothing while somebody does. */
+  /** Time since the last leader was lost, or since the member started, ms. Meaningless while a leader is known. */
   get leaderless(): number {
     return this.#clock.monotonic() - this.#leaderLostAt
   }
@@ -49,11 +49,11 @@ export class MemberView {
     this.leader.set(leader)
   }
 
-  /** Members and bonds are derived: from the configuration, and from who is bonded. */
+  /** Updates `members` and `bonds` from the current configuration and bonds. */
   update({ membership, core }: ViewSource): void {
     const bonds = membership.bonds.value
     if (!sameBonds(bonds, this.bonds.value)) this.bonds.set(bonds)
-    // Where all are voters, the configuration alone says who the members are.
+    // If all members are voters, the list changes only with the configuration.
     const onlyVoters = areAllVoters(core.state) ? core.state.log.configuration : undefined
     if (onlyVoters !== undefined && onlyVoters === this.#onlyVoters) return
     this.#onlyVoters = onlyVoters
@@ -63,7 +63,9 @@ export class MemberView {
     this.events.publish({ type: 'membership', members })
   }
 
-  /** Whom the leader cannot reach, if that has changed. */
+  /**
+   * Returns the members that this leader cannot reach, and emits `apart`. Returns undefined if the list is unchanged.
+   */
   checkUnreachable({ membership, core }: ViewSource): readonly PeerId[] | undefined {
     const unbonded = core.state.leading === undefined ? [] : membership.unbonded()
     const apart = this.#unreachable.update(unbonded, this.#clock.monotonic())
@@ -73,7 +75,7 @@ export class MemberView {
     return apart
   }
 
-  /** Nothing changes any more. */
+  /** Closes all watches with `error`, and ends the event streams. */
   close(error: Error): void {
     for (const watch of [this.leader, this.role, this.committed, this.position, this.members, this.bonds]) watch.close(error)
     this.events.close()
@@ -84,7 +86,10 @@ function sameBonds(a: readonly Bond[], b: readonly Bond[]): boolean {
   return a === b || (a.length === b.length && a.every(({ peerId, since }, i) => peerId === b[i]?.peerId && since === b[i].since))
 }
 
-/** A bond takes its time, and a node that has gone renews its entry no more. */
+/**
+ * Time without a bond before a node is reported, ms. It allows for bonding, and for a running node to renew its catalog
+ * entry, which a stopped node does not do.
+ */
 const GRACE_MS = 30_000
 
 interface Unbonded {
@@ -92,12 +97,18 @@ interface Unbonded {
   readonly entry: PeerEntry
 }
 
-/** Nodes that are in the group by their entries, and with whom the leader of this history has no bond: they may be in another history. */
+/**
+ * Finds the nodes whose catalog entries list the group but that have no bond with the leader. They may be in another
+ * lineage.
+ */
 class UnreachableMembers {
   readonly #seen = new Map<PeerId, Unbonded>()
   #reported = ''
 
-  /** Those who have renewed their entries meanwhile; undefined when they are the same as the last time. */
+  /**
+   * Returns the nodes that have had no bond for `GRACE_MS` and have renewed their entries in that time. Returns
+   * undefined if the list is unchanged.
+   */
   update(unbonded: readonly PeerEntry[], now: number): readonly PeerId[] | undefined {
     if (unbonded.length === 0 && this.#seen.size === 0) return undefined
     const present = new Map(unbonded.map((entry) => [entry.peerId, entry]))
