@@ -77,7 +77,7 @@ it('a replica that has founded a lineage is not ready while it knows of a member
   const heal = world.partition(old, fresh)
   const copy = fresh.collections.writer(Orders)
   await world.run(copy.when.online())
-  expect(fresh.whyNotReady()).toEqual([`collection orders: this member has not met ${old.local.id}`])
+  expect(fresh.whyNotReady()).toEqual([`collection orders: this member is waiting to connect or merge with ${old.local.id}`])
   heal()
   await world.run(fresh.ready())
   expect(copy.get(1)).toBe('kept')

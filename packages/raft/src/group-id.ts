@@ -9,7 +9,7 @@ import type { GroupKey } from './group-key.ts'
  * `forwardTimeout` and `queryTimeout` may differ. Omitting an option differs from setting its default.
  */
 export interface ConsensusOptions {
-  /** `fast` shortens the defaults of all timeouts, for tests and local networks. */
+  /** `fast` shortens the defaults of the timings below, for tests and local networks. */
   preset?: 'fast'
   /** Interval between heartbeats of two members. Default 500 ms. */
   heartbeatInterval?: Duration

@@ -88,9 +88,9 @@ it('a deadline says what was waited for and what is missing, and stays the reaso
       ['waited for the consumer of ticks to be subscribed; 0 peers are connected, 1 are needed', (wait) => consumer.when.subscribed(wait)],
       ['waited to send; the producer of ticks has too few consumers', (wait) => producer.send(1, wait)],
       ['waited for an item of ticks; 0 producers are connected', (wait) => consumer.receive(wait)],
-      ['waited for a leader; no history is known yet: 1 of 3 members', (wait) => group.when.online(wait)],
-      ['waited for the collection to be current; no history is known yet: 1 of 3', (wait) => prices.when.online(wait)],
-      ['waited for 1 commands to be applied; no history is known yet: 1 of 3', (wait) => prices.insert('a', 1, wait)],
+      ['waited for a leader; waiting for 2 more members (minMembers: 3)', (wait) => group.when.online(wait)],
+      ['waited for the collection to be current; waiting for 2 more members (minMembers: 3)', (wait) => prices.when.online(wait)],
+      ['waited for 1 command to be applied; waiting for 2 more members (minMembers: 3)', (wait) => prices.insert('a', 1, wait)],
       ['waited for a public address or a relay', (wait) => local.online(wait)],
     ]
     for (const [message, wait] of waits) {

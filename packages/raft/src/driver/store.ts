@@ -110,7 +110,7 @@ export function unreadable(what: string, cause: unknown): MosaikError {
     cause instanceof UnsupportedError
       ? `a later version has written the ${what} in this store (${detail}). Run that version or a later one; the data is intact`
       : `the ${what} in this store cannot be read (${detail}): another program has written it, or the store has corrupted it. ` +
-        'Check that this is the right store. To join without its data, keep it and give this node an empty store'
+        'Check that this is the right store. To join without its data, keep it and give this node another store'
   return new MosaikError('ERR_STORAGE', message, { cause })
 }
 

@@ -6,15 +6,16 @@ import { stateCases } from './log-store/state-cases.ts'
 import { successionCases } from './log-store/succession-cases.ts'
 import type { LogStoreBuilder, LogStoreCase } from './log-store/types.ts'
 
-/** Every promise of `LogStore` that can be seen from outside, as named cases. */
+/** One named test case for each observable guarantee of `LogStore`. */
 export const logStoreCases: readonly LogStoreCase[] = [...entryCases, ...stateCases, ...lifecycleCases, ...successionCases]
 
 const CASE_LIMIT_MS = 60_000
 
 /**
- * Registers the conformance suite for one implementation of `LogStore`. `builder` makes a fresh set of places for each case. Cases that need
- * a crash, a durable store, or the optional methods `succeed` and `ended` are left out where there is none of it; a store that has one of the
- * two methods must have both.
+ * Registers the conformance suite for an implementation of `LogStore`. `builder` is called for each case and must
+ * provide fresh storage. Cases are skipped if they need something that the store lacks: a `crash` method in the
+ * builder, durability, or the optional methods `succeed` and `ended`. A store that has one of those two methods must
+ * have both.
  *
  * ```ts
  * import { describe, it } from 'vitest'

@@ -3,7 +3,10 @@ import { isKeyed } from '../driver/machine-host.ts'
 import type { AnyMachine } from '../driver/machine-host.ts'
 import type { SnapshotItem, StateMachine } from '../types.ts'
 
-/** The state of a machine as it is now, to be read as bytes at any time: of a machine without items one value without a key. */
+/**
+ * Captures a machine's current state, and returns a function that reads it as items later. A machine without keyed
+ * items yields one item with an empty key.
+ */
 export function viewOf(machine: AnyMachine): () => SnapshotItem[] {
   if (isKeyed(machine)) {
     const source = machine.source()
@@ -14,12 +17,12 @@ export function viewOf(machine: AnyMachine): () => SnapshotItem[] {
   return () => [[new Uint8Array(), codec.encode(snapshot).slice()]]
 }
 
-/** The same at once. */
+/** Returns a machine's current state as items. */
 export function stateOf(machine: AnyMachine): SnapshotItem[] {
   return viewOf(machine)()
 }
 
-/** What is different between two states, in words; undefined when they are the same to the byte. */
+/** Describes the first difference between two states, or returns undefined if their bytes are identical. */
 export function differenceOf(one: readonly SnapshotItem[], other: readonly SnapshotItem[]): string | undefined {
   for (const [i, [key, value]] of one.entries()) {
     const [otherKey, otherValue] = other[i] ?? []

@@ -5,8 +5,9 @@ import type { SimGroup, SimGroupOptions, SimMachine } from './sim-group/types.ts
 const MAX_COUNT = 1_000
 
 /**
- * A group in a simulated world, in which a minute of faults takes a few seconds: members on machines of their own, settled. Rejects
- * `ERR_INVALID_OPTION`, and `ERR_TIMEOUT` when they do not settle.
+ * Starts a group in a simulated world, in which a minute of faults takes a few seconds. Each member runs on its own
+ * simulated machine. Resolves when the group has settled. Rejects with `ERR_INVALID_OPTION`, or with `ERR_TIMEOUT` if
+ * the group does not settle.
  *
  * ```ts
  * await using cluster = await simGroup({ machine: () => new Counter(), members: 5, seed: 7 })

@@ -8,15 +8,15 @@ import { itemCases } from './state-machine/item-cases.ts'
 import { snapshotCases } from './state-machine/snapshot-cases.ts'
 import type { StateMachineBuilder, StateMachineCase, StateMachineSuiteOptions } from './state-machine/types.ts'
 
-/** Every rule for state machines that can be seen from outside, as named cases. */
+/** One named test case for each observable rule that a state machine must follow. */
 export const stateMachineCases: readonly StateMachineCase[] = [...applyCases, ...snapshotCases, ...itemCases]
 
 const CASE_LIMIT_MS = 60_000
 const MAX_COUNT = 1_000_000
 
 /**
- * Registers the conformance suite for a state machine: commands are drawn by chance, and machines that have to be alike are compared.
- * A failure names the rule, the command and the seed; with that seed and `histories: 1` it happens again.
+ * Registers the conformance suite for a state machine. The suite applies random commands, and compares machines that
+ * must agree. A failure names the rule, the command and the seed; pass that seed with `histories: 1` to reproduce it.
  *
  * ```ts
  * import { describe, it } from 'vitest'
@@ -43,7 +43,7 @@ export function stateMachineSuite<M extends SimMachine>(
   })
 }
 
-/** Plays one rule, for a runner that has no `describe` and `it`. Throws when the rule is broken. */
+/** Runs one case, for a test runner without `describe` and `it`. Throws if the machine breaks the rule. */
 export function runStateMachineCase<M extends SimMachine>(
   testCase: StateMachineCase,
   builder: () => StateMachineBuilder<M>,

@@ -20,17 +20,17 @@ export interface StoredSnapshot {
 
 const snapshotMark: Shape<StoredSnapshot> = record<StoredSnapshot>({ incarnation: incarnationShape, snapshot: snapshotShape })
 
-/** What an entry in a group's store says. Throws `ERR_PROTOCOL`. */
+/** Decodes an entry from a group's store. Throws `ERR_PROTOCOL`. */
 export function readStoredEntry({ bytes }: Pick<LogEntry, 'bytes'>): EntryData {
   return decodeEntryData(bytes)
 }
 
-/** What the hard state in a group's store says. Throws `ERR_STORAGE`. */
+/** Decodes the hard state from a group's store. Throws `ERR_STORAGE`. */
 export function readStoredState(bytes: Uint8Array): StoredState {
   return decodeStoredState(bytes)
 }
 
-/** What belongs to the snapshot in a group's store beside the state. Throws `ERR_PROTOCOL`. */
+/** Decodes the metadata of the snapshot in a group's store. Throws `ERR_PROTOCOL`. */
 export function readStoredSnapshot({ meta }: Pick<SnapshotMark, 'meta'>): StoredSnapshot {
   return snapshotMark(decodeCanonical(meta), 'snapshot')
 }

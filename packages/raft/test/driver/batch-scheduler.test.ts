@@ -12,7 +12,7 @@ function rig() {
     first: (name: string, then?: () => void) => beforeGroups(() => (told.push(name), then?.())),
     work: (name: string, then?: () => void) => groups.turn(() => (told.push(name), then?.())),
     send: (name: string, then?: () => void) => links.turn(() => (told.push(name), then?.())),
-    /** How many turns of the event loop were asked for. */
+    /** Runs the event-loop iterations that are scheduled, and returns their number. */
     turn: () => {
       const due = turns.splice(0)
       for (const task of due) task()
@@ -21,7 +21,7 @@ function rig() {
   }
 }
 
-it('handles what has happened to all groups in one turn, and sends what comes of it in the same', () => {
+it('handles the events of all groups and sends the resulting frames in one iteration', () => {
   const { told, work, send, turn } = rig()
   send('early')
   work('a', () => send('of a'))
@@ -32,7 +32,7 @@ it('handles what has happened to all groups in one turn, and sends what comes of
   expect(turn()).toBe(0)
 })
 
-it('handles the calls of a turn in that turn', () => {
+it('handles the calls of an iteration in that iteration', () => {
   const { told, first, work, send, turn } = rig()
   work('received')
   first('calls', () => work('proposed', () => send('sent')))
@@ -47,7 +47,7 @@ it('lets a group send before it begins long work', () => {
   expect(turn()).toBe(0)
 })
 
-it('leaves for the next turn what begins in this one, so that others get theirs', () => {
+it('defers tasks that are added during an iteration to the next one', () => {
   const { told, work, send, turn } = rig()
   work('a', () => work('b'))
   send('c', () => send('d', () => work('e')))
@@ -57,7 +57,7 @@ it('leaves for the next turn what begins in this one, so that others get theirs'
   expect(turn()).toBe(0)
 })
 
-it('gives the others the next turn when one throws', () => {
+it('runs the remaining tasks in the next iteration when one throws', () => {
   const { told, work, send, turn } = rig()
   const fail = (): never => {
     throw new Error('a fault')

@@ -19,13 +19,13 @@ const EXECUTE: CallMethod<CallOutcome> = {
   failureOf: (error) => Promise.reject(error as Error),
 }
 
-/** One command, and how its call has ended: the number of lines that its reply named, or the code of its error. */
+/** One command and its outcome: the line count in its reply, or the code of its error. */
 export interface Called {
   readonly line: string
   fate: number | string | undefined
 }
 
-/** What stands on the core of a node: its calls, its sessions and its machine. */
+/** The driver components on top of one node's core: its pending calls, client sessions and state machine. */
 export class Caller {
   readonly journal = new Journal()
   readonly calls: PendingProposals
@@ -57,7 +57,7 @@ export class Caller {
     return this.burst([line], timeout)[0] as Called
   }
 
-  /** Makes one call for each line, all in one turn. */
+  /** Makes one call for each line, all in one event-loop iteration. */
   burst(lines: readonly string[], timeout: number): Called[] {
     const called = lines.map((line) => this.#call(line, timeout))
     this.calls.flush()
@@ -74,11 +74,13 @@ export class Caller {
   }
 }
 
-/** Cores with all that decides what becomes of commands, in a network that a test moves by hand. */
+/**
+ * A cluster of cores with the components that determine the outcome of commands. The test delivers messages by hand.
+ */
 export class Callers extends Cluster {
   now = 0
   readonly #callers = new Map<Node, Caller>()
-  /** States at snapshots: whoever installs one gets it from here. */
+  /** The state at each snapshot, from which nodes install it. */
   readonly #states = new Map<string, readonly (readonly SnapshotItem[])[]>()
 
   of(node: Node): Caller {
@@ -104,11 +106,11 @@ export class Callers extends Cluster {
     if (effect.type === 'accepted') calls.accepted(effect.id, effect.index)
     else if (effect.type === 'refused') calls.markRetry()
     else if (effect.type === 'leader') {
-      // As the runner does: another leader gets what waits anew, and in order.
+      // As in the runner, discard queued proposals: the new leader receives all pending calls again, in order.
       node.inbox.splice(0, node.inbox.length, ...node.inbox.filter(({ type }) => type !== 'propose'))
       calls.leaderChanged(effect.leader !== undefined)
     } else if (effect.type === 'departed') {
-      // Its bonds are still there: what it has sent arrives.
+      // The node's bonds stay up, so the messages that it has sent still arrive.
       calls.fail(new MosaikError('ERR_CLOSED', 'it has left'))
       node.isUp = false
     }
@@ -124,7 +126,7 @@ export class Callers extends Cluster {
     super.install(node, snapshot)
   }
 
-  /** Time passes for all of them. */
+  /** Advances the time of all nodes by 50 ms. */
   pass50(): void {
     this.now += 50
     for (const node of this.live) {
@@ -133,7 +135,7 @@ export class Callers extends Cluster {
     }
   }
 
-  /** Sessions of others, which a group remembers in the place of older ones. */
+  /** Opens `count` unrelated client sessions, so that the group forgets older ones. */
   flood(node: Node, name: string, count: number): void {
     const proposals = Array.from({ length: count }, (_, i) => ({ id: 0, data: { kind: 'session-open' as const, session: `${name}.${i}` } }))
     this.step(node, { type: 'propose', proposals })

@@ -28,8 +28,8 @@ function rig() {
   }
 }
 
-describe('news of a commit', () => {
-  it('is told two turns later, the newest to each follower', () => {
+describe('a commit notification', () => {
+  it('is sent two event-loop iterations later, with the newest index for each follower', () => {
     const { held, sent, turn } = rig()
     expect([news(a, 1), news(b, 1), news(a, 2)].map((one) => held.takes(one))).toEqual([true, true, true])
     turn()
@@ -45,7 +45,7 @@ describe('news of a commit', () => {
     expect(sent.at(-1)).toEqual(news(a, 3))
   })
 
-  it('is not told to who hears it with entries, with a heartbeat, or from a leader that resigns', () => {
+  it('is replaced by an append, a regular heartbeat or a resignation to the same follower', () => {
     const append = message(a, { type: 'append', previous: { term: 1, index: 1 }, entries: [], commit: 1 })
     const heartbeat = message(a, { type: 'heartbeat', commit: 1, round: 1, answer: true, hash: 1, leading: true, idle: false })
     const resigned = message(a, { type: 'heartbeat', commit: 1, round: 0, answer: false, hash: undefined, leading: false, idle: false })

@@ -6,7 +6,7 @@ import { type Called, type Callers, type Group, groupOf } from './callers.ts'
 const VOTERS = ['a', 'b', 'c']
 const LIMITS = { snapshotEntries: 300, tailEntries: 20 }
 
-/** The dumb oracle: how often each line was applied, against what its caller was told. */
+/** Checks how often each line was applied against the outcome that its caller saw. */
 function judge({ cluster }: Group, called: readonly Called[]): void {
   const { lines } = cluster.of(cluster.leader()!).journal
   for (const node of cluster.live) expect(cluster.of(node).journal.lines, node.name).toEqual(lines)
@@ -19,7 +19,7 @@ function judge({ cluster }: Group, called: readonly Called[]): void {
   }
 }
 
-/** Everything in order, but proposals: a copy of them may be on its way for as long as anybody likes. */
+/** Delivers messages in order, except that copies of proposals may be delayed for any length of time. */
 async function happen({ cluster, prng }: Group, late: Packet[]): Promise<void> {
   const chance = (share: number): boolean => prng.float() < share
   const some = <T>(list: readonly T[]): T => list[Math.floor(prng.float() * list.length)] as T
@@ -41,7 +41,7 @@ async function happen({ cluster, prng }: Group, late: Packet[]): Promise<void> {
     if (packet.message.type !== 'forward' || chance(0.8)) cluster.deliver(packet)
   }
   if (late.length > 0 && chance(0.05)) cluster.deliver(late.splice(Math.floor(prng.float() * late.length), 1)[0] as Packet)
-  await Promise.resolve() // calls that are over say so
+  await Promise.resolve() // let finished calls record their outcome
 }
 
 async function rest(cluster: Callers, ms: number): Promise<void> {
@@ -114,7 +114,7 @@ test.each([
   },
 )
 
-/** With a goodbye. What it has sent before may still be on its way, and its bonds end later. */
+/** Makes a node leave gracefully. Its earlier messages may still be in flight, and its bonds close later. */
 function leave(cluster: Callers, name: string): void {
   const node = cluster.node(name)
   const closingProposal = cluster.of(node).calls.closingProposal()

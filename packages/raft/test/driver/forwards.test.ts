@@ -24,7 +24,7 @@ function namesOf({ id, data, again }: Proposal): string[] {
   return Array.from({ length: entryCountOf(data) }, (_, i) => `${data.session}${id + i}${again === true && i === 0 ? '!' : ''}`)
 }
 
-/** A member that follows a leader, to whom frames get as long as there is room. */
+/** Creates a follower whose frames reach the leader only if they fit into `room` bytes. */
 async function follower() {
   const store = memoryLog()
   await store.open()
@@ -65,7 +65,7 @@ async function follower() {
   options?.onUp(leader, canonical({ incarnation: INCARNATION }))
   options?.onFrame(leader, encodeMessage({ ...empty, entries: [], commit: 0 } as Message), 'bulk')
   turn()
-  await new Promise(setImmediate) // what it has written is durable: nothing is held back for that
+  await new Promise(setImmediate) // let its writes become durable, so that no message is held back
   turn()
   expect(incarnation.core.state.leader).toBe(leader)
   return rig
@@ -80,7 +80,7 @@ async function follower() {
   }
 }
 
-test('what is lost on its way to the leader is overtaken by nothing of its session, until that says again', async () => {
+test('after a forward is lost, later proposals of its session are held back until the retry', async () => {
   const rig = await follower()
   rig.propose(commands(1, 'a'), commands(2, 'a'))
   expect(rig.arrived.splice(0)).toEqual([['a1', 'a2']])

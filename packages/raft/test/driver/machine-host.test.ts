@@ -8,7 +8,7 @@ const context: ApplyContext = { index: 1, offset: 0, term: 1, groupId: uniqueId(
 
 class Done {}
 
-/** Without codecs of its own; answers with an object of a class that has no properties. */
+/** Hosts a machine with default codecs that replies with an instance of a class without properties. */
 function hostOf(commands: unknown[]): MachineHost {
   const machine: StateMachine<unknown, unknown, unknown> = {
     name: 'plain',

@@ -15,7 +15,7 @@ function proposal(id: number, bytes: number): Proposal {
   return { id, data: { kind: 'commands', session: 's', number: id, lowWater: 1, payloads: [memory.subarray(0, bytes)] } }
 }
 
-/** What a core is given for what is proposed in one turn, call by call. */
+/** Returns the proposals of each step that the core receives, for `calls` made in one event-loop iteration. */
 function stepsOf(calls: readonly (readonly Proposal[])[]): (readonly Proposal[])[] {
   const turns: (() => void)[] = []
   const steps: (readonly Proposal[])[] = []
@@ -34,7 +34,7 @@ function stepsOf(calls: readonly (readonly Proposal[])[]): (readonly Proposal[])
 const bytesOf = (proposals: readonly Proposal[]): number => proposals.reduce((sum, { data }) => sum + sizeOf(data), 0)
 const idsOf = (proposals: readonly (readonly Proposal[])[]): number[] => proposals.flat().map(({ id }) => id)
 
-test('what is proposed in a turn is a step, or as few as its bytes allow, in order', () => {
+test('the proposals of one iteration become as few steps as their size allows, in order', () => {
   const size = fc.oneof(fc.nat(100), fc.nat(MIB), fc.integer({ min: MIB - 200, max: 2 * MIB }))
   fc.assert(
     fc.property(fc.array(fc.array(size, { maxLength: 8 }), { maxLength: 8 }), (sizes) => {
@@ -51,14 +51,14 @@ test('what is proposed in a turn is a step, or as few as its bytes allow, in ord
   )
 })
 
-test('nor are more together than may be', () => {
+test('a step never exceeds the limit on entries', () => {
   const proposals = Array.from({ length: 2 * TOGETHER + 1 }, (_, i) => proposal(i, 1))
   const steps = stepsOf([proposals.slice(0, 5), proposals.slice(5)])
   expect(steps.map(({ length }) => length)).toEqual([TOGETHER, TOGETHER, 1])
   expect(idsOf(steps)).toEqual(idsOf([proposals]))
 })
 
-test('when the leader changes, what waits for its turn goes to the new one behind all that came before it', () => {
+test('after a leader change, queued proposals reach the new leader after all earlier ones', () => {
   const turns: (() => void)[] = []
   const given: number[] = []
   const clock = { turn: (task: () => void) => void turns.push(task) } as Clock
@@ -68,13 +68,13 @@ test('when the leader changes, what waits for its turn goes to the new one behin
     return event.type === 'stored' ? [leader] : []
   }
   const perform = (): void => {
-    runner.propose([proposal(3, 1)]) // by somebody who hears of it first
+    runner.propose([proposal(3, 1)]) // proposed by a component that learns of the new leader first
     runner.withdraw()
     runner.propose([proposal(1, 1), proposal(2, 1), proposal(3, 1)])
   }
   const runner = new Runner({ core: { step }, clock, send: () => {}, perform, onError: (error) => expect(error).toBeUndefined() })
-  runner.propose([proposal(1, 1)]) // to the leader before
-  runner.stored(1) // stands for what the new one has sent
+  runner.propose([proposal(1, 1)]) // meant for the previous leader
+  runner.stored(1) // stands in for a message from the new leader
   runner.propose([proposal(2, 1)])
   for (const task of turns) task()
   expect(given).toEqual([1, 1, 2, 3])

@@ -9,7 +9,7 @@ const state = { incarnation: '0123456789abcdef', term: 4, commit: 1, lineage: un
 const hardState = encodeStoredState(state)
 const noOp = encodeEntryData({ kind: 'no-op' })
 
-/** What is said about a store with this content; undefined when it can be gone on with. */
+/** Returns the error message for a store with this content, or undefined if the store can be restored. */
 async function refusalOf(write: LogWrite, snapshot?: NewSnapshot): Promise<string | undefined> {
   const store = memoryLog()
   await store.open()
@@ -32,14 +32,14 @@ it('a store of this version is read', async () => {
   expect(await refusalOf(entry(noOp))).toBeUndefined()
 })
 
-it('what a later version has written is said to be that', async () => {
+it('data from a later version is reported as such', async () => {
   const later = /later version.*the data is intact/
   const more = { ...state, lineage: null, vote: null, more: 1 }
   expect(await refusalOf({ hardState: canonical(more) })).toMatch(later)
   expect(await refusalOf(entry(new Uint8Array([200, 1, 2])))).toMatch(later)
 })
 
-it('anything else is not called a later version', async () => {
+it('other unreadable data is not blamed on a later version', async () => {
   const other = /cannot be read.*another program/
   expect(await refusalOf({ hardState: new Uint8Array([1, 2, 3]) })).toMatch(other)
   expect(await refusalOf(entry(new Uint8Array([1, 2, 3])))).toMatch(/the entry 1 .*another program/)

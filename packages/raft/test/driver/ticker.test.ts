@@ -23,7 +23,7 @@ async function ticking(mayRest: () => boolean) {
   return { world, entry, counted, [Symbol.asyncDispose]: () => world.close() }
 }
 
-test('what may rest is called at every 32nd beat, until it is woken', async () => {
+test('a quiescent callback runs on every 32nd beat until it is woken', async () => {
   let mayRest = false
   await using it = await ticking(() => mayRest)
   expect(await it.counted(16)).toBe(16)
@@ -38,7 +38,7 @@ test('what may rest is called at every 32nd beat, until it is woken', async () =
   expect(await it.counted(16)).toBe(0)
 })
 
-test('nobody rests while a peer is late', async () => {
+test('quiescent callbacks run on every beat while a peer is late', async () => {
   await using it = await ticking(() => true)
   await it.counted(32)
   heard.set('a peer' as PeerId, 5 * MS)

@@ -8,7 +8,7 @@ const SEEDS = Number(process.env['GROUP_SEEDS'] ?? 20)
 const FIRST = Number(process.env['GROUP_FROM'] ?? 1)
 const ROUNDS = 12
 const WRITES = 12
-/** Far more than any recovery takes. */
+/** Time allowed for settling, far more than any recovery takes. */
 const SETTLE_MS = 60_000
 
 class Draw {
@@ -18,15 +18,16 @@ class Draw {
     this.#prng = prng
   }
 
-  /** From 0 to below `end`. */
+  /** Returns a random integer from 0 to `end - 1`. */
   int(end: number): number {
     return Math.floor(this.#prng.float() * end)
   }
 }
 
 /**
- * One node at a time is killed, stopped or cut off, while all others execute. The rest goes on and loses nothing; who is cut off for longer
- * than the recovery timeout goes on alone, and its commands are handed over when the two histories meet.
+ * Kills, pauses or partitions one node at a time while all others execute commands. The other nodes must continue and
+ * lose nothing. A node that is partitioned for longer than the recovery timeout continues alone, and its commands are
+ * handed over when the two lineages merge.
  */
 async function play(seed: number): Promise<void> {
   await using world = new GroupWorld(seed)
@@ -58,7 +59,7 @@ async function play(seed: number): Promise<void> {
   const counts = Map.groupBy(first.journal.lines, (line) => line)
   for (const [line, times] of counts) expect(times.length, `seed ${seed}: ${line} was applied ${times.length} times`).toBe(1)
   for (const [line, lineage] of acknowledged) {
-    // What a lost history hands over reaches back as far as its log does.
+    // A superseded lineage can hand over only the commands that are still in its log.
     if (retention.entries < 4_096 && lineage !== first.group.lineage) continue
     expect(counts.has(line) || world.superseded.has(line), `seed ${seed}: ${line} was acknowledged and is lost`).toBe(true)
   }
@@ -67,9 +68,9 @@ async function play(seed: number): Promise<void> {
 }
 
 interface Record {
-  /** In which history. */
+  /** The lineage in which each line was acknowledged. */
   readonly acknowledged: Map<string, string | undefined>
-  /** How many, by history. */
+  /** Number of acknowledged lines, by lineage. */
   readonly acknowledgedIn: Map<string, number>
   readonly doubtful: Set<string>
   readonly isOver: () => boolean
@@ -84,7 +85,7 @@ async function write(
   for (let i = 0; i < WRITES || !isOver(); i++) {
     const line = `${name} ${i}`
     const { group } = world.nodes[draw.int(world.nodes.length)]!
-    // In doubt until it is known: its node may be killed meanwhile, and never answer.
+    // The outcome counts as unknown until the call settles, since its node may be killed before that.
     doubtful.add(line)
     await Promise.race([
       group.execute(line, { timeout: '20s' }).then(
@@ -100,7 +101,7 @@ async function write(
   }
 }
 
-/** A strong query sees at least what had been acknowledged in its history before it was asked. */
+/** Checks that a strong query sees every write that was acknowledged in its lineage before the query began. */
 async function read(world: GroupWorld, draw: Draw, acknowledgedIn: ReadonlyMap<string, number>, isOver: () => boolean): Promise<void> {
   while (!isOver()) {
     const { group } = world.nodes[draw.int(world.nodes.length)]!
@@ -143,7 +144,7 @@ async function fault(world: GroupWorld, draw: Draw, retention: { readonly entrie
   else await victim.groups.close().then(() => world.restart(victim, { retention }))
 }
 
-/** Everyone follows one leader, and so many have a vote. */
+/** Waits until all nodes follow one leader and `voters` of them are voters. */
 async function settled(world: GroupWorld, voters: number): Promise<void> {
   const until = world.sim.now + SETTLE_MS
   for (;;) {

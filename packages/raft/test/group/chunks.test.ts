@@ -12,7 +12,7 @@ import { type Chunk, SNAPSHOT_CHUNK_BYTES, Chunker, hashOf, Unchunker } from '..
 
 type Plain = readonly (readonly [number, number])[]
 
-/** Items with ascending keys of four bytes and values of so many bytes. */
+/** Returns items with ascending four-byte keys and values of the given sizes. */
 function sectionOf(sizes: readonly number[], step = 1): SnapshotSource {
   const items = sizes.map((size, i): SnapshotItem => {
     const key = Buffer.alloc(4)
@@ -38,7 +38,7 @@ const sizes = fc.array(fc.oneof({ weight: 8, arbitrary: fc.nat(3_000) }, { weigh
   maxLength: 60,
 })
 
-/** The same items, from a source that packs them. `calls` gets the key that each call begins at. */
+/** Wraps a source with `packItems`. `calls` collects the key at which each call starts. */
 function packing(source: SnapshotSource, calls: Uint8Array[]): SnapshotSource {
   const packItems: SnapshotSource['packItems'] = (from, target, maxItems) => {
     calls.push(from)
@@ -70,7 +70,7 @@ describe('a state in chunks', () => {
     expect(calls.length).toBeGreaterThan(30)
   })
 
-  it('comes back as it was, section by section', () => {
+  it('decodes to the same items, section by section', () => {
     fc.assert(
       fc.property(fc.array(sizes, { minLength: 1, maxLength: 3 }), fc.integer({ min: 1, max: 40 }), (all, maxItems) => {
         const sections = all.map((each) => sectionOf(each))
@@ -89,7 +89,7 @@ describe('a state in chunks', () => {
     )
   })
 
-  it('can be made again from the start of any of them, as who has only read them knows it', () => {
+  it('can be encoded again from the start of any chunk, as recorded by a reader', () => {
     fc.assert(
       fc.property(sizes, sizes, fc.integer({ min: 1, max: 40 }), (one, other, maxItems) => {
         const sections = [sectionOf(one), sectionOf(other, 7)]
@@ -107,7 +107,7 @@ describe('a state in chunks', () => {
     )
   })
 
-  it('is the same for the same items, whatever else is the matter', () => {
+  it('depends only on its items', () => {
     const items = [...sectionOf([5, 0, 70_000, 300_000, 1]).items()]
     const copied = items.map(([key, value]): SnapshotItem => [new Uint8Array(key), new Uint8Array(value)])
     const bytesOf = (all: readonly SnapshotItem[]): string[] =>
@@ -130,7 +130,7 @@ describe('a state in chunks', () => {
     expect(() => allOf(new Chunker([source], 10))).toThrowError(/out of order/)
   })
 
-  it('refuses chunks that are none', () => {
+  it('refuses malformed chunks', () => {
     const good = allOf(new Chunker([sectionOf([10, 600_000])], 10)).map(({ bytes }) => bytes)
     const read = (...chunks: Uint8Array[]): void => {
       const unchunker = new Unchunker()
@@ -188,7 +188,7 @@ describe('sessions as items', () => {
     outcomes: Array.from({ length: i * 3 }, (_, j) => ({ number: i + j, outcome: { index: 50 + j, replies: [i, j] } })),
   }))
 
-  it('come back, in the order of their keys, from any key on', () => {
+  it('are restored, and listed in key order from any key', () => {
     const source = sessionSource(stored, replies)
     const items = [...source.items()]
     expect(items).toHaveLength(source.count)
@@ -202,7 +202,7 @@ describe('sessions as items', () => {
     expect([...receiver.sessions].sort(byName)).toEqual([...stored].sort(byName))
   })
 
-  it('refuse what is no session', () => {
+  it('refuse malformed items', () => {
     const receiver = new SessionReceiver(replies)
     expect(() => receiver.add([[Buffer.of(1, 97, 0, 0, 0, 0, 0, 0, 0, 1), Buffer.of(0x82, 0, 0x80)]])).toThrowError(/without a session/)
     expect(() => receiver.add([[Buffer.of(1, 97), Buffer.of(0x80)]])).toThrowError(/malformed session/)

@@ -11,11 +11,11 @@ const FIRST = Number(process.env['GROUP_FROM'] ?? 1)
 const ROUNDS = 8
 const MEMBERS = 3
 
-/** Small segments on a slow disk. */
+/** Creates a store with small segments on a slow disk. */
 const storage = ({ disk, endpoint }: SimPlace): LogStore =>
   fileLog('/log', { disk: disk.mount({ clock: endpoint.clock, latency: { min: 0, max: 40 } }), segmentBytes: 4096 })
 
-/** Members with disks lose their processes or their power, any of them and all at once, in the midst of writing. */
+/** Kills durable members or cuts their power during writes, singly or all at once. */
 async function play(seed: number): Promise<void> {
   const retention = { entries: seed % 2 === 0 ? 16 : 4_096 } // with and without snapshots
   const machine = (): Journal => new Journal()
@@ -54,7 +54,7 @@ async function play(seed: number): Promise<void> {
         () => acknowledged.add(line),
         () => {},
       )
-      await Promise.race([execute, cluster.pass(12_000)]) // a killed node never answers
+      await Promise.race([execute, cluster.pass(12_000)]) // the calls of a killed node never settle
       await cluster.pass(below(60))
     }
   }
@@ -82,7 +82,7 @@ async function play(seed: number): Promise<void> {
 
 for (let seed = FIRST; seed < FIRST + SEEDS; seed++) it(`seed ${seed}`, { timeout: 60_000 }, () => play(seed))
 
-it('who restarts from a snapshot tells its history no later than its position', async () => {
+it('a member that restarts from a snapshot reports its lineage no later than its position', async () => {
   const machine = (): Journal => new Journal()
   await using cluster = await simGroup({ machine, members: 1, seed: 'position', storage: 'durable', retention: { entries: 4 } })
   const [member] = cluster.members as [SimMember<Journal>]
@@ -101,7 +101,7 @@ it('who restarts from a snapshot tells its history no later than its position', 
   for (const [index, of] of told) expect(of, `at ${index}`).toBe(index === 0 ? undefined : lineage)
 })
 
-it('who restarts tells what its history goes on from', async () => {
+it('a member that restarts reports the ancestors of its lineage', async () => {
   const consensus = { preset: 'fast', recoveryTimeout: '5s' } as const
   await using cluster = await simGroup({ machine: (): Journal => new Journal(), members: 3, seed: 'ancestors', consensus })
   const kept = await cluster.add({ storage: 'durable' })
@@ -120,7 +120,7 @@ it('who restarts tells what its history goes on from', async () => {
   ])
 })
 
-it('an observer that has just joined hands on the word that lost disks will not return', async () => {
+it('an observer that has just joined forwards a request to recover', async () => {
   const consensus = 'fast'
   await using cluster = await simGroup({ machine: (): Journal => new Journal(), members: 3, storage: 'durable', seed: 'urged', consensus })
   const [survivor, ...lost] = cluster.members

@@ -7,7 +7,7 @@ import { groupKey } from '../../src/group-key.ts'
 import { GroupWorld, Journal, outcome } from './world.ts'
 import type { JournalGroup, Node } from './world.ts'
 
-/** The same group on the same node, once more. */
+/** Joins the same group again on the same node. */
 function again(node: Node, options: Partial<JoinOptions> = {}): { readonly group: JournalGroup; readonly journal: Journal } {
   const journal = new Journal()
   return { journal, group: node.groups.join({ key: groupKey('journal'), machine: journal, consensus: 'fast', ...options }) }
@@ -44,7 +44,7 @@ it('a machine that throws on one node ends the group there, with a typed error; 
 })
 
 describe.each(['leader', 'follower'] as const)('the disk of a %s', (role) => {
-  // The fourth takes room for what is to come; without it the store goes on.
+  // The fourth disk call only preallocates space, and the store continues if it fails.
   const calls = [1, 2, 3, 5, 6, 9]
   it.each(calls.flatMap((call) => (['ENOSPC', 'EIO'] as const).map((error) => ({ call, error }))))(
     'fails at call $call with $error: ERR_STORAGE there, the rest goes on, and it can be joined again',

@@ -12,7 +12,7 @@ function counted({ endpoint }: Node, what: 'calls' | 'reads'): number {
   return Number(new RegExp(`^mosaik_groups_raft_${what}_gathered\\S* (\\d+)$`, 'm').exec(endpoint.metrics.text())?.[1] ?? 0)
 }
 
-it.each(['leader', 'follower'])('the calls of one turn at a %s are gathered, and each has its own index and reply', async (role) => {
+it.each(['leader', 'follower'])('the calls of one iteration at a %s are batched, and each has its own index and reply', async (role) => {
   await using world = new GroupWorld(`gathering ${role}`)
   const nodes = await world.voters(3)
   const node = nodes.find(({ group }) => group.isLeader === (role === 'leader'))!
@@ -138,7 +138,7 @@ it('a lone member whose machine calls the group returns to the event loop', asyn
   expect(most).toBeLessThan(10)
 })
 
-it('calls of the turn in which a member is closed precede its departure', async () => {
+it('calls made in the iteration in which a member is closed precede its departure', async () => {
   await using world = new GroupWorld('closing')
   const nodes = await world.voters(3)
   const leaver = nodes.find((node) => !node.group.isLeader)!
@@ -159,7 +159,7 @@ it('a memory log whose write is wrapped sees every entry', async () => {
   expect(seen).toEqual(expect.arrayContaining(results.map(({ index }) => index)))
 })
 
-it('the strong reads of one turn share a confirmation, and end one by one', async () => {
+it('the strong reads of one iteration share a confirmation, and settle individually', async () => {
   await using world = new GroupWorld('reads')
   const nodes = await world.voters(3)
   const node = nodes.find(({ group }) => !group.isLeader)!

@@ -5,7 +5,7 @@ import type { StateMachine } from '../../src/types.ts'
 import { decodeEntryData } from '../../src/wire/entry-codec.ts'
 import { GroupWorld, Journal } from './world.ts'
 
-/** By bonds, whatever the group. */
+/** Returns the bytes sent over bonds, summed over all groups. */
 function bytesSent(metrics: string): number {
   return [...metrics.matchAll(/^mosaik_groups_bytes_sent\S* (\d+)/gm)].reduce((sum, [, value]) => sum + Number(value), 0)
 }
@@ -31,7 +31,7 @@ describe('a group', () => {
       #account = { balance: 0 }
       apply(amount: number): { balance: number } {
         this.#account.balance += amount
-        return this.#account // which goes on changing
+        return this.#account // an object that later commands mutate
       }
       query(): number {
         return this.#account.balance
@@ -56,7 +56,7 @@ describe('a group', () => {
     const many = await world.run(accounts[0]!.executeMany([1, 1, 1]))
     expect(many.replies).toEqual([{ balance: 61 }, { balance: 62 }, { balance: 63 }])
     expect(replies).toEqual(Array.from({ length: 60 }, (_, i) => ({ balance: i + 1 })))
-    // Outcomes are part of snapshots: whoever had another one would have been noticed.
+    // Outcomes are part of snapshots, so a member with a different outcome would have been reported as diverged.
     for (const group of accounts) expect(group.status().members.every(({ standing }) => standing === 'voter')).toBe(true)
     const snapshots = nodes.map(({ endpoint }) => /^mosaik_groups_raft_diverged\S* (\d+)/m.exec(endpoint.metrics.text())?.[1] ?? '0')
     expect(snapshots).toEqual(['0', '0', '0'])
@@ -98,7 +98,7 @@ describe('a group', () => {
     for (const { journal } of rest) expect(journal.lines).toEqual(['before', 'after'])
   })
 
-  it('in which nothing happens costs no frames: a hundred cost what one costs', async () => {
+  it('sends no frames while idle: a hundred groups cost as much as one', async () => {
     const idle = async (groups: number): Promise<number> => {
       await using world = new GroupWorld(4)
       const nodes = await world.cluster(3)
@@ -113,6 +113,6 @@ describe('a group', () => {
     }
     const [one, many] = [await idle(1), await idle(100)]
     expect(one).toBeGreaterThan(0)
-    expect(many / one).toBeCloseTo(1, 1) // beats come a little earlier or later, by chance
+    expect(many / one).toBeCloseTo(1, 1) // heartbeats have random jitter
   })
 })

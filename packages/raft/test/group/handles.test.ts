@@ -17,7 +17,7 @@ function standingOf(node: Node, of: Node): string | undefined {
 }
 
 describe('handles of one node and their preferences', () => {
-  it('a reader and a writer make one writer, whoever comes first, and it stays one when the writer leaves', async () => {
+  it('a reader and a writer share a member that may vote, in either order and after the writer closes', async () => {
     await using world = new GroupWorld('preferences')
     const [voter] = (await world.cluster(1)) as [Node]
     const reader = await world.node({ preference: 'observer' })
@@ -29,12 +29,12 @@ describe('handles of one node and their preferences', () => {
     await world.run(writer.close())
     await world.run(world.pass(5_000))
     expect([standingOf(voter, reader), standingOf(reader, reader)]).toEqual(['voter', 'voter'])
-    const again = join(reader, { preference: 'observer' }) // eligibility only rises
+    const again = join(reader, { preference: 'observer' }) // a further handle can only raise the preference
     await world.run(voter.group.transferLeadership(reader.id))
     expect(await world.run(again.execute('led by who began as a reader'))).toMatchObject({ reply: 1 })
   })
 
-  it('risen observers found a group that nobody else would', async () => {
+  it('observers whose preference is raised bootstrap a group', async () => {
     await using world = new GroupWorld('risen')
     const [a, b] = [await world.node({ preference: 'observer' }), await world.node({ preference: 'observer' })]
     await world.run(world.pass(10_000))
@@ -45,7 +45,7 @@ describe('handles of one node and their preferences', () => {
     expect(b.journal.lines).toEqual(['one'])
   })
 
-  it('who comes back as a new member comes back with the preference that it has risen to', async () => {
+  it('a member that rejoins keeps its raised preference', async () => {
     await using world = new GroupWorld('back')
     const [a] = (await world.cluster(1)) as [Node]
     const b = await world.node({ preference: 'observer' })
@@ -54,7 +54,7 @@ describe('handles of one node and their preferences', () => {
     await world.run(a.group.members.until((members) => members.every(({ standing }) => standing === 'voter')))
     await world.run(world.settled([a, b], 2))
     world.sim.partition(b.endpoint)
-    await world.run(a.group.execute('a', { timeout: '60s' })) // two lineages after a while
+    await world.run(a.group.execute('a', { timeout: '60s' })) // waits until the partition has produced two lineages
     await world.run(b.group.execute('b', { timeout: '60s' }))
     world.sim.heal()
     await world.run(world.settled([a, b], 2))
@@ -64,7 +64,7 @@ describe('handles of one node and their preferences', () => {
 })
 
 describe('a further handle', () => {
-  it('may name what the first one has given, or nothing; anything else is refused and changes nothing', async () => {
+  it("may repeat or omit the first handle's options; other values are refused and change nothing", async () => {
     await using world = new GroupWorld('further')
     const storage = memoryLog()
     const node = await world.node({ storage, retention: { entries: 100 }, resubmit: true })
@@ -72,7 +72,7 @@ describe('a further handle', () => {
       expect(join(node, same).id).toBe(node.group.id)
     }
     const other: readonly (readonly [Partial<JoinOptions>, RegExp])[] = [
-      [{ storage: memoryLog() }, /^storage is not what the first handle/],
+      [{ storage: memoryLog() }, /^storage differs from that of this node's first handle/],
       [{ retention: { entries: 101 } }, /^retention\.entries/],
       [{ retention: { bytes: 1_000 } }, /^retention\.bytes/],
       [{ resubmit: false }, /^resubmit/],
@@ -84,7 +84,7 @@ describe('a further handle', () => {
     expect(await world.run(node.group.execute('fine'))).toMatchObject({ reply: 1 })
     const { group } = node
     await world.run(group.close())
-    expect(group.isOnline).toBe(true) // the other handles are open still
+    expect(group.isOnline).toBe(true) // the other handles are still open
   })
 
   it('with a machine of another constructor, with other codecs, or with items instead of one value is a mismatch', async () => {
@@ -113,10 +113,10 @@ describe('a further handle', () => {
 })
 
 describe('handing over leadership', () => {
-  it('to an observer is refused at once, to somebody unknown or without a vote when the time is over', async () => {
+  it('fails at once for an observer, and at the timeout for an unknown peer or a learner', async () => {
     await using world = new GroupWorld('hand over')
     const [a] = (await world.voters(3)) as [Node]
-    const learner = await world.node() // three vote, and four would be even
+    const learner = await world.node() // stays a learner, since four voters would be an even number
     const observer = await world.node({ preference: 'observer' })
     await world.run(a.group.members.until((members) => members.length === 5))
     const before = world.sim.now
@@ -130,15 +130,15 @@ describe('handing over leadership', () => {
       )
     const texts = await world.run(Promise.all([fails(a, learner.id), fails(observer, learner.id), fails(a, stranger)]))
     expect(texts.map((text) => /: (.*)$/.exec(text)?.[1])).toEqual([
-      'it has not been given a vote',
-      'it has not been given a vote',
-      'it is not here',
+      'it is not a voter',
+      'it is not a voter',
+      'it is not a connected member',
     ])
   })
 })
 
-describe('what waits', () => {
-  /** One wait of each kind, none of which comes to an end by itself. */
+describe('a pending wait', () => {
+  /** Starts one wait of each kind. None of their conditions ever becomes true. */
   const waitsOf = ({ group }: { readonly group: JournalGroup }, stranger: Node): Promise<unknown>[] => [
     group.when.offline(),
     group.when.leaderChanged(),
@@ -155,7 +155,7 @@ describe('what waits', () => {
   ]
   const codes = async (waits: readonly Promise<unknown>[]): Promise<ReadonlySet<string>> => new Set(await Promise.all(waits.map(outcome)))
 
-  it('on a handle ends when that is closed, and on the group when the last one is, or when it fails', async () => {
+  it('ends when its handle is closed, when the last handle is closed, or when the group fails', async () => {
     await using world = new GroupWorld('waits')
     const [node] = (await world.cluster(1)) as [Node]
     const [stranger] = [await world.node({ key: groupKey('another') })]

@@ -24,11 +24,11 @@ interface Scene extends AsyncDisposable {
   readonly evil: EvilMember
   readonly metrics: ReadonlyMap<PeerId, Metrics>
   readonly stores: ReadonlyMap<PeerId, LogStore>
-  /** Checks that nobody but the evil one has noticed anything, and that the group goes on. */
+  /** Checks that the honest members are unaffected and that the group continues. */
   undisturbed(): Promise<void>
 }
 
-/** So many good members with a history of three commands, and one that holds the key and is not good. */
+/** Sets up `good` honest members that have applied three commands, and one malicious member that has the key. */
 async function scene(seed: string, good = 3, options: Partial<JoinOptions> = {}): Promise<Scene> {
   const world = new GroupWorld(`hostile ${seed}`)
   const metrics = new Map<PeerId, Metrics>()
@@ -74,7 +74,7 @@ async function scene(seed: string, good = 3, options: Partial<JoinOptions> = {})
   }
 }
 
-/** A message as bytes, with anything in it. */
+/** Encodes a message with arbitrary fields. */
 function raw(fields: Record<string, unknown>): Uint8Array {
   return Uint8Array.of(1, ...canonical(fields as CanonicalValue))
 }
@@ -83,7 +83,7 @@ function envelope(type: string, content: unknown, rest: Record<string, unknown> 
   return raw({ type, lineage: null, term: 1, incarnation: LIFE, content, ...rest })
 }
 
-/** An append of term 1 after nothing: count, entries. */
+/** Encodes an append of term 1 at the start of the log, with this entry count and these entry bytes. */
 function append(count: number, ...entries: number[]): Uint8Array {
   const bytes = Buffer.alloc(77)
   bytes[0] = 2
@@ -92,7 +92,7 @@ function append(count: number, ...entries: number[]): Uint8Array {
   return new Uint8Array([...bytes, ...entries])
 }
 
-/** One proposal with these bytes. */
+/** Encodes a forward of one proposal with these bytes. */
 function forward(...data: number[]): Uint8Array {
   const bytes = Buffer.alloc(66)
   bytes[0] = 8
@@ -132,7 +132,7 @@ const malformed: [string, Uint8Array][] = [
   ['a chunk beyond all', encodeSnapshotFrame({ type: 'ask', index: 5, part: 2 ** 31 })],
 ] // prettier-ignore
 
-describe('what is malformed closes the group for its sender, is counted, and disturbs nobody', () => {
+describe('a malformed message closes the group for its sender, is counted, and disturbs no other member', () => {
   it.each(malformed)('%s', async (what, bytes) => {
     await using s = await scene(what)
     const bond = s.evil.with(s.leader)
@@ -154,7 +154,7 @@ const later: [string, Uint8Array][] = [
   ['an entry of another kind', envelope('fetched', { previous: FAR, entries: [{ index: 1, term: 1, data: Uint8Array.of(200) }] })],
 ]
 
-describe('what only a later version knows is dropped and counted, and disturbs nobody', () => {
+describe('a message from a later version is dropped and counted, and disturbs no other member', () => {
   const ignored = (s: Scene): number => {
     const found = /^mosaik_groups_raft_ignored\{.*\} (\d+)$/m.exec(s.metrics.get(s.leader.id)?.text() ?? '')
     return Number(found?.[1] ?? 0)
@@ -169,7 +169,7 @@ describe('what only a later version knows is dropped and counted, and disturbs n
     await s.undisturbed()
   })
 
-  it('a message with more fields is taken as it is without them', async () => {
+  it('unknown fields of a message are ignored', async () => {
     await using s = await scene('more fields')
     const bond = s.evil.with(s.leader)
     const { lineage, term } = s.leader.group
@@ -230,13 +230,13 @@ const lies: [string, Lie][] = [
   ['goodbye, and nothing ends', (say) => say({ type: 'departure', isLeaving: true })],
 ] // prettier-ignore
 
-/** What only the leader says, and what nobody can say. The rest is answered as it would be to anybody. */
+/** The messages that only a leader, or no member at all, may send. All others get the normal response. */
 const counted = [
   'append in the term of another leader', 'append to the beginning of the log', 'heartbeat as if it led', 'stand for election, from who does not lead',
   'accepted, what it was never given', 'position for a read that it was never asked for', 'message of another life', 'the last term of all',
 ] // prettier-ignore
 
-describe('lies of a member that is no voter come to nothing', () => {
+describe('forged messages from a non-voter have no effect', () => {
   it.each(lies)('%s', async (what, lie) => {
     await using s = await scene(what)
     for (const bond of s.evil.bonds) lie((content, over) => bond.say(content, over), s, bond)
@@ -247,8 +247,8 @@ describe('lies of a member that is no voter come to nothing', () => {
   })
 })
 
-describe('answers count from who was asked', () => {
-  it('a strong query never takes its position from who does not lead', async () => {
+describe('responses count only from the member that was asked', () => {
+  it('a strong query never takes its read index from a non-leader', async () => {
     await using s = await scene('false position')
     const heal = s.world.sim.partition(s.leader.endpoint, s.follower.endpoint)
     await s.world.run(s.leader.group.execute('new'))
@@ -260,7 +260,7 @@ describe('answers count from who was asked', () => {
     expect((await s.world.run(query)).result).toContain('new')
   })
 
-  it('a feed never takes its index from who does not lead', async () => {
+  it('a feed never takes its index from a non-leader', async () => {
     await using s = await scene('false index')
     const heal = s.world.sim.partition(s.leader.endpoint, s.follower.endpoint)
     const fed = s.follower.group.feed('fed', { timeout: '20s' })
@@ -275,7 +275,7 @@ describe('answers count from who was asked', () => {
   })
 })
 
-/** Four good members and the evil one, which has a vote. */
+/** Sets up four honest members and a malicious one that is a voter. */
 async function withVote(seed: string): Promise<Scene> {
   const s = await scene(seed, 4)
   const hasVote = (): boolean => s.leader.group.members.value.filter(({ standing }) => standing === 'voter').length === 5
@@ -324,7 +324,7 @@ describe('a voter', () => {
     await s.undisturbed()
   })
 
-  it('that says nothing any more holds up nobody', async () => {
+  it('that stops responding blocks no other member', async () => {
     await using s = await withVote('mute')
     s.evil.onMessage = () => {}
     await s.world.run(s.world.pass(2_000))
@@ -356,7 +356,7 @@ describe('floods', () => {
   })
 }) // prettier-ignore
 
-it('who comes late asks somebody else for what the evil one has falsified', async () => {
+it('a new member fetches a part from another source if the malicious member forges it', async () => {
   await using s = await scene('false chunks', 3, { retention: { entries: 8 } })
   for (let i = 0; i < 60; i++) await s.world.run(s.leader.group.execute(`line ${i}`))
   await s.world.run(s.world.pass(500))
@@ -367,7 +367,7 @@ it('who comes late asks somebody else for what the evil one has falsified', asyn
     asked++
     bond.bytes(encodeSnapshotFrame({ ...frame, type: 'part', bytes: new Uint8Array(64).fill(7) }))
   }
-  // An observer founds nothing while it is alone with the evil one.
+  // An observer cannot bootstrap a lineage while it is alone with the malicious member.
   const late = await s.world.node({ preference: 'observer', retention: { entries: 8 } }, { secretKey: keyBeside(s.evil.id, 'higher') })
   const heal = s.nodes.map(({ endpoint }) => s.world.sim.partition(endpoint, late.endpoint))
   await s.evil.bondWith(s.world, late)

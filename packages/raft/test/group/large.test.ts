@@ -10,11 +10,11 @@ import { Journal } from './world.ts'
 vi.setConfig({ testTimeout: 60_000 * TIME_FACTOR })
 
 const MIB = 1024 * 1024
-/** A batch as large as may be: so many of 252 encoded bytes, each with a length in front. */
+/** Number of commands in the largest possible batch, if each has 252 encoded bytes and a length prefix. */
 const FULL_BATCH = 65_536
 const TIMEOUT = { timeout: '10m' } as const
 
-/** Stands for a line in the state, so that snapshots, audits and comparisons do not copy the megabytes again. */
+/** Replaces a long line in the state by a digest, so that snapshots and comparisons do not copy megabytes. */
 const digest = (text: string): string => (text.length <= 256 ? text : `${text.slice(0, 8)} ${text.length} ${crc32(text)}`)
 
 class Digests extends Journal {
@@ -27,10 +27,10 @@ const machine = (): Journal => new Digests()
 const twoVoters = (seed: string, options: Partial<SimGroupOptions<Journal>> = {}): Promise<SimGroup<Journal>> =>
   simGroup({ machine, members: 2, seed, latency: { min: 1, max: 4 }, ...options })
 
-/** A network on which 16 MiB arrive before they are sent again, for tests that are not about retries. */
+/** A network that delivers 16 MiB before a retry is due, for tests that are not about retries. */
 const QUICK = { latency: { min: 0.1, max: 0.2 }, bandwidth: 1e9 }
 
-/** A line that is `bytes` long, encoded, and begins with its number. */
+/** Returns a line that starts with its number and has `bytes` bytes when encoded. */
 function line(number: number, bytes: number): string {
   const head = bytes <= 257 ? 2 : bytes <= 65_538 ? 3 : 5
   return `${number} `.padEnd(bytes - head, '.')
@@ -49,7 +49,7 @@ async function executeAll({ group }: Node, commands: readonly string[]): Promise
   await Promise.all(commands.map((command) => group.execute(command, TIMEOUT)))
 }
 
-/** Not with `toEqual`, which prints megabytes. */
+/** Compares lines without `toEqual`, which would print megabytes on failure. */
 function expectLong(found: readonly string[], expected: readonly string[]): void {
   expect(found.length).toBe(expected.length)
   expect(found.findIndex((one, i) => one !== expected[i])).toBe(-1)
@@ -59,7 +59,7 @@ async function expectLines(world: SimGroup<Journal>, expected: readonly string[]
   expectLong((await world.converged()).machine.lines, expected.map(digest))
 }
 
-describe('calls of one turn arrive whatever they are together, in order and once', () => {
+describe('calls of one iteration are applied once and in order, whatever their total size', () => {
   it.each([
     ['forty of 1 MiB', 40, MIB],
     ['three of 16 MiB', 3, 16 * MIB],
@@ -69,7 +69,7 @@ describe('calls of one turn arrive whatever they are together, in order and once
     const commands = [...lines(count, bytes), 'small']
     await world.run(executeAll(follower, commands))
     await expectLines(world, commands)
-    // What is on its way is not sent again and again: each command is one entry, or hardly more.
+    // Commands in flight are not resent over and over, so the log has little more than one entry per command.
     expect(leader.group.committed.value).toBeLessThan(20 + 2 * count)
   })
 
@@ -82,7 +82,7 @@ describe('calls of one turn arrive whatever they are together, in order and once
     expect(leader.group.committed.value).toBeLessThan(20 + 2 * 17)
   })
 
-  it('as many of 256 bytes as may wait, when a leader appears', async () => {
+  it('the maximum number of pending 256-byte calls, when a leader appears', async () => {
     await using world = await twoVoters('waiting')
     const third = await world.add()
     await world.settled()
@@ -105,7 +105,7 @@ describe('calls of one turn arrive whatever they are together, in order and once
   })
 })
 
-it('what the leader cannot commit for a while may be as much, and is proposed again', async () => {
+it('a backlog that the leader cannot commit for a while is proposed again', async () => {
   const consensus = { preset: 'fast', electionTimeout: '5s', forwardTimeout: '100ms' } as const
   await using cluster = await simGroup({ machine, members: 3, observers: 1, seed: 'again', consensus })
   const leader = await cluster.leader()
@@ -122,7 +122,7 @@ it('what the leader cannot commit for a while may be as much, and is proposed ag
   await expectLines(cluster, commands)
 })
 
-it('more than a write of the log may have, of one turn of the leader, is there after a power cut', async () => {
+it('calls at the leader that exceed one log write survive a power cut', async () => {
   await using cluster = await twoVoters('power', { ...QUICK, storage: 'durable' })
   const { group } = await cluster.leader()
   const commands = lines(5, 16 * MIB - 1024)

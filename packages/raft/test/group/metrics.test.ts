@@ -4,7 +4,7 @@ import { LatencySampler } from '../../src/driver/status/metrics.ts'
 import { groupKey } from '../../src/group-key.ts'
 import { GroupWorld, Journal, type Node, outcome } from './world.ts'
 
-/** A series of this node's group; 0 where there is none. */
+/** Returns the value of a metric of this node's group, or 0 if the series does not exist. */
 function value(node: Node, name: string, labels = ''): number {
   return valueOf(node, node.group, name, labels)
 }
@@ -17,7 +17,7 @@ function valueOf({ endpoint }: Node, { id }: { readonly id: GroupId }, name: str
 }
 
 describe('metrics of a group', () => {
-  it('say who leads, how far it is, and who is in it', async () => {
+  it('report the leader, the progress of the log and the members', async () => {
     await using world = new GroupWorld('metrics')
     const nodes = await world.voters(3)
     const observer = await world.node({ preference: 'observer' })
@@ -53,7 +53,7 @@ describe('metrics of a group', () => {
     expect(valueOf(leader, other, 'mosaik.groups.bonds.messages.sent')).toBe(0)
   })
 
-  it('measure commits at the leader, forwards and strong reads where they are asked, and what applying takes', async () => {
+  it('measure the latency of commits, forwards, strong reads and applying', async () => {
     await using world = new GroupWorld('latencies')
     const nodes = await world.voters(3)
     const leader = await world.run(world.settled(nodes))
@@ -67,13 +67,13 @@ describe('metrics of a group', () => {
     expect(count(follower, 'apply') - before[1]).toBeGreaterThanOrEqual(10)
     expect([count(follower, 'commit'), count(follower, 'forward'), count(leader, 'forward')]).toEqual([0, 10, 0])
     expect([count(follower, 'read'), count(leader, 'read')]).toEqual([5, 0])
-    // A way there and back is 2 to 8 ms.
+    // A round trip takes 2 to 8 ms.
     const sum = value(follower, 'mosaik.groups.raft.forward.seconds_sum')
     expect(sum).toBeGreaterThanOrEqual(0.02)
     expect(sum).toBeLessThanOrEqual(0.08)
   })
 
-  it('tell of elections, calls that failed, what was superseded, and who came back', async () => {
+  it('count elections, failed calls, superseded commands and rejoins', async () => {
     await using world = new GroupWorld('failures')
     const a = await world.run(world.settled(await world.voters(2)))
     const b = world.nodes.find((node) => node !== a) as Node
@@ -99,7 +99,7 @@ describe('metrics of a group', () => {
     expect([value(winner, 'mosaik.groups.raft.lineages.recovered'), value(winner, 'mosaik.groups.raft.superseded')]).toEqual([1, 0])
   })
 
-  it('tell of snapshots, and of lag at the leader only', async () => {
+  it('count snapshots, and report lag only at the leader', async () => {
     await using world = new GroupWorld('snapshots')
     const retention = { entries: 8 }
     const [a] = (await world.cluster(1, { retention })) as [Node]
@@ -115,7 +115,7 @@ describe('metrics of a group', () => {
     expect(value(a, 'mosaik.groups.raft.log.entries')).toBeLessThan(40)
   })
 
-  it('go to nothing when the group is closed, and other groups have series of their own', async () => {
+  it('drop to 0 when the group is closed, and are separate for each group', async () => {
     await using world = new GroupWorld('closed')
     const [node] = (await world.cluster(1)) as [Node]
     const other = node.groups.join({ key: groupKey('other'), machine: new Journal(), consensus: 'fast' })
@@ -128,14 +128,14 @@ describe('metrics of a group', () => {
   })
 })
 
-describe('probes', () => {
-  it('measure a bounded sample, in order, and never what was overtaken or begins again', () => {
+describe('the latency sampler', () => {
+  it('measures a bounded sample in order, and skips overtaken operations and retries', () => {
     let now = 0
     const clock = { monotonic: () => now } as Clock
     const metrics = createMetrics()
     const sampler = new LatencySampler(clock, metrics.histogram('took'))
     const told = (): string[] => [...metrics.text().matchAll(/^took_(?:sum|count) (.*)$/gm)].map(([, text]) => text as string)
-    for (let i = 1; i <= 100; i++) sampler.begin(i) // 64 are measured
+    for (let i = 1; i <= 100; i++) sampler.begin(i) // only 64 are measured
     now += 125
     sampler.begin(3)
     sampler.reached(10)

@@ -27,7 +27,7 @@ describe('options of a group', () => {
       timing: { heartbeatInterval: 100, electionTimeout: 400, bootstrapDelay: 300, memberGrace: 3_000, recoveryTimeout: 6_000, queryTimeout: 1_000 },
       forwardTimeout: 1_000,
     }) // prettier-ignore
-    // Who is missing decides on recovery, not this node's own store.
+    // Recovery depends on the stores of the missing members, not on this node's store.
     expect(groupSettings({ key }, true)).toEqual(settings({}))
   })
 
@@ -38,7 +38,7 @@ describe('options of a group', () => {
     })
     const sync = { fetchBatchSize: 7, snapshotTtl: '1m', snapshotRequestTimeout: '2s', fetchTimeout: 100 } as const
     expect(settings({ sync }).sync).toEqual({ fetchBatchSize: 7, snapshotTtl: 60_000, snapshotRequestTimeout: 2_000, fetchTimeout: 100 })
-    expect(consensus({ heartbeatInterval: '1s' }).timing.memberGrace).toBe(30_000) // three times until a bond is dead
+    expect(consensus({ heartbeatInterval: '1s' }).timing.memberGrace).toBe(30_000) // three times the bond timeout
   })
 
   it.each<[string, Partial<JoinOptions>]>([

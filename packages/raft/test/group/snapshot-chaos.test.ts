@@ -12,7 +12,10 @@ const ROUNDS = 10
 const MEMBERS = 4
 const ITEMS = 600
 
-/** Small chunks and a short log: whoever misses anything needs a snapshot, and meets whatever else goes wrong while it comes. */
+/**
+ * Injects faults with small chunks and a short log, so that every lagging member needs a snapshot and faults hit during
+ * its transfer.
+ */
 async function play(seed: number): Promise<void> {
   await using world = new ShelfWorld(`snapshots ${seed}`, {
     retention: { entries: 4 },
@@ -44,7 +47,7 @@ async function play(seed: number): Promise<void> {
         () => acknowledged.add(number),
         () => {},
       )
-      await Promise.race([done, world.pass(2_000)]) // who is killed never answers
+      await Promise.race([done, world.pass(2_000)]) // the calls of a killed node never settle
     }
   })()
   const restart = async (node: ShelfNode): Promise<void> => {

@@ -63,7 +63,7 @@ describe('a fetch', () => {
   let refused = 0
   let needsSource: boolean
   let latest: SnapshotFetcher
-  /** What a peer says to a question, and after how long; undefined: nothing. */
+  /** Returns a peer's response to a request and its delay, or undefined for no response. */
   let answer: (peer: PeerId, part: number) => { readonly after: number; readonly frame: Partial<SnapshotFrame> } | undefined
 
   beforeEach(() => {
@@ -105,7 +105,7 @@ describe('a fetch', () => {
     return progress
   }
 
-  it('asks everybody but the leader, each part once, never far ahead of what is added', async () => {
+  it('requests each part once, from all members but the leader, and never far ahead', async () => {
     let ahead = 0
     const progress = begin()
     answer = (_peer, part) => {
@@ -130,7 +130,7 @@ describe('a fetch', () => {
     expect(asked.at(-1)?.peer).not.toBe(LEADER)
   })
 
-  it('rests a source that says nothing, for ever longer', async () => {
+  it('backs off exponentially from a source that does not respond', async () => {
     answer = (peer, part) => (peer === ONE ? undefined : { after: 300, frame: good(part) })
     begin()
     await world.run(10_000)
@@ -138,7 +138,7 @@ describe('a fetch', () => {
     expect(asked.filter(({ peer }) => peer === ONE).length).toBeLessThan(20)
   })
 
-  it.each([true, false])('when nobody is there any more, it gives up soon if it is impatient: %s', async (soon) => {
+  it.each([true, false])('gives up soon after the last source is gone if needsSource is true: %s', async (soon) => {
     needsSource = soon
     answer = () => ((peers = []), undefined)
     begin()
@@ -154,7 +154,7 @@ describe('a fetch', () => {
     expect(events).toEqual(['done'])
   })
 
-  it('asks for less at a time over a line that is slow', async () => {
+  it('shrinks its window on a slow link', async () => {
     let free = 0
     answer = (_peer, part) => {
       free = Math.max(free, world.now) + 150
@@ -166,7 +166,7 @@ describe('a fetch', () => {
     expect(asked.length).toBeLessThan(1.6 * CHUNKS)
   })
 
-  it('refuses what does not verify, also a list of hashes', async () => {
+  it('refuses a chunk or a list of hashes that fails verification', async () => {
     const forged = (part: number): Partial<SnapshotFrame> => ({ type: 'part', bytes: Buffer.alloc(part === 0 ? 64 : 100, 1) })
     answer = (peer, part) => ({ after: 2, frame: peer === ONE ? forged(part) : good(part) })
     begin()
@@ -193,7 +193,7 @@ describe('a fetch', () => {
     expect(events).toHaveLength(3)
   })
 
-  it('goes on from what another fetch has left', async () => {
+  it('resumes from the progress of an earlier fetch', async () => {
     answer = (_peer, part) => (part < 30 ? { after: 5, frame: good(part) } : undefined)
     const progress = begin()
     await world.run(SYNC.snapshotRequestTimeout + 1_000)
@@ -208,7 +208,7 @@ describe('a fetch', () => {
     expect(added).toHaveLength(CHUNKS * MAX_ITEMS)
   })
 
-  it('says nothing and asks nobody once it is stopped', async () => {
+  it('sends no requests and calls no callbacks once it is stopped', async () => {
     begin()
     await world.run(10)
     latest.stop()
@@ -218,7 +218,7 @@ describe('a fetch', () => {
   })
 })
 
-describe('a server', () => {
+describe('a snapshot sender', () => {
   const sent: SnapshotFrame[] = []
   let server: SnapshotSender
 
@@ -236,7 +236,7 @@ describe('a server', () => {
     return sent.map(({ type }) => type).join()
   }
 
-  it('serves the newest for ever, and an older one until it has not been asked for', async () => {
+  it('keeps serving the newest snapshot, and an older one until its TTL expires', async () => {
     expect(await ask(1, 0)).toBe('gone')
     server.offer(1, state)
     await world.run(SYNC.snapshotTtl * 3)
@@ -249,14 +249,14 @@ describe('a server', () => {
     await world.run(SYNC.snapshotTtl)
     expect([await ask(1, 3), await ask(2, 3)]).toEqual(['gone', 'part'])
     expect(await ask(2, 1)).toBe('part')
-    // Of four, the one goes that nobody wants.
+    // Of four older snapshots, the least recently requested one is dropped.
     for (const newer of [3, 4, 5, 6]) server.offer(newer, state)
     expect([await ask(2, 1), await ask(3, 1), await ask(4, 1), await ask(6, 1)]).toEqual(['part', 'gone', 'part', 'part'])
     server.close()
     expect(await ask(5, 1)).toBe('gone')
   })
 
-  it('makes a chunk once for several who want it, and one in a turn', async () => {
+  it('encodes a chunk once for several requests, and one chunk per iteration', async () => {
     server.offer(1, state)
     pulled = 0
     for (const peer of [ONE, OTHER, LEADER]) for (let part = 1; part <= 8; part++) server.ask(peer, 1, part)
@@ -265,7 +265,7 @@ describe('a server', () => {
     expect(pulled).toBeLessThanOrEqual(8 * (MAX_ITEMS + 1))
   })
 
-  it('tells whoever asks too much to ask elsewhere, and nobody else', async () => {
+  it('refuses only the peer that has too many requests queued', async () => {
     server.offer(1, state)
     for (let i = 0; i < 400; i++) server.ask(ONE, 1, 1)
     expect(sent.map(({ type }) => type)).toEqual(Array.from({ length: 400 - 32 - 1 }, () => 'gone'))
@@ -276,7 +276,7 @@ describe('a server', () => {
   })
 })
 
-it('turns: pieces of several works come one in a turn, in their order', async () => {
+it('the background queue runs one step per iteration, in first-come order', async () => {
   const done: string[] = []
   const work = async (name: string): Promise<void> => {
     for (let i = 0; i < 3; i++) {

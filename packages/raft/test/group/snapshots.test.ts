@@ -8,10 +8,10 @@ import { ShelfWorld } from './support/shelf.ts'
 import type { ShelfNode } from './support/shelf.ts'
 
 const BATCH = 2_000
-/** On a machine with much else to do. */
+/** A timeout that is long enough for a busy machine. */
 const SLOW = { timeout: 120_000 }
 
-/** Keeps warnings. */
+/** Returns a logger that collects warnings. */
 function loggerOf(warnings: string[]): Logger {
   return { debug() {}, info() {}, warn: (...args: unknown[]) => void warnings.push(args.join(' ')), error() {} }
 }
@@ -20,7 +20,7 @@ function rootIn({ snapshot }: LogStore): string {
   return (decodeCanonical(snapshot!.meta) as unknown as { snapshot: { root: string } }).snapshot.root
 }
 
-/** On its way to a node that has just come, over thin lines. */
+/** Adds a node behind slow links, and returns while it is fetching the snapshot. */
 async function late(world: ShelfWorld, bandwidth: number, store: LogStore = memoryLog()): Promise<ShelfNode> {
   const others = [...world.nodes]
   const node = await world.node({ storage: store })
@@ -28,7 +28,7 @@ async function late(world: ShelfWorld, bandwidth: number, store: LogStore = memo
   return node
 }
 
-it('a learner gets 200 000 items under load, a chunk in a turn, and nobody sees a part of them', SLOW, async () => {
+it('a learner fetches 200 000 items under load, one chunk per iteration, and never exposes a partial state', SLOW, async () => {
   await using world = new ShelfWorld('load', { retention: { entries: 20 } })
   await world.filled(3, 200_000)
   const writing = (async () => {
@@ -50,11 +50,11 @@ it('a learner gets 200 000 items under load, a chunk in a turn, and nobody sees 
   expect([...seen].filter((size) => size !== 0 && size < installed)).toEqual([])
   expect(installed).toBeGreaterThan(100_000)
   expect(store.first).toBeGreaterThan(1)
-  // One is looked at ahead.
+  // The chunker reads one item ahead.
   expect(world.mostInTurn).toBeLessThanOrEqual(BATCH + 1)
 })
 
-it('goes on from where it was when a source dies, and when the leader changes', SLOW, async () => {
+it('a fetch resumes when a source dies, and when the leader changes', SLOW, async () => {
   await using world = new ShelfWorld('sources')
   await world.filled(5, 60_000)
   const node = await late(world, 400_000)
@@ -85,7 +85,7 @@ it('asks another member at once when the bond with a source ends', SLOW, async (
   expect(node.shelf.receivers).toBe(1)
 })
 
-it('goes on from where it was when it had to give up, and the same is offered again', SLOW, async () => {
+it('an abandoned fetch resumes when the same snapshot is offered again', SLOW, async () => {
   await using world = new ShelfWorld('given up')
   await world.filled(3, 60_000)
   const warnings: string[] = []
@@ -114,12 +114,12 @@ it('refuses what a source has forged, and takes it from another', SLOW, async ()
   for (const node of world.nodes) if (node !== world.leader) node.shelf.forged = 11_111
   const node = await world.node({}, { logger: loggerOf(warnings) })
   await world.until(() => node.shelf.size > 0, 'it has come')
-  expect(warnings.filter((text) => text.includes('does not verify')).length).toBeGreaterThan(0)
+  expect(warnings.filter((text) => text.includes('does not match its hash')).length).toBeGreaterThan(0)
   for (const { shelf } of world.nodes) shelf.forged = undefined
   await world.same()
 })
 
-it('a value that is large comes in pieces, and the same way', SLOW, async () => {
+it('a large single-value state is also transferred in chunks', SLOW, async () => {
   await using world = new ShelfWorld('large')
   await world.filled(3, 100)
   const text = 'x'.repeat(1_000_000)
@@ -130,12 +130,12 @@ it('a value that is large comes in pieces, and the same way', SLOW, async () => 
   expect(node.shelf.pages[0]?.[3]).toBe(`${text} 3`)
 })
 
-/** With a disk of its own, whose calls take time. */
+/** Returns a store on its own simulated disk, whose calls take time. */
 function diskOf(world: ShelfWorld, name: string): LogStore {
   return fileLog('/log', { disk: world.sim.disk(name).mount({ clock: world.sim.clock, latency: { min: 0, max: 4 } }) })
 }
 
-it('the same root everywhere: by applying, by installing, from a disk', SLOW, async () => {
+it('members compute the same root after applying, installing or restoring from disk', SLOW, async () => {
   await using world = new ShelfWorld('roots')
   const stores = [0, 1, 2].map((i) => diskOf(world, `disk ${i}`))
   await world.filled(3, 30_000, (i) => ({ storage: stores[i]! }))
@@ -187,18 +187,18 @@ it('a large state is taken less often', SLOW, async () => {
   const write = async (count: number): Promise<void> => {
     for (let i = 0; i < count; i++) {
       await world.run(world.nodes[0]!.group.execute({ from: i, count: 1, text: 'again' }))
-      await world.run(world.pass(20)) // for ticks, and to hash it
+      await world.run(world.pass(20)) // time to tick and to hash the snapshot
       if (store.snapshot !== undefined) taken.add(store.snapshot.at.index)
     }
   }
-  // Due after 8 entries, and, with 44 chunks, after 8 × 44 / 4.
+  // A snapshot is due after 8 entries, or after 8 × 44 / 4 entries if it has 44 chunks.
   await write(80)
   expect(taken.size).toBe(1)
   await write(40)
   expect(taken.size).toBe(2)
 })
 
-it('who takes long gets one snapshot, and the log behind it', SLOW, async () => {
+it('a slow member needs only one snapshot, followed by the log', SLOW, async () => {
   await using world = new ShelfWorld('one is enough', { retention: { entries: 8 } })
   await world.filled(3, 60_000)
   for (let i = 0; i < 20; i++) await world.run(world.nodes[0]!.group.execute({ from: i, count: 1, text: 'before' }))
@@ -206,7 +206,7 @@ it('who takes long gets one snapshot, and the log behind it', SLOW, async () => 
   let items = 0
   node.shelf.onItem = () => items++
   await world.until(() => items > 0, 'it has begun')
-  // Several snapshots are settled meanwhile, and the tail behind each is shorter than what it lacks.
+  // Several snapshots are confirmed meanwhile, and each retains fewer entries than the new node lacks.
   for (let i = 0; i < 45; i++) {
     await world.run(world.nodes[0]!.group.execute({ from: i, count: 1, text: `meanwhile ${i}` }))
     await world.run(world.pass(10))

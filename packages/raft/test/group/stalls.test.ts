@@ -8,7 +8,7 @@ import { Shelf } from './support/shelf.ts'
 
 const ITEMS = 200_000
 
-/** What each turn that long work gets costs this thread, ms: a machine that is busy with something else does not count. */
+/** Measures the CPU time of each step of background work, so that other load on the machine does not count. */
 class MeteredTurns extends BackgroundQueue {
   readonly costs: number[] = []
 
@@ -21,7 +21,10 @@ class MeteredTurns extends BackgroundQueue {
     })
   }
 
-  /** How many there were so far, and the shares of what all have cost: of the one that 95 of 100 are below, and of the largest. They begin anew. */
+  /**
+   * Returns the number of steps, and the shares of the total time that the 95th percentile and the longest step took.
+   * Resets the measurements.
+   */
   shares(): { readonly count: number; readonly usual: number; readonly largest: number } {
     const sorted = this.costs.splice(0).sort((a, b) => a - b)
     const all = sorted.reduce((sum, cost) => sum + cost, 0)
@@ -33,7 +36,10 @@ class MeteredTurns extends BackgroundQueue {
   }
 }
 
-/** A hundred chunks are a hundredth each. How long that takes is the machine's matter, and the garbage collector may take one of them. */
+/**
+ * Checks that each of a hundred chunks takes about a hundredth of the time. Absolute times depend on the machine, and
+ * garbage collection may prolong one step.
+ */
 function expectSmall({ count, usual, largest }: ReturnType<MeteredTurns['shares']>): void {
   expect(count).toBeGreaterThanOrEqual(ITEMS / 2_000)
   if (!CHECKS_LATENCY) return

@@ -21,7 +21,7 @@ function machine() {
   }
 }
 
-/** Three durable voters, an observer, and a node that is not in their group. */
+/** Sets up three durable voters, an observer, and a node that is not in their group. */
 async function scene(seed: string, options = {}) {
   const cluster = await simGroup({ seed, key, machine, storage: 'durable', members: 0, ...options })
   for (const preference of ['normal', 'normal', 'normal', 'observer'] as const)
@@ -59,7 +59,7 @@ it('a group that waits for lost disks continues after recover, with what the sur
   expect(await s.cluster.run(s.follower.group.execute(1))).toMatchObject({ reply: 8 })
 })
 
-it('each refusal has its code, and changes nothing', async () => {
+it('each refusal has its own error code, and changes nothing', async () => {
   await using s = await scene('refusals')
   const { term } = s.leader.group
   await expect(s.steer({ key: groupKey('guessed') })).rejects.toMatchObject({ code: 'ERR_NOT_ALLOWED' })

@@ -23,7 +23,7 @@ it('a member announces its version on each bond, and takes any announcement', as
   await world.run(nodes[0]!.group.execute('one'))
 })
 
-/** As a later version would have encoded it. */
+/** An entry as a later version might encode it. */
 const later = { kind: 'no-op', encoded: Uint8Array.of(77, 1, 2, 3) } as EntryData
 
 it('a member that is too old for its group says so and stops; the others go on', async () => {

@@ -8,7 +8,7 @@ import { Cluster } from '../../src/testing/sim-group/cluster.ts'
 import type { SimGroup, SimMember, SimStorage } from '../../src/testing/sim-group/types.ts'
 import type { Group, GroupEvent, Groups, JoinOptions, StateMachine } from '../../src/types.ts'
 
-/** Keeps everything it was told, and where that stood. */
+/** A machine that records every command with its position in the log. */
 export class Journal implements StateMachine<string, 'all' | 'size', readonly string[] | number, number, readonly string[]> {
   readonly name = 'journal'
   lines: string[] = []
@@ -30,7 +30,7 @@ export class Journal implements StateMachine<string, 'all' | 'size', readonly st
 
 export type JournalGroup = Group<string, 'all' | 'size', readonly string[] | number, number>
 
-/** A member of a group of journals; what is here is of its newest life. */
+/** A member of a group of journals. Its properties refer to its latest run. */
 export class Node {
   readonly member: SimMember<Journal>
 
@@ -56,13 +56,13 @@ export class Node {
   get group(): JournalGroup {
     return this.member.group
   }
-  /** Everything that its group has told since it was joined. */
+  /** All events of the node's group since it joined. */
   get told(): readonly GroupEvent[] {
     return this.member.events
   }
 }
 
-/** How a promise ended: `done`, or the code of its error. */
+/** Returns `done` if a promise resolves, or the code of its error. */
 export async function outcome(what: Promise<unknown>): Promise<string> {
   return what.then(
     () => 'done',
@@ -70,13 +70,13 @@ export async function outcome(what: Promise<unknown>): Promise<string> {
   )
 }
 
-/** A simulated group of journals, each node with options of its own. */
+/** A simulated group of journals, in which each node has its own options. */
 export class GroupWorld implements AsyncDisposable {
-  /** Those that have not been killed, in the order in which they were started. */
+  /** The nodes that have not been killed, in the order in which they were started. */
   readonly nodes: Node[] = []
-  /** For nodes to come. */
+  /** Discovery options for nodes that are added later. */
   discovery: DiscoveryOptions = {}
-  /** Commands that were handed over because their history has lost. */
+  /** Commands that `superseded` events have reported. */
   readonly superseded: Set<string> = new Set()
   readonly #group: SimGroup<Journal>
 
@@ -92,14 +92,14 @@ export class GroupWorld implements AsyncDisposable {
     return this.#started(new Node(await this.#group.add({ ...options, storage: storageOf(storage), endpoint, discovery: this.discovery })))
   }
 
-  /** So many nodes, and a leader that all of them know. */
+  /** Starts `count` nodes, and waits until all of them know a leader. */
   async cluster(count: number, options: Partial<JoinOptions> = {}): Promise<Node[]> {
     for (let i = 0; i < count; i++) await this.node(options)
     await this.ledBySame(this.nodes)
     return this.nodes
   }
 
-  /** Killed: no goodbye. */
+  /** Kills a node without a graceful departure. */
   crash(node: Node): void {
     this.#group.crash(node.member)
     this.#forget(node)
@@ -115,30 +115,33 @@ export class GroupWorld implements AsyncDisposable {
     return this.#group.run(what)
   }
 
-  /** All of them agree on a leader among them. */
+  /** Waits until all of `nodes` follow one of them, and returns that leader. */
   async ledBySame(nodes: readonly Node[]): Promise<Node> {
     return this.#nodeOf(await this.#group.leader(nodes.map(({ member }) => member)))
   }
 
-  /** Waits until it holds. */
+  /** Advances time until `holds` returns true. */
   until(holds: () => boolean, what: string, ms = 60_000): Promise<void> {
     return this.#group.until(holds, what, ms)
   }
 
-  /** A cluster in which everyone who may have a vote has one. */
+  /** Starts `count` nodes, and waits until all eligible ones are voters. */
   async voters(count: number, options: Partial<JoinOptions> = {}): Promise<Node[]> {
     const nodes = await this.cluster(count, options)
     await this.settled(nodes)
     return [...nodes]
   }
 
-  /** Everyone follows one leader, all votes are given, and all have applied all that is committed. Answers the leader. */
+  /**
+   * Waits until `nodes` follow one leader, the voters are complete, and all committed entries are applied. Returns the
+   * leader.
+   */
   async settled(nodes: readonly Node[], voters?: number): Promise<Node> {
     const members = nodes.map(({ member }) => member)
     return this.#nodeOf(await this.#group.settled(members, voters === undefined ? {} : { voters }))
   }
 
-  /** The settled state of all of them, which is the same to the byte. */
+  /** Waits until `nodes` have settled with identical states, and returns that state. */
   async sameState(nodes: readonly Node[], voters?: number): Promise<readonly string[]> {
     const members = nodes.map(({ member }) => member)
     return (await this.#group.converged(members, voters === undefined ? {} : { voters })).machine.lines

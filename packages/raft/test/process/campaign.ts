@@ -1,7 +1,8 @@
 /**
- * The long run: kills members of a durable group, `--kills` times one, two or three at once, then as often the leader alone; then, in as
- * many rounds, a server with a disk and a client in memory (`restarts`). Prints a table row for each, with the median and
- * the longest time to go on. Exit code 1: something was lost, applied twice, or did not go on.
+ * The long campaign of process kills. It kills one, two or three members of a durable group at once, `--kills` times.
+ * It then kills only the leader as often, and then runs as many rounds with a durable server and an in-memory client
+ * (`restarts`). For each phase it prints a table row with the median and the longest time until
+ * the group continued. Exit code 1 means that a command was lost or applied twice, or that the group did not continue.
  *
  * `node --conditions=@mosaik/source packages/raft/test/process/campaign.ts [--kills 200] [--seed 1] [--transport tls|quic] [--victims any|leader|restarts] [--verbose]`
  */

@@ -4,7 +4,7 @@ import { assertHeld } from './held.ts'
 import { ProcessGroup } from './processes.ts'
 import type { MemberProcess } from './processes.ts'
 
-// Each process loads all sources, and a machine may be busy.
+// The timeouts are long because each process loads all sources, and the machine may be busy.
 vi.setConfig({ testTimeout: 120_000 * TIME_FACTOR, hookTimeout: 60_000 * TIME_FACTOR })
 
 it('the leader is killed right after execute has returned; then all at once, in the midst of writing, and started again', async () => {

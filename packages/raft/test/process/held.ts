@@ -1,12 +1,12 @@
 import { createHash } from 'node:crypto'
 import type { Fate } from './processes.ts'
 
-/** What nothing must be said of, because nothing was sent. */
+/** The outcome of a command that was never sent, and so must not be in any state. */
 const NEVER_SENT: Fate = 'ERR_OFFLINE'
 
 /**
- * Throws unless all states are the same, and what they hold is each command that was acknowledged, once, some of those whose fate
- * is unknown, at most once, and nothing else.
+ * Throws unless all states are equal and hold every acknowledged command exactly once, commands with an unknown outcome
+ * at most once, and no other commands.
  */
 export function assertHeld(states: readonly (readonly string[])[], fates: ReadonlyMap<string, Fate>): void {
   const [lines = []] = states

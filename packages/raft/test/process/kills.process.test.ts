@@ -5,7 +5,7 @@ import { playKills } from './kills.ts'
 
 const SHORT = { downtime: 300, between: 100, patience: 60_000 * TIME_FACTOR, retention: 64 } as const
 
-// The long form is `pnpm campaign`.
+// `pnpm campaign` runs the long version of this test.
 it.each([
   ['any', 'quic', 3],
   ['leader', 'tls', 3],

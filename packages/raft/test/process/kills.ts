@@ -5,59 +5,59 @@ import { ProcessGroup } from './processes.ts'
 import type { Fate, MemberProcess } from './processes.ts'
 
 const MEMBERS = 3
-/** Commands that each member has under way. */
+/** Number of commands that each member keeps in flight. */
 const WRITERS = 6
-/** Acknowledgements of commands given after a kill that count as progress. */
+/** Number of commands, issued after a kill, that must be acknowledged to count as progress. */
 const FRESH = 5
-/** A call ends after this. */
+/** Timeout of each call. */
 const CALL = '10s'
-/** Progress that takes longer than this is told with what the members said, ms. */
+/** If progress takes longer than this many ms, the members' output is printed. */
 const SLOW = 5_000
 
 export interface KillsOptions {
-  /** Chooses victims and waits. The processes run as they like. */
+  /** Seed for choosing victims and delays. The timing of the processes is not deterministic. */
   readonly seed: string
-  /** Address that members listen at. */
+  /** Address on which the members listen. */
   readonly listen: string
-  /** Times that one, two or three members are killed at once. */
+  /** Number of rounds in which one, two or three members are killed at once. */
   readonly kills: number
-  /** `any`: one, two or all three, and some are stopped for a while; `leader`: always the leader alone. */
+  /** `any` kills one, two or all three members and pauses some for a while. `leader` kills only the leader. */
   readonly victims: 'any' | 'leader'
-  /** Longest wait of a dead member before it is started again, ms. */
+  /** Maximum delay before a killed member is restarted, ms. */
   readonly downtime: number
   /** Longest wait between progress and the next kill, ms. */
   readonly between: number
   /** Longest wait for progress, ms. */
   readonly patience: number
-  /** Entries kept behind a snapshot. */
+  /** Number of entries retained before a snapshot. */
   readonly retention: number
   readonly onKill?: (line: string) => void
 }
 
 export interface KillsResult {
   readonly kills: number
-  /** Processes killed: each kill is of one to three. */
+  /** Number of processes killed, one to three per round. */
   readonly processes: number
   readonly allAtOnce: number
   readonly stops: number
   readonly acknowledged: number
   readonly unknown: number
-  /** Refused before anything was sent. */
+  /** Number of commands that were refused before anything was sent. */
   readonly refused: number
-  /** From the kill of the leader alone, with the others running, to the first acknowledgement of a later command: ms, sorted. */
+  /** Times from killing only the leader to the first acknowledgement of a later command, in ms and sorted. */
   readonly failovers: readonly number[]
-  /** The same, of the kills that left no majority running: with the wait before the restart. */
+  /** The same times for kills that left no majority running. They include the delay before the restart. */
   readonly outages: readonly number[]
   readonly seconds: number
 }
 
-/** A durable group of three processes under load, whose members are killed; throws when it is not as it must be. */
+/** Runs a durable group of three processes under load and kills its members. Throws if a guarantee is violated. */
 export async function playKills(options: KillsOptions): Promise<KillsResult> {
-  // Nobody founds a history alone, which would then be superseded.
-  // All must find each other before two of them found: two histories would be none that a kill has made. On a busy machine 300 ms are few.
+  // Keep members from bootstrapping separate lineages, which no kill would have caused. So no member may start alone,
+  // and all must find each other before two of them start; on a busy machine the default 300 ms is too short for that.
   const consensus = { preset: 'fast', minMembers: 2, bootstrapDelay: '3s' } as const
   await using group = new ProcessGroup({ listen: options.listen, retention: options.retention, timeout: CALL, consensus })
-  return await new Run(group, options).play() // the group is there until then
+  return await new Run(group, options).play() // awaited here, so that the group is not disposed of earlier
 }
 
 class Run {
@@ -71,7 +71,7 @@ class Run {
   readonly #since = performance.now()
   readonly #failovers: number[] = []
   readonly #outages: number[] = []
-  /** Told of each acknowledgement: when its command had been given. */
+  /** Called for each acknowledgement, with the time at which its command was issued. */
   #onAck: (givenAt: number) => void = () => {}
   #isOver = false
   #kills = 0
@@ -84,7 +84,7 @@ class Run {
     this.#group = group
     this.#options = options
     this.#below = (end) => Math.floor(prng.float() * end)
-    this.#failure.promise.catch(() => {}) // whoever waits meanwhile is told
+    this.#failure.promise.catch(() => {}) // current waiters receive the error
   }
 
   async play(): Promise<KillsResult> {
@@ -104,7 +104,7 @@ class Run {
     return this.#result()
   }
 
-  /** Everyone has everything: compares. */
+  /** Waits until all members have caught up, and compares their states. */
   async #settle(): Promise<void> {
     const [first] = this.#group.members as [MemberProcess]
     const end = await this.#within(first.execute('the end'), 'the last command')
@@ -137,7 +137,7 @@ class Run {
     }
   }
 
-  /** One, two or all three of those that run; now and then those that have only just been started. */
+  /** Picks one, two or all three running members, sometimes including those that have only just started. */
   #some(): MemberProcess[] {
     const running = this.#group.members.filter((member) => !member.isOver)
     const count = 1 + this.#below(MEMBERS)
@@ -146,7 +146,7 @@ class Run {
     return victims
   }
 
-  /** Of those that run, as they know it, the one in the highest term. */
+  /** Returns the leader with the highest term that the running members know. */
   async #leader(): Promise<MemberProcess> {
     const find = async (): Promise<MemberProcess> => {
       for (; ; await pass(20)) {
@@ -156,7 +156,7 @@ class Run {
           .toSorted((a, b) => b.term - a.term)
           .at(0)
         const leader = running.find(({ id }) => id !== undefined && id === newest?.id)
-        // With fewer voters its death is not a matter of an election, but of its restart.
+        // With fewer voters, the group would wait for the leader's restart instead of electing another one.
         const isWhole = running.every(({ voters, leader: followed }) => voters === MEMBERS && followed?.id === leader?.id)
         if (leader !== undefined && running.length === MEMBERS && isWhole) return leader
       }
@@ -190,7 +190,7 @@ class Run {
     if (took > SLOW) this.#options.onKill?.(`since ${Math.round(at)}:\n${this.#stories()}`)
   }
 
-  /** Longer than elections and dead bonds take. */
+  /** Pauses one member for longer than an election and a bond timeout take. */
   async #stopOne(): Promise<void> {
     const running = this.#group.members.filter((member) => !member.isOver && !this.#stopped.has(member))
     const member = running[this.#below(running.length)]
@@ -208,7 +208,9 @@ class Run {
     await this.#within(progress, 'progress')
   }
 
-  /** When the first of some commands that were given after `at` was acknowledged; resolves once there are enough. */
+  /**
+   * Waits until enough commands issued after `at` are acknowledged, and returns the time of the first acknowledgement.
+   */
   #progress(at: number): Promise<number> {
     const { promise, resolve } = Promise.withResolvers<number>()
     let firstAt = 0
@@ -225,11 +227,11 @@ class Run {
     await pass(after)
     const member = this.#group.spawn(i)
     this.#watch(member)
-    // Killed before it could say so, it is started again by whoever has killed it.
+    // If the member is killed before it reports its start, the code that killed it restarts it.
     await Promise.race([member.started().catch(() => undefined), member.over])
   }
 
-  /** A member that ends by itself, or whose group does, ends the run. */
+  /** Fails the run if a member exits by itself or its group fails. */
   #watch(member: MemberProcess): void {
     void member.over.then((how) => {
       if (how !== undefined) this.#failure.reject(this.#wrong(`a member has ended by itself: ${how}`))
@@ -238,7 +240,7 @@ class Run {
       .that(({ ended, surprise }) => ended !== undefined || surprise !== undefined)
       .then(
         (told) => this.#failure.reject(this.#wrong(`a member says ${JSON.stringify(told)}`)),
-        () => {}, // killed, which is what this is about
+        () => {}, // killed on purpose
       )
   }
 
@@ -252,7 +254,7 @@ class Run {
     const timeout = pass(this.#options.patience, undefined, { signal: patience.signal }).then(() => {
       throw this.#wrong(`waited ${this.#options.patience} ms for ${what}`)
     })
-    timeout.catch(() => {}) // it was in time
+    timeout.catch(() => {}) // the work finished in time
     try {
       return await Promise.race([work, timeout, this.#failure.promise])
     } finally {

@@ -1,6 +1,6 @@
 /**
- * A member with its log in a directory. Prints what happens, one JSON value a line; each line that it reads is executed as a
- * command, `?` asks for the state. Its one argument is a `MemberArguments`.
+ * A member process with its log in a directory. It prints events as one JSON value per line, and executes each input
+ * line as a command; the line `?` requests its state. Its only argument is a `MemberArguments`.
  */
 import { createInterface } from 'node:readline'
 import type { CollectionGroup } from '@mosaik/collections'
@@ -42,7 +42,7 @@ const own = {
 interface Lines {
   readonly group: CollectionGroup
   write(line: string): Promise<unknown>
-  /** Sees everything that was acknowledged before. */
+  /** Returns the state, including every write that was acknowledged before the call. */
   read(): Promise<readonly string[]>
 }
 
@@ -63,7 +63,7 @@ function openJournal(): Lines {
 }
 
 async function openVec(): Promise<Lines> {
-  const collections = commit === undefined ? await import('@mosaik/collections') : (program as Release) // most tests need not load it
+  const collections = commit === undefined ? await import('@mosaik/collections') : (program as Release) // loaded lazily, since most tests do not need it
   const vec = collections
     .createCollections(groups)
     .writer(collections.defineVec<string>('journal', undefined, { consensus: consensus ?? 'fast' }), own)
@@ -92,7 +92,7 @@ async function follow(): Promise<void> {
     if (event.type === 'superseded' || event.type === 'diverged') say({ surprise: event.type })
   }
 }
-void tell().catch(() => {}) // `ended` has said why
+void tell().catch(() => {}) // the `ended` line has reported the error
 void look().catch(() => {})
 void follow()
 
@@ -109,4 +109,4 @@ for await (const line of createInterface({ input: process.stdin })) {
     )
   }
 }
-process.exit() // whoever has started it is gone
+process.exit() // the parent process is gone

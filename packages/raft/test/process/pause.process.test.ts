@@ -4,7 +4,7 @@ import { ProcessGroup } from './processes.ts'
 import type { MemberProcess } from './processes.ts'
 
 it('a follower is stopped for ten seconds and goes on: the same leader, nothing lost', async () => {
-  // A busy machine must not pass for a dead leader.
+  // A long election timeout, so that a busy machine is not mistaken for a dead leader.
   await using group = new ProcessGroup({ consensus: { electionTimeout: '3s' } })
   const members = await group.start(3)
   const leader = await group.leaderOf(members)
@@ -14,7 +14,7 @@ it('a follower is stopped for ten seconds and goes on: the same leader, nothing 
   try {
     for (let i = 0; i < 10; i++) {
       expect(await leader.execute(`line ${i}`)).toBe('done')
-      await pass(1_000) // the time itself is what is tested
+      await pass(1_000) // a real delay, since the pause is what this test is about
     }
   } finally {
     sleeper.child.kill('SIGCONT')

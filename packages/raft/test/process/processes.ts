@@ -12,30 +12,30 @@ import type { ConsensusOptions } from '../../src/group-id.ts'
 
 const REMEMBERED = 40
 
-/** What a member process is told when it starts. */
+/** The start-up arguments of a member process. */
 export interface MemberArguments {
   readonly network: string
   readonly directory: string
   readonly listen: string
   readonly bootstrap: readonly string[]
-  /** Entries kept behind a snapshot. */
+  /** Number of entries retained before a snapshot. */
   readonly retention?: number
-  /** Of every call. */
+  /** Timeout of each call. */
   readonly timeout: Duration
   /** Default `fast`. */
   readonly consensus?: ConsensusOptions
-  /** Keeps nothing in the directory. */
+  /** Uses an in-memory log instead of the directory. */
   readonly inMemory?: boolean
   readonly isObserver?: boolean
-  /** What was written in a history that gives way is written again in the other. */
+  /** Resubmits the commands of a superseded lineage. */
   readonly resubmit?: boolean
   /** Keeps its lines in a Vec instead of a raw group. */
   readonly isCollection?: boolean
-  /** Commit of the release that it runs. Default: the sources. */
+  /** Commit of the release that the member runs. Default: the current sources. */
   readonly release?: string
 }
 
-/** What a member prints. */
+/** One line of a member's output. */
 export interface Told {
   readonly started?: string
   readonly address?: string
@@ -49,25 +49,25 @@ export interface Told {
   readonly code?: string
   readonly message?: string
   readonly lines?: readonly string[] | null
-  /** The group has ended on this node. */
+  /** The error with which the group has failed on this node. */
   readonly ended?: string
-  /** What must not happen where nothing but processes dies. */
+  /** An event that must not occur when the only faults are killed processes. */
   readonly surprise?: string
-  /** When it was heard, ms. */
+  /** Time at which the line was received, ms. */
   readonly at?: number
 }
 
-/** What became of a command: `done`, the code of its error, or `gone` when the member ended before it said so. */
+/** The outcome of a command: `done`, the code of its error, or `gone` if the member exited before reporting it. */
 export type Fate = string
 
 /** A member in a process of its own. */
 export class MemberProcess {
   readonly child: ChildProcess
-  /** All but the fates of commands. */
+  /** All output lines except the outcomes of commands. */
   readonly told: Told[] = []
-  /** The end of its standard error. */
+  /** The last lines of the process's standard error. */
   readonly complaints: string[] = []
-  /** Resolves with undefined when it was killed from here, otherwise with how it ended. */
+  /** Resolves with undefined if this test killed the process, and otherwise with a description of its exit. */
   readonly over: Promise<string | undefined>
   readonly #waiting = new Map<string, (fate: Fate) => void>()
   #wake = Promise.withResolvers<void>()
@@ -95,7 +95,7 @@ export class MemberProcess {
     return this.#isOver || this.#isKilled
   }
 
-  /** The first, from this position of what it has told, that satisfies. */
+  /** Waits for the first output line, from position `from` on, that satisfies `holds`. */
   async that(holds: (told: Told) => boolean, from = 0): Promise<Told> {
     for (;;) {
       const found = this.told.slice(from).find(holds)
@@ -121,20 +121,20 @@ export class MemberProcess {
     })
   }
 
-  /** Sees everything that was acknowledged before. */
+  /** Returns the state, including every write that was acknowledged before the call. */
   async state(): Promise<Told> {
     const from = this.told.length
     this.child.stdin?.write('?\n')
     return this.that(({ lines }) => lines !== undefined, from)
   }
 
-  /** What it has said last of its leader. */
+  /** The leader that the member last reported. */
   get leader(): { readonly id: string; readonly term: number } | undefined {
     const last = this.told.findLast(({ leader }) => leader !== undefined)
     return typeof last?.leader === 'string' ? { id: last.leader, term: last.term ?? 0 } : undefined
   }
 
-  /** How many it has said that there are. */
+  /** The number of voters that the member last reported. */
   get voters(): number {
     return this.told.findLast(({ voters }) => voters !== undefined)?.voters ?? 0
   }
@@ -143,14 +143,14 @@ export class MemberProcess {
     return this.told.find(({ started }) => started !== undefined)?.started
   }
 
-  /** At once; resolves when all that it said before has been read. */
+  /** Kills the process immediately. Resolves when all its output has been read. */
   async kill(): Promise<void> {
     if (!this.#isOver) this.#isKilled = true
     this.child.kill('SIGKILL')
     await this.over
   }
 
-  /** For whoever wants to know why it is not as it should be. */
+  /** Returns the member's output, for diagnosing a failure. */
   story(): string {
     const told = this.told.slice(-REMEMBERED).map((each) => JSON.stringify(each).slice(0, 200))
     return [...told, ...this.complaints].map((line) => `    ${line}`).join('\n')
@@ -158,7 +158,7 @@ export class MemberProcess {
 
   #hear(line: string): void {
     const told = parse(line)
-    if (told === undefined) return // cut by the kill
+    if (told === undefined) return // the kill truncated this line
     if (told.done !== undefined) this.#waiting.get(told.done)?.('done')
     else if (told.failed !== undefined) this.#waiting.get(told.failed)?.(told.code ?? 'failed')
     else this.told.push({ at: Math.round(performance.now()), ...told })
@@ -179,17 +179,17 @@ function parse(line: string): Told | undefined {
   }
 }
 
-/** What makes members of a group differ. */
+/** The arguments that may differ between the members of a group. */
 type Character = Pick<MemberArguments, 'inMemory' | 'isObserver' | 'isCollection' | 'release'>
 
 interface Home {
   readonly directory: string
   character: Character
-  /** The same at every start, so that others find it again. */
+  /** The member's address. It stays the same across restarts, so that other members find it again. */
   address: string | undefined
 }
 
-/** Members on loopback, each with a directory; ends what it has started. */
+/** Runs member processes on loopback, each with its own directory. Disposing of it kills them. */
 export class ProcessGroup implements AsyncDisposable {
   readonly members: MemberProcess[] = []
   readonly #common: Pick<MemberArguments, 'network' | 'listen' | 'retention' | 'timeout' | 'consensus' | 'resubmit'>
@@ -200,7 +200,7 @@ export class ProcessGroup implements AsyncDisposable {
     this.#common = { network: randomId(), listen: '/ip4/127.0.0.1/udp/0/quic-v1', timeout: '60s', ...options }
   }
 
-  /** They have elected a leader, and all have a vote. */
+  /** Starts `count` members, and waits until they have a leader and all are voters. */
   async start(count: number): Promise<readonly MemberProcess[]> {
     for (let i = 0; i < count; i++) await this.add()
     await Promise.all(this.members.map((member) => member.that(({ voters }) => voters === count)))
@@ -214,7 +214,7 @@ export class ProcessGroup implements AsyncDisposable {
     return this.launch(i)
   }
 
-  /** The first time, or again where it has been, with another character if one is given. */
+  /** Starts or restarts member `i`, with different arguments if `character` is given. */
   async launch(i: number, character?: Character): Promise<MemberProcess> {
     if (character !== undefined) (this.#homes[i] as Home).character = character
     const member = this.spawn(i)
@@ -222,7 +222,7 @@ export class ProcessGroup implements AsyncDisposable {
     return member
   }
 
-  /** The same, and does not wait until it has started. */
+  /** Like `launch`, but does not wait until the member has started. */
   spawn(i: number): MemberProcess {
     const home = this.#homes[i] as Home
     const bootstrap = this.#homes.flatMap(({ address }, at) => (at === i || address === undefined ? [] : [address]))
@@ -232,7 +232,7 @@ export class ProcessGroup implements AsyncDisposable {
     return member
   }
 
-  /** The leader as everyone of these has last heard. */
+  /** Returns the leader that all of these members last reported. */
   async leaderOf(members: readonly MemberProcess[]): Promise<MemberProcess> {
     const ids = await Promise.all(members.map(async (member) => (await member.started()).id))
     for (;;) {

@@ -2,13 +2,13 @@ import { expect, it } from 'vitest'
 import { latencyBound, TIME_FACTOR } from '../../../../tools/test/time.ts'
 import { ProcessGroup } from './processes.ts'
 
-/** The recovery timeout of the fast preset, an election, and a process that has to start. */
+/** Time for the fast preset's recovery timeout, an election and the start of a process. */
 const BACK_MS = 15_000
 
 it(
   'the only writer is killed and comes back with nothing, while two readers live: it has what they have, and goes on',
   async () => {
-    // It must find the readers before it gives up on finding anybody, on a machine that does much else, too: 300 ms would be few.
+    // The writer must find the readers before it bootstraps alone. On a busy machine the default 300 ms is too short.
     await using group = new ProcessGroup({ consensus: { preset: 'fast', bootstrapDelay: '3s' } })
     const writer = await group.add({ inMemory: true })
     const readers = [await group.add({ inMemory: true, isObserver: true }), await group.add({ inMemory: true, isObserver: true })]

@@ -3,7 +3,7 @@ import { TIME_FACTOR } from '../../../../tools/test/time.ts'
 import { LOOPBACK } from '../../../../tools/test/transports.ts'
 import { playRestarts } from './restarts.ts'
 
-// The long form is `pnpm campaign`.
+// `pnpm campaign` runs the long version of this test.
 it(
   'a server with a disk and a client without one are killed and started in every order: both have all that was acknowledged',
   async () => {

@@ -8,7 +8,7 @@ const SERVER = 0
 const CLIENT = 1
 type Step = readonly ['kill' | 'start', ...(typeof SERVER | typeof CLIENT)[]]
 
-/** From two that run to two that run, in every order. */
+/** Every order of kills and starts that begins and ends with both members running. */
 const ORDERS: readonly (readonly Step[])[] = [
   [['kill', SERVER], ['start', SERVER]],
   [['kill', CLIENT], ['start', CLIENT]],
@@ -18,20 +18,20 @@ const ORDERS: readonly (readonly Step[])[] = [
   [['kill', CLIENT], ['kill', SERVER], ['start', CLIENT], ['start', SERVER]],
   [['kill', SERVER, CLIENT], ['start', SERVER, CLIENT]],
 ] // prettier-ignore
-/** Lines that each running member is given after each step. */
+/** Number of lines that each running member writes after each step. */
 const LINES = 3
-/** A call ends after this: it may have to wait for the server to come back. */
+/** Timeout of each call. A call may have to wait for the server to restart. */
 const CALL = '30s'
 
 export interface RestartsOptions {
-  /** Chooses orders and waits. The processes run as they like. */
+  /** Seed for choosing orders and delays. The timing of the processes is not deterministic. */
   readonly seed: string
-  /** Address that members listen at. */
+  /** Address on which the members listen. */
   readonly listen: string
   readonly rounds: number
   /** Longest wait between two steps, ms. */
   readonly between: number
-  /** Longest that both may take, after the last start, until they hold the same and everything, ms. */
+  /** Maximum time from the last start until both members hold all lines, ms. */
   readonly patience: number
   readonly onRound?: (line: string) => void
 }
@@ -40,14 +40,17 @@ export interface RestartsResult {
   readonly rounds: number
   readonly acknowledged: number
   readonly unknown: number
-  /** Refused before anything was sent. */
+  /** Number of commands that were refused before anything was sent. */
   readonly refused: number
-  /** From the last start of a round until both held everything: ms, sorted. */
+  /** Times from the last start of a round until both members held all lines, in ms and sorted. */
   readonly times: readonly number[]
   readonly seconds: number
 }
 
-/** A server with a disk and a client in memory, killed and started again in every order, while both write; throws when anything is lost. */
+/**
+ * Kills and restarts a durable server and an in-memory client in every order while both write. Throws if a write is
+ * lost.
+ */
 export async function playRestarts(options: RestartsOptions): Promise<RestartsResult> {
   await using group = new ProcessGroup({ listen: options.listen, timeout: CALL, resubmit: true })
   await group.add()
@@ -107,7 +110,9 @@ class Run {
     }
   }
 
-  /** Both are in one history, and hold whatever was acknowledged, by whichever of them, in whichever history. */
+  /**
+   * Waits until both members are in one lineage and hold every write that either of them acknowledged in any lineage.
+   */
   async #settle(after: string): Promise<void> {
     const at = performance.now()
     const members = [this.#member(SERVER), this.#member(CLIENT)]
@@ -135,7 +140,7 @@ class Run {
     this.#options.onRound?.(`round ${this.#rounds}: ${after}; ${this.#fates.size} lines, all there after ${Math.round(took)} ms`)
   }
 
-  /** Whatever the server has, it has on its disk. */
+  /** Checks that the server can restore its whole state from its disk alone. */
   async #fromDiskAlone(): Promise<void> {
     await Promise.all([SERVER, CLIENT].map((i) => this.#member(i).kill()))
     const server = this.#group.spawn(SERVER)
@@ -156,8 +161,8 @@ class Run {
     const timeout = pass(this.#options.patience, undefined, { signal: patience.signal }).then(() => {
       throw this.#wrong(`not within ${this.#options.patience} ms: ${typeof what === 'string' ? what : what()}`)
     })
-    timeout.catch(() => {}) // it was in time
-    work.catch(() => {}) // too late to matter
+    timeout.catch(() => {}) // the work finished in time
+    work.catch(() => {}) // a failure after the timeout no longer matters
     try {
       return await Promise.race([work, timeout])
     } finally {

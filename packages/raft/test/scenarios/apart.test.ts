@@ -2,12 +2,12 @@ import { expect, it } from 'vitest'
 import { GroupWorld } from '../group/world.ts'
 import type { Node } from '../group/world.ts'
 
-/** Whom it has said last that it cannot reach. */
+/** Returns the peers in a node's latest `apart` event. */
 const apartFrom = ({ told }: Node): readonly string[] => told.flatMap((event) => (event.type === 'apart' ? [event.peers] : [])).at(-1) ?? []
 
-it('two histories that nobody can bring together say so, and merge when a way opens', async () => {
+it('two lineages that cannot connect emit apart, and merge when a route opens', async () => {
   await using world = new GroupWorld('apart')
-  // Somebody who is not in the group passes on what each side says of itself.
+  // A node outside the group relays the catalog entries of both sides.
   const messenger = await world.node()
   await world.run(messenger.group.close())
   const one = await world.node()
@@ -24,7 +24,7 @@ it('two histories that nobody can bring together say so, and merge when a way op
   await world.until(() => apartFrom(one).length + apartFrom(other).length === 0, 'nobody is apart any more')
 })
 
-it('a node that is gone is not taken for one that cannot be reached', async () => {
+it('a stopped node is not reported as apart', async () => {
   await using world = new GroupWorld('gone')
   const nodes = await world.voters(3)
   world.crash(nodes[2]!)
@@ -32,7 +32,7 @@ it('a node that is gone is not taken for one that cannot be reached', async () =
   expect(world.nodes.flatMap(({ told }) => told.filter(({ type }) => type === 'apart'))).toEqual([])
 })
 
-it('nor is one that has left the group and stays in the network', async () => {
+it('a node that has left the group but stays in the network is not reported as apart', async () => {
   await using world = new GroupWorld('left')
   const nodes = await world.voters(3)
   await world.run(nodes[2]!.group.close())

@@ -3,7 +3,7 @@ import { fileLog } from '../../src/storage/file-log.ts'
 import { GroupWorld } from '../group/world.ts'
 import type { Node } from '../group/world.ts'
 
-it('two of three disks come back from a backup: the third gives back what they have lost, and keeps its log', async () => {
+it('two of three disks are restored from a backup: the third member keeps its log and supplies the lost entries', async () => {
   await using world = new GroupWorld('backup')
   let disks = ['one', 'two', 'three'].map((name) => world.sim.disk(name))
   const options = (i: number) => ({ resubmit: true, storage: fileLog('/log', { disk: disks[i]!.mount({ clock: world.sim.clock }) }) })
@@ -32,7 +32,7 @@ it('two of three disks come back from a backup: the third gives back what they h
   expect(disks[0]!.paths().filter((path) => path.startsWith('/log/ended/')).length).toBeGreaterThan(0)
 })
 
-it('the only server comes back from a backup: a client gives back what it has seen', async () => {
+it('the only server is restored from a backup: a client supplies the entries that it has seen', async () => {
   await using world = new GroupWorld('backup of one')
   const disk = world.sim.disk('server')
   const options = (on: typeof disk) => ({ resubmit: true, storage: fileLog('/log', { disk: on.mount({ clock: world.sim.clock }) }) })

@@ -9,17 +9,17 @@ import { GroupWorld } from '../group/world.ts'
 import type { Node } from '../group/world.ts'
 
 const BATCH = 500
-/** Of 200 bytes each: the state has several parts. */
+/** A line of about 200 bytes, so that the state has several chunks. */
 const LINE = 'x'.repeat(190)
 
-/** Has so many entries committed, a batch at a time, and answers what the last index is. */
+/** Commits `entries` entries, one batch at a time, and returns the last index. */
 async function fill(world: GroupWorld, node: Node, entries: number): Promise<void> {
   for (let done = 0; done < entries; done += BATCH) {
     await world.run(Promise.all(Array.from({ length: BATCH }, (_, i) => node.group.execute(`${LINE} ${done + i}`))))
   }
 }
 
-describe('who comes late', () => {
+describe('a late joiner', () => {
   it('catches up by replay while the log is whole', async () => {
     await using world = new GroupWorld('replay')
     const nodes = await world.voters(2)
@@ -43,7 +43,7 @@ describe('who comes late', () => {
       const entries = DEFAULT_LIMITS.snapshotEntries + DEFAULT_LIMITS.tailEntries
       await fill(world, nodes[0]!, 16_500)
       await world.run(world.settled(nodes))
-      // Bounded: what a snapshot has is not kept twice.
+      // The log stays bounded: entries that a snapshot covers are pruned.
       for (const store of stores) {
         expect(store.snapshot?.at.index).toBeGreaterThan(0)
         expect(store.last.index - store.first + 1).toBeLessThanOrEqual(entries)
@@ -55,7 +55,7 @@ describe('who comes late', () => {
       expect(store.first).toBeGreaterThan(1)
       await world.run(late.group.execute('by the late'))
 
-      // On thin lines, so that sources die in the midst of it.
+      // The links are slow, so that sources die during the transfer.
       const leader = await world.run(world.settled(world.nodes))
       const another = await world.node()
       for (const { endpoint } of world.nodes)
@@ -66,7 +66,7 @@ describe('who comes late', () => {
       world.crash(source)
       await world.run(world.pass(1_000))
       expect(another.journal.lines).toEqual([])
-      // All others are gone for a while.
+      // Cut this node off from all others for a while.
       const heal = world.sim.partition(another.endpoint)
       await world.run(world.pass(3_000))
       heal()
@@ -99,7 +99,7 @@ describe('bounds', () => {
     expect(await traffic(50)).toBeLessThan(1.2 * one)
   })
 
-  it('one slow member holds up nobody, and gets there', async () => {
+  it('one slow member blocks no other, and catches up', async () => {
     await using world = new GroupWorld('slow peer')
     const nodes = await world.voters(3)
     const leader = await world.run(world.settled(nodes))

@@ -9,7 +9,7 @@ type Member = SimMember<Journal>
 const start = (seed: string, consensus: object = {}): Promise<World> =>
   simGroup({ machine: () => new Journal(), members: 0, seed, consensus })
 
-/** How long the member's next write takes, virtual ms. */
+/** Returns how long the member's next write takes, in virtual ms. */
 async function timeOf(cluster: World, member: Member, line: string): Promise<number> {
   const from = cluster.now
   await cluster.run(member.group.execute(line, { timeout: '1m' }))
@@ -48,7 +48,7 @@ describe('a program that writes once and ends, with default settings', () => {
     },
   )
 
-  it.each([1, 2, 3, 4, 5])('and leaves at once leaves what it has written with those who only read: seed %i', async (seed) => {
+  it.each([1, 2, 3, 4, 5])('and leaves at once hands its write to the readers: seed %i', async (seed) => {
     await using cluster = await start(`only readers ${seed}`)
     const reader = await cluster.add({ preference: 'observer' })
     await cluster.pass('10s')
@@ -58,7 +58,7 @@ describe('a program that writes once and ends, with default settings', () => {
     await cluster.until(() => reader.machine.lines.length === 1, 'the reader has what the script has written', '1s')
   })
 
-  it('and leaves after it has founded the group hands over to whoever has come meanwhile', async () => {
+  it('and leaves after bootstrapping hands over to a member that has joined meanwhile', async () => {
     await using cluster = await start('script founds')
     const script = await cluster.add()
     await cluster.run(script.group.execute('script', { timeout: '1m' }))
@@ -86,7 +86,7 @@ it('a server with a disk and its client: the server votes alone, and goes on wha
   expect(server.machine.lines).toEqual(['one', 'two'])
 })
 
-it('beside three members with a disk nobody in memory votes, also when those were first', async () => {
+it('beside three durable members no in-memory member votes, even one that joined first', async () => {
   await using cluster = await start('three disks', { preset: 'fast' })
   for (let i = 0; i < 3; i++) await cluster.add()
   await cluster.settled()
@@ -102,7 +102,7 @@ it('beside three members with a disk nobody in memory votes, also when those wer
   expect(leader.machine.lines).toEqual(['before', 'after'])
 })
 
-it('voters: durable: members in memory found nothing, never vote, and wait while the disks are away', async () => {
+it('with voters: durable, in-memory members never bootstrap or vote, and wait for the durable ones', async () => {
   await using cluster = await start('durable voters', { preset: 'fast', voters: 'durable' })
   const clients = [await cluster.add(), await cluster.add({ preference: { reluctant: 3 } })]
   expect(await cluster.run(outcome(clients[0]!.group.execute('nobody takes it', { timeout: '20s' })))).toBe('ERR_OFFLINE')

@@ -37,7 +37,7 @@ class Deployment extends Cluster<Journal> {
     return [leader, ...members.filter((member) => member !== leader)]
   }
 
-  /** Virtual ms that `work` takes. */
+  /** Returns how long `work` takes, in virtual ms. */
   async timed(work: Promise<unknown>): Promise<number> {
     const began = this.now
     await this.run(work)
@@ -118,7 +118,7 @@ describe('close()', () => {
     await world.start(1, { storage: 'memory' })
     const leaving = members.map(async (_, i) => {
       await world.pass(50 * i)
-      await world.leave(members[(absent + 1 + i) % 3] as Member) // the absent one is the last
+      await world.leave(members[(absent + 1 + i) % 3] as Member) // the absent member leaves last
     })
     expect(await world.timed(Promise.all(leaving))).toBeLessThan(500)
     const resumed = members.toSpliced(absent, 1)
@@ -243,7 +243,7 @@ describe('a newcomer', () => {
   })
 })
 
-/** A disk, or a file of it, whose calls wait for `gate()`. */
+/** Wraps a disk or file so that its calls wait for `gate()`. */
 function gated<T extends object>(inner: T, gate: () => Promise<void> | undefined): T {
   return new Proxy(inner, {
     get(target, name) {

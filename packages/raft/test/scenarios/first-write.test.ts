@@ -7,7 +7,7 @@ import { Journal } from '../group/world.ts'
 
 const BOOTSTRAP_MS = 3_000
 
-/** Members in the default timing. */
+/** Creates a group with the default timing. */
 const world = (seed: string): Promise<SimGroup<Journal>> => simGroup({ machine: () => new Journal(), members: 0, seed, consensus: {} })
 
 describe('the first write of a group', () => {
@@ -51,7 +51,7 @@ describe('the first write of a group', () => {
     }
   })
 
-  it('founds one history, also where all join at once in a network that has been up for a while', async () => {
+  it('bootstraps one lineage, even if all members join at once in an established network', async () => {
     let forks = 0
     for (let seed = 0; seed < 10; seed++) {
       await using cluster = await world(`at once ${seed}`)

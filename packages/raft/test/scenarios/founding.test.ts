@@ -2,7 +2,9 @@ import { describe, expect, it } from 'vitest'
 import { GroupWorld } from '../group/world.ts'
 import type { Node } from '../group/world.ts'
 
-/** Two nodes that start apart, each founds a history and writes so many lines; then they meet. */
+/**
+ * Starts two partitioned nodes, lets each bootstrap a lineage and write its number of lines, and then connects them.
+ */
 async function meet(world: GroupWorld, lines: readonly [number, number]): Promise<readonly [Node, Node]> {
   const pair = [await world.node(), await world.node()] as const
   const heal = world.sim.partition(pair[0].endpoint)
@@ -22,7 +24,7 @@ describe.each([
   { lines: [1, 3] as const, name: '1 against 3 writes' },
   { lines: [0, 0] as const, name: 'nothing on either side' },
 ])('two founders that meet after ten seconds: $name', ({ lines, name }) => {
-  it('one history remains, who loses is told what is lost, states are equal', async () => {
+  it('two lineages merge into one, the losing side reports its lost commands, and all states are equal', async () => {
     await using world = new GroupWorld(`founders ${name}`)
     const pair = await meet(world, lines)
     const before = pair.map(({ group, journal }) => ({ lineage: group.lineage, lines: [...journal.lines] }))
@@ -37,7 +39,7 @@ describe.each([
       expect.objectContaining({ lineage: before[loser]!.lineage, by: before[winner]!.lineage, entries: expect.any(Array) }),
     ])
     expect([...world.superseded].toSorted()).toEqual(before[loser]!.lines)
-    // Both write on, into the one history.
+    // Both nodes keep writing, now to the same lineage.
     await world.run(Promise.all(pair.map(({ group }, i) => group.execute(`after ${i}`))))
     expect(await world.sameState(pair)).toHaveLength(before[winner]!.lines.length + 2)
   })
@@ -54,7 +56,7 @@ it('nobody founds before minMembers have come together', async () => {
   expect(new Set(nodes.map(({ group }) => group.lineage)).size).toBe(1)
 })
 
-it('who is reluctant leads only where nobody else would', async () => {
+it('a reluctant member leads only if no other member would', async () => {
   await using world = new GroupWorld('reluctant')
   const nodes = [await world.node({ preference: { reluctant: 5 } }), await world.node(), await world.node()] as const
   const leader = await world.run(world.settled(nodes))

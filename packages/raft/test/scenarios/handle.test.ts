@@ -30,7 +30,7 @@ describe('handles of one node', () => {
     expect(a.told.at(-1)).not.toMatchObject({ type: 'failed' })
   })
 
-  it.each([true, false])('who has left joins again, as another member (waits for the end: %s)', async (waits) => {
+  it.each([true, false])('a node that has left joins again as a new member (waits for the end: %s)', async (waits) => {
     await using world = new GroupWorld('again')
     const [a, b] = (await world.voters(2)) as [Node, Node]
     await world.run(a.group.execute('before'))
@@ -107,7 +107,7 @@ describe('a call', () => {
   })
 })
 
-it('what a function of the user on one of its watches throws disturbs nobody', async () => {
+it("an error in a user's watch callback does not disturb the group", async () => {
   await using world = new GroupWorld('listeners')
   const [node] = (await world.cluster(1)) as [Node]
   const { group } = node
@@ -140,7 +140,7 @@ it('leadership is handed over from any member, to anyone who may vote', async ()
   await world.run(nodes[0]!.group.execute('goes on'))
 })
 
-it('conditions hold when they say so', async () => {
+it('each condition resolves when it holds', async () => {
   await using world = new GroupWorld('conditions')
   const nodes = await world.voters(3)
   const leader = await world.run(world.settled(nodes))
@@ -184,7 +184,7 @@ it('a reader of events that is too slow is told how many it has missed', async (
   expect((await slow.next()).value).toMatchObject({ type: 'leader' })
 })
 
-describe('who has not what it takes', () => {
+describe('admission', () => {
   it('another key, machine or setting is another group', async () => {
     await using world = new GroupWorld('wrong key')
     const [node] = (await world.cluster(1)) as [Node]
@@ -194,7 +194,7 @@ describe('who has not what it takes', () => {
     for (const { group } of [node, ...strangers]) expect([group.members.value.length, group.bonds.value.length]).toEqual([1, 0])
   })
 
-  it('without a ticket it never joins; with one it does, and without it again it is out', async () => {
+  it('a node joins only while it has a valid ticket', async () => {
     const Pass: TicketValidator = {
       class: uniqueId('pass'),
       signature: uniqueId('pass'),
@@ -236,7 +236,7 @@ it('closing settles everything that waits, within its bound, also without a majo
   await world.run(leader.groups.close())
   expect(world.sim.now - before).toBeLessThanOrEqual(2 * 400 + 1_000 + 1_000)
   const codes = await waits
-  // The leader has appended what was fed, or it is over.
+  // The `feed` call either was appended by the leader or has failed.
   expect([codes[0], codes[1], codes[3]]).toEqual(['ERR_CLOSED', 'ERR_CLOSED', 'ERR_CLOSED'])
   expect(['done', 'ERR_CLOSED']).toContain(codes[2])
   await events

@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest'
 import { GroupWorld } from '../group/world.ts'
 
-/** One way: a round trip stays below the election timeout, or nobody could be elected among two. */
+/** One-way latency. A round trip must stay below the election timeout, or two nodes could not elect a leader. */
 const SLOW_MS = 150
 
-/** All subsets of so many followers that differ in more than names: the first few, and the last few. */
+/** Returns the subsets of followers that differ in more than their names: the first few and the last few. */
 function subsets(followers: number): readonly (readonly number[])[] {
   const all = Array.from({ length: followers }, (_, i) => i)
   return [[], ...all.map((i) => all.slice(0, i + 1)), ...all.slice(1).map((i) => all.slice(i))]
@@ -33,7 +33,7 @@ it('the leader changes between acknowledgement and commit: execute resolves for 
   const nodes = await world.voters(5)
   const leader = await world.run(world.settled(nodes))
   const heal = world.sim.partition(leader.endpoint)
-  // Appended here at the very index at which the others will commit something else.
+  // The leader appends this at the same index at which the others will commit a different entry.
   const cut = leader.group.execute('cut off', { timeout: '60s' })
   let isDone = false
   void cut.then(() => (isDone = true))

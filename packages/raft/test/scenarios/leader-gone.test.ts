@@ -2,10 +2,10 @@ import { describe, expect, it } from 'vitest'
 import { GroupWorld } from '../group/world.ts'
 import type { Node } from '../group/world.ts'
 
-/** What the next write may take from the end of the leader's process on. */
+/** Maximum time from the exit of the leader's process to the completion of the next write. */
 const MAX_MS = 100
 
-/** As a kernel does for a process that is gone: whoever is connected hears of it. */
+/** Kills a node and resets its connections, as the kernel does when a process exits. */
 function kill(world: GroupWorld, victim: Node): void {
   for (const node of world.nodes) if (node !== victim) world.sim.breakConnection(victim.endpoint, node.endpoint)
   world.crash(victim)
@@ -16,7 +16,7 @@ describe.each([3, 5])('of %i members the leader is killed, and its connections e
     await using world = new GroupWorld(`gone ${size} ${seed}`)
     const leader = await world.run(world.settled(await world.voters(size)))
     await world.run(leader.group.execute('before'))
-    if (seed % 2 === 1) await world.run(world.pass(5_000)) // until nothing happens any more
+    if (seed % 2 === 1) await world.run(world.pass(5_000)) // until the group is quiescent
     const [follower] = world.nodes.filter((node) => node !== leader)
     const { clock } = follower!.endpoint
     kill(world, leader)

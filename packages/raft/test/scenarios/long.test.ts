@@ -6,14 +6,17 @@ import type { LogStore } from '../../src/storage/types.ts'
 import { metric } from '../bond/support/world.ts'
 import { GroupWorld } from '../group/world.ts'
 
-/** `GROUP_LONG=1`: a million commands, a hundred idle groups, a day. Otherwise a fortieth of it. */
+/**
+ * With `GROUP_LONG=1` these tests run a million commands, a hundred idle groups and a whole day. Otherwise they run a
+ * fortieth of that.
+ */
 const SHARE = process.env['GROUP_LONG'] === undefined ? 40 : 1
 const COMMANDS = 1_000_000 / SHARE
 const GROUPS = 100
 const HOURS = 24 / SHARE
 const BATCH = 500
 const RETENTION = 64
-/** Heartbeats seldom enough for a day of them. */
+/** Heartbeats are rare enough to simulate a whole day. */
 const consensus = { heartbeatInterval: '10s', electionTimeout: '60s', bootstrapDelay: '3s' } as const
 
 it('many commands, a hundred idle groups, a long time: the log is bounded, heartbeats do not grow with the groups', async () => {
@@ -33,7 +36,7 @@ it('many commands, a hundred idle groups, a long time: the log is bounded, heart
     for (let done = 0; done < commands; done += BATCH) {
       await world.run(writer.group.executeMany(Array.from({ length: BATCH }, (_, i) => `${done + i}`)))
     }
-    await world.sim.run('5m') // until everybody has told everybody that all is well
+    await world.sim.run('5m') // until all groups are quiescent
     const before = metric({ metrics }, 'mosaik.groups.bytes.sent')
     await world.sim.run(`${HOURS * 60}m`)
     for (const group of idle) expect(group.isOnline).toBe(true)

@@ -4,7 +4,7 @@ import type { Node } from '../group/world.ts'
 
 const CALLS = 300
 
-/** Calls without waiting for any of them. */
+/** Makes a series of calls without awaiting any of them in between. */
 async function callAll(world: GroupWorld, name: number, { group }: Node): Promise<void> {
   const calls: Promise<unknown>[] = []
   for (let i = 0; i < CALLS; i++) {

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 import { GroupWorld, outcome } from '../group/world.ts'
 import type { Node } from '../group/world.ts'
 
-/** Below the time after which a lost majority is given up. */
+/** A partition shorter than the recovery timeout. */
 const SHORT_MS = 4_000
 const LONG_MS = 25_000
 
@@ -13,7 +13,7 @@ interface Cut {
   readonly heal: () => void
 }
 
-/** Five voters, cut into two and three, with the leader on the side asked for. */
+/** Splits five voters into two and three, with the leader on the side that `leads` names. */
 async function cutFive(world: GroupWorld, leads: 'minority' | 'majority'): Promise<Cut> {
   const nodes = await world.voters(5)
   const leader = await world.run(world.settled(nodes))
@@ -25,7 +25,7 @@ async function cutFive(world: GroupWorld, leads: 'minority' | 'majority'): Promi
 }
 
 describe('partition 2 | 3, writes on both sides, heal', () => {
-  it.each(['minority', 'majority'] as const)('leader in the %s: the majority goes on, the minority is told', async (leads) => {
+  it.each(['minority', 'majority'] as const)('leader in the %s: the majority continues, and calls in the minority fail', async (leads) => {
     await using world = new GroupWorld(`short partition ${leads}`)
     const { leader, majority, minority, heal } = await cutFive(world, leads)
     const below = minority.map(({ group }, i) => outcome(group.execute(`below ${i}`, { timeout: SHORT_MS - 500 })))
@@ -36,7 +36,7 @@ describe('partition 2 | 3, writes on both sides, heal', () => {
     heal()
     const lines = await world.sameState(world.nodes)
     expect(lines.slice(0, 4).toSorted()).toEqual(['above 0', 'above 1', 'above 2', 'before'])
-    // What was rejected came to nothing: the old leader's entries are gone, what was never sent stays unsent.
+    // Rejected commands had no effect: the old leader's entries are truncated, and unsent commands stay unsent.
     expect(lines).toHaveLength(4)
     for (const { group } of world.nodes) expect(group.lineage).toBe(lineage)
     if (leads === 'majority') expect(leader.group.isLeader).toBe(true)
@@ -62,7 +62,7 @@ describe('partition 2 | 3, writes on both sides, heal', () => {
       const { lineage } = leader.group
       await world.run(majority[0]!.group.execute('above'))
       await world.run(world.pass(LONG_MS))
-      // Who stayed behind has gone on in a history of its own, and says so.
+      // The minority has continued in its own lineage, and reports that.
       for (const { group, told } of minority) {
         expect(group.lineage).not.toBe(lineage)
         expect(told).toContainEqual(expect.objectContaining({ type: 'lineage', parent: lineage }))
@@ -76,7 +76,8 @@ describe('partition 2 | 3, writes on both sides, heal', () => {
         const handed = told.flatMap((event) => (event.type === 'superseded' ? [event] : []))
         expect(handed).toHaveLength(1)
         expect(handed[0]).toMatchObject({ lineage: child, by: lineage })
-        // Who was cut off before hearing that 'before' was committed cannot know that the parent has it, and hands it over as well.
+        // A node that was cut off before it learned that 'before' was committed cannot know that the parent lineage has
+        // it, and reports it too.
         const commands = handed[0]!.entries.map(({ command }) => command).filter((command) => command !== 'before')
         expect(commands.toSorted((a, b) => (String(a) < String(b) ? -1 : 1))).toEqual(['below 0', 'below 1'])
       }
@@ -111,7 +112,7 @@ it('a strong query at a partitioned old leader is rejected, never stale', async 
   await world.run(majority[0]!.group.execute('above'))
   const late = outcome(leader.group.query('size', { timeout: '1s' }))
   expect(await world.run(Promise.all([early, late]))).toEqual(['ERR_OFFLINE', 'ERR_OFFLINE'])
-  // A weak one answers from what there is, and says from when.
+  // A weak query returns the local state, with its index.
   expect(await world.run(leader.group.query('size', { consistency: 'weak' }))).toEqual({ result: 1, index: seen })
   const patient = leader.group.query('size')
   heal()

@@ -24,7 +24,7 @@ it('founding waits for quorum members, and observers do not count', async () => 
   const [first] = [await cluster.add(), await cluster.add()]
   await cluster.pass('3s')
   expect(lineagesOf(cluster.members)).toEqual([undefined])
-  expect(missing(first)).toContain('2 of 3 members (quorum)')
+  expect(missing(first)).toContain('waiting for 1 more member (quorum: 3)')
   await cluster.add()
   await cluster.settled()
 })

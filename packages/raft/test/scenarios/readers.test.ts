@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { GroupWorld, outcome } from '../group/world.ts'
 
-/** The recovery timeout of the fast preset, and an election. */
+/** Time for the fast preset's recovery timeout and an election. */
 const RECOVERY_MS = 10_000
 
 describe('a single writer and two observers', () => {

@@ -5,11 +5,11 @@ import type { LogStore } from '../../src/storage/types.ts'
 import { readStoredState } from '../../src/testing/stored.ts'
 import { GroupWorld } from '../group/world.ts'
 
-/** Small, so that the lost history has snapshots too. */
+/** A short retention, so that the superseded lineage has snapshots too. */
 const retention = { entries: 4 }
 const ROUNDS_MS = Array.from({ length: 14 }, (_, i) => 8 * i)
 
-it.each(ROUNDS_MS)('who comes back as a new member and loses power %d ms later is never taken for the one it was', async (ms) => {
+it.each(ROUNDS_MS)('a member that rejoins and loses power %d ms later is never mistaken for its old incarnation', async (ms) => {
   await using world = new GroupWorld(`rebirth ${ms}`)
   const disk = world.sim.disk('disk')
   const on = (which: SimDisk): LogStore => fileLog('/log', { disk: which.mount({ clock: world.sim.clock, latency: { min: 1, max: 15 } }) })
@@ -33,7 +33,7 @@ it.each(ROUNDS_MS)('who comes back as a new member and loses power %d ms later i
   const store = storage()
   await world.run(store.open({ owner: stranger.id }))
   const isOld = readStoredState(store.hardState!).incarnation === incarnation
-  // With its old name it has all that it has acknowledged; with a new one, nothing of it.
+  // With its old incarnation id the store has every acknowledged entry; with a new id it has none of them.
   if (isOld) expect(store.last.index).toBeGreaterThanOrEqual(20)
   await world.run(store.close())
 

@@ -44,7 +44,7 @@ it('five entries conflict: the log is the same everywhere after the repair', asy
   expect(leader.group.lineage).toBe(others[0]!.group.lineage)
   heal()
   expect(await world.sameState(world.nodes)).toEqual(['before', ...Array.from({ length: 5 }, (_, i) => `kept ${i}`)])
-  // What had been in conflict is repaired for good: everyone can lead on from it.
+  // The conflicting entries are repaired for good: every node can become leader and continue.
   for (const node of [leader, ...others]) {
     await world.run(node.group.transferLeadership(node.id))
     await world.run(node.group.execute(`led by ${world.nodes.indexOf(node)}`))
@@ -54,7 +54,7 @@ it('five entries conflict: the log is the same everywhere after the repair', asy
 
 it('clocks that differ by an hour, and one that is set while it runs', async () => {
   await using world = new GroupWorld('skew')
-  // Discovery takes entries from so far away only when told to; the group itself never compares clocks.
+  // Discovery must be configured to accept entries with this much clock skew. The group itself never compares clocks.
   world.discovery = { maxTimeDrift: '240m', purgeAfter: '240m' }
   const nodes = [await world.node(), await world.node({}, { clockSkew: '60m' }), await world.node()] as const
   world.sim.stepClock(nodes[2].endpoint, -3_600_000)

@@ -3,11 +3,11 @@ import type { JoinOptions } from '../../src/types.ts'
 import { GroupWorld } from '../group/world.ts'
 import type { Node } from '../group/world.ts'
 
-/** Far longer than the time after which a lost majority is given up. */
+/** A partition far longer than the recovery timeout. */
 const LONG_MS = 25_000
 const OPTIONS = { resubmit: true } as const
 
-/** Two nodes that found a group of their own while they cannot reach `first`, and then can. */
+/** Starts two nodes that bootstrap their own lineage while they cannot reach `first`, and then connects them. */
 async function stranger(world: GroupWorld, first: readonly Node[], options: Partial<JoinOptions>): Promise<[Node[], () => void]> {
   const apart = world.sim.partition(first.map(({ endpoint }) => endpoint))
   const one = await world.node(options)
@@ -17,7 +17,7 @@ async function stranger(world: GroupWorld, first: readonly Node[], options: Part
   return [second, apart]
 }
 
-/** Until nothing more comes. */
+/** Waits until no more commands arrive, and returns the state. */
 async function atRest(world: GroupWorld): Promise<readonly string[]> {
   await world.run(world.pass(10_000))
   return world.sameState(world.nodes)
@@ -35,7 +35,8 @@ it.each([1, 2, 3, 4, 5])(
     await using world = new GroupWorld(`resubmit ${seed}`)
     const nodes = await world.voters(5, OPTIONS)
     const leader = await world.run(world.settled(nodes))
-    // Right before the cut: the minority may have these without knowing that they are committed, and takes them along.
+    // These are written just before the partition. The minority may hold them without knowing that they are committed,
+    // and resubmits them.
     const inherited = await writeAll(world, [leader], 'before', 3)
     const minority = nodes.filter((node) => node !== leader).slice(0, 2)
     const majority = nodes.filter((node) => !minority.includes(node))
@@ -50,7 +51,7 @@ it.each([1, 2, 3, 4, 5])(
   },
 )
 
-it('of two strangers the one that yields brings what it has, more than fits one proposal, through a change of leader', async () => {
+it("when two unrelated lineages merge, the loser resubmits more than one proposal's worth, across a leader change", async () => {
   await using world = new GroupWorld('strangers')
   const first = await world.voters(3, OPTIONS)
   const [second, meet] = await stranger(world, first, OPTIONS)
@@ -70,7 +71,7 @@ it('of two strangers the one that yields brings what it has, more than fits one 
   expect(lines.slice(kept.length)).toEqual(lost)
 })
 
-it('without it nothing is proposed', async () => {
+it('without resubmit nothing is proposed again', async () => {
   await using world = new GroupWorld('silent')
   const first = await world.voters(3)
   const [second, meet] = await stranger(world, first, {})

@@ -17,7 +17,7 @@ it.each([
   const startedAt = world.sim.now
   for (let i = 0; i < LINES; i++) await world.run(leader.group.execute(`${i} `.padEnd(LINE_BYTES, 'x')))
   const leastMs = (LINES * LINE_BYTES * 1000) / rate
-  // The majority does not wait for it.
+  // The majority does not wait for the slow member.
   expect(world.sim.now - startedAt).toBeLessThan(leastMs / 4)
   await world.run(world.until(() => slow.journal.lines.length === LINES, 'the slow one has caught up', 1.2 * leastMs + 2_000))
   expect(leader.group.isLeader && leader.group.term).toBe(term)
@@ -32,10 +32,10 @@ it.each([1, 3])(
     const nodes = await world.voters(count, options)
     await world.run(nodes[0]!.group.executeMany(Array.from({ length: lines }, (_, i) => `${i} `.padEnd(LINE_BYTES, 'x'))))
     for (let i = 0; i < 30; i++) await world.run(nodes[0]!.group.execute('so that a snapshot is taken'))
-    await world.run(world.pass(1_000)) // until it is settled, the leader would send the log
+    await world.run(world.pass(1_000)) // until the snapshot is confirmed, the leader would send the log instead
     const late = await world.node({ ...options, preference: 'observer' })
     for (const node of nodes) world.sim.shapePath(node.endpoint, late.endpoint, { bandwidth: rate })
-    const leastMs = (lines * LINE_BYTES * 1000) / rate / Math.max(1, count - 1) // the leader serves only if nobody else does
+    const leastMs = (lines * LINE_BYTES * 1000) / rate / Math.max(1, count - 1) // the leader serves the snapshot only if no other member does
     await world.run(world.until(() => late.journal.lines.length > lines, 'the state has arrived', 1.2 * leastMs))
   },
 )

@@ -7,7 +7,7 @@ export type Command = { readonly put: string; readonly value: bigint } | { reado
 export type Reply = { readonly was: bigint | null }
 type State = readonly (readonly [string, bigint])[]
 
-/** Numbers by name; the seed of all good and bad machines of these tests. */
+/** A machine that holds numbers by name. All correct and faulty machines of these tests derive from it. */
 export class Register implements StateMachine<Command, string, bigint | null, Reply, State> {
   readonly name: string = 'register'
   readonly version: number = 1
@@ -32,7 +32,7 @@ export class Register implements StateMachine<Command, string, bigint | null, Re
   }
 }
 
-/** The same with one item for each name. */
+/** Like `Register`, with one snapshot item per name. */
 export class Items implements KeyedStateMachine<Command, string, bigint | null, Reply> {
   readonly name: string = 'items'
   protected values: Map<string, bigint> = new Map()

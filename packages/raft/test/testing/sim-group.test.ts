@@ -6,7 +6,7 @@ import { Journal } from '../group/world.ts'
 const machine = (): Journal => new Journal()
 
 describe('a simulated group', () => {
-  it('is settled when it is there, and the same for the same seed', async () => {
+  it('starts settled, and is the same for the same seed', async () => {
     const play = async (seed: number): Promise<readonly [string, number, readonly string[]]> => {
       await using cluster = await simGroup({ machine, members: 5, observers: 1, seed, loss: 0.05 })
       expect(cluster.members.map(({ name }) => name)).toEqual(['n1', 'n2', 'n3', 'n4', 'n5', 'n6'])
@@ -26,7 +26,7 @@ describe('a simulated group', () => {
     expect((await play(2))[0]).not.toBe(one[0])
   })
 
-  it('is one program within run, too', async () => {
+  it('can also be driven from inside run', async () => {
     await using cluster = await simGroup({ machine, seed: 3 })
     await cluster.run(async () => {
       const leader = await cluster.leader()
@@ -38,7 +38,7 @@ describe('a simulated group', () => {
     })
   })
 
-  it('crashes and restarts: a member keeps its place, its life is new', async () => {
+  it("keeps a member's identity across a crash and restart, with a new machine", async () => {
     await using cluster = await simGroup({ machine, seed: 4 })
     const leader = await cluster.leader()
     const { group, machine: journal, id } = leader
@@ -68,13 +68,13 @@ describe('a simulated group', () => {
     expect(leader.machine.lines).toEqual(['kept'])
     expect(incarnations()).toEqual(before)
     await cluster.restart(cluster.members[2]!, { wiped: true })
-    // Its place is given up as soon as the others see that it is another one, and then the new one gets it.
+    // The old incarnation is removed as soon as the others see the new one, which then becomes a voter.
     await cluster.until(() => incarnations().length === 3 && incarnations().join() !== before.join(), 'another member has its place')
     await cluster.converged()
     expect(cluster.members[2]!.machine.lines).toEqual(['kept'])
   })
 
-  it('is cut, one way too, and healed; is stopped and goes on', async () => {
+  it('can be partitioned, also one way, and healed, paused and resumed', async () => {
     await using cluster = await simGroup({ machine, seed: 6, members: 5 })
     const leader = await cluster.leader()
     const [one, ...rest] = cluster.members.filter((member) => member !== leader)
@@ -113,8 +113,8 @@ describe('a simulated group', () => {
   })
 })
 
-describe('what it says', () => {
-  it('of a group that does not settle: who lacks what', async () => {
+describe('the error message', () => {
+  it('of a group that does not settle names what each member lacks', async () => {
     await using cluster = await simGroup({ machine, seed: 8 })
     const leader = await cluster.leader()
     const follower = cluster.members.find((member) => member !== leader)!
@@ -125,7 +125,7 @@ describe('what it says', () => {
     const alone = cluster.settled(cluster.members, { within: '5s' })
     await expect(alone).rejects.toThrow(names(String.raw`L leads in term \d`))
     await expect(alone).rejects.toThrow(names('F follows nobody, is bonded with nobody'))
-    await expect(cluster.leader(cluster.members.toSpliced(0))).rejects.toThrow('nobody is running')
+    await expect(cluster.leader(cluster.members.toSpliced(0))).rejects.toThrow('no member is running')
     await expect(cluster.until(() => false, 'the impossible', '1s')).rejects.toThrow('the impossible')
     await expect(cluster.run(follower.group.when.leaderIs('nobody' as never), { within: '1s' })).rejects.toMatchObject({
       code: 'ERR_TIMEOUT',
@@ -140,7 +140,7 @@ describe('what it says', () => {
     expect(cluster.now - before).toBeLessThan(1_000)
   })
 
-  it('of states that differ: whose, and where', async () => {
+  it('of differing states names the member and the first difference', async () => {
     await using cluster = await simGroup({ machine, seed: 10 })
     const leader = await cluster.leader()
     await cluster.run(leader.group.execute('same'))
@@ -148,7 +148,7 @@ describe('what it says', () => {
     await cluster.settled()
     other.machine.lines = ['some']
     await expect(cluster.converged()).rejects.toThrow(
-      new RegExp(`${other.name} is not that of its leader ${leader.name}.*differs from byte 3`),
+      new RegExp(`${other.name} differs from that of its leader ${leader.name}.*differs from byte 3`),
     )
   })
 

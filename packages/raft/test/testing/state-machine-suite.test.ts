@@ -30,7 +30,7 @@ stateMachineSuite(
 
 type State = readonly (readonly [string, bigint])[]
 
-/** Numbers lose what does not fit into them. */
+/** A faulty codec that does not preserve bigints. */
 const lossy: Codec<never> = {
   encode: (value) => canonical(JSON.parse(JSON.stringify(value, (_, item) => (typeof item === 'bigint' ? Number(item) : item)))),
   decode: () => ({ put: 'a', value: 0 }) as never,
@@ -40,28 +40,28 @@ let applied = 0
 const ledger: string[] = []
 const dates: number[] = []
 
-/** What is wrong, which rule has to notice it, and what the error has to say. */
+/** Planted bugs: a description, the rule that must detect the bug, and the expected error message. */
 const PLANTED: readonly (readonly [what: string, rule: string, says: RegExp, create: () => Register | Items])[] = [
   ['has no name', 'it has a name', /name/, () => new (class extends Register { override readonly name = '' })()], // prettier-ignore
   ['has half a version', 'it has a name', /version/, () => new (class extends Register { override readonly version = 0.5 })()], // prettier-ignore
-  ['throws for a command', 'apply and query answer at once, and never throw', /apply threw no such key/, () => new (class extends Register {
+  ['throws for a command', 'apply and query return synchronously, and never throw', /apply threw no such key/, () => new (class extends Register {
     override apply(command: Command): Reply {
       if ('remove' in command && !this.values.has(command.remove)) throw new Error('no such key')
       return super.apply(command)
     }
   })()], // prettier-ignore
-  ['answers a promise', 'apply and query answer at once, and never throw', /apply answered a promise/, () => new (class extends Register {
+  ['answers a promise', 'apply and query return synchronously, and never throw', /apply returned a promise/, () => new (class extends Register {
     override apply(command: Command): Reply {
       return Promise.resolve(super.apply(command)) as never
     }
   })()], // prettier-ignore
-  ['draws by chance', 'nothing is asked of clocks', /apply asked for Math\.random\(\)/, () => new (class extends Register {
+  ['draws by chance', 'uses no clocks', /apply used Math\.random\(\)/, () => new (class extends Register {
     override apply(command: Command): Reply {
       if ('put' in command && Math.random() < 2) this.values.set('drawn', 1n)
       return super.apply(command)
     }
   })()], // prettier-ignore
-  ['looks at the clock, and swallows the error', 'nothing is asked of clocks', /asked for Date\.now\(\)/, () => new (class extends Register {
+  ['looks at the clock, and swallows the error', 'uses no clocks', /used Date\.now\(\)/, () => new (class extends Register {
     override apply(command: Command): Reply {
       try {
         dates.push(Date.now())
@@ -69,12 +69,12 @@ const PLANTED: readonly (readonly [what: string, rule: string, says: RegExp, cre
       return super.apply(command)
     }
   })()], // prettier-ignore
-  ['stamps its snapshots', 'nothing is asked of clocks', /asked for new Date\(\)/, () => new (class extends Register {
+  ['stamps its snapshots', 'uses no clocks', /used new Date\(\)/, () => new (class extends Register {
     override snapshot(): State {
       return [['at', BigInt(new Date().getTime())], ...super.snapshot()]
     }
   })()], // prettier-ignore
-  ['does it later', 'nothing is asked of clocks', /asked for setTimeout\(\)/, () => new (class extends Register {
+  ['does it later', 'uses no clocks', /used setTimeout\(\)/, () => new (class extends Register {
     override query(key: string): bigint | null {
       setTimeout(() => this.values.clear(), 1)
       return super.query(key)
@@ -139,7 +139,7 @@ const PLANTED: readonly (readonly [what: string, rule: string, says: RegExp, cre
       return this.#asked++
     }
   })()], // prettier-ignore
-  ['gives its own array as a reply', 'do not change when the machine continues', /what was told at command \d+ has the reply/, () => new (class extends Register {
+  ['gives its own array as a reply', 'do not change when the machine continues', /the value returned at command \d+ has the reply/, () => new (class extends Register {
     readonly #all: bigint[] = []
     override apply(command: Command): Reply {
       this.#all.push(1n)
@@ -178,7 +178,7 @@ const PLANTED: readonly (readonly [what: string, rule: string, says: RegExp, cre
       super.install(state.toSorted(([a], [b]) => (a < b ? -1 : 1)))
     }
   })()], // prettier-ignore
-  ['forgets something', 'a snapshot, installed, is the machine', /has the reply|no longer the same/, () => new (class extends Register {
+  ['forgets something', 'installing a snapshot reproduces the machine', /has the reply|no longer the same/, () => new (class extends Register {
     #count = 0n
     override apply(command: Command): Reply {
       super.apply(command)
@@ -262,7 +262,7 @@ test('the seed of a failure brings it back, at the same command', () => {
         }
       })(),
   )
-  const testCase = stateMachineCases.find(({ name }) => name.startsWith('a snapshot, installed'))!
+  const testCase = stateMachineCases.find(({ name }) => name.startsWith('installing a snapshot reproduces'))!
   const failure = (options: object): string => {
     try {
       runStateMachineCase(testCase, rare, options)
@@ -284,7 +284,7 @@ test('wrong options are refused at once', () => {
   }
 })
 
-test('what the platform gives is as it was, also after a failure', () => {
+test("the platform's globals are restored, also after a failure", () => {
   const before = [Date, Date.now, Math.random, performance.now, setTimeout, Object.getOwnPropertyNames(crypto)]
   const [, rule, , create] = PLANTED.find(([what]) => what === 'draws by chance')!
   const testCase = stateMachineCases.find(({ name }) => name.includes(rule))!
@@ -293,7 +293,7 @@ test('what the platform gives is as it was, also after a failure', () => {
   expect(Date.now()).toBeGreaterThan(0)
 })
 
-test('what a builder does not have is not asked for; dates that are given are no clock', () => {
+test('cases that a builder cannot support are skipped, and explicit dates are allowed', () => {
   const names: string[] = []
   const machine = (): StateMachine<number, never, never, string, string> => {
     let state = ''

@@ -54,7 +54,7 @@ export class Readiness {
     if (isNew) this.#noteAwaited(incarnation, now)
     if (!isCurrent || state.applied < target.index) return `this member has applied ${state.applied} of ${reached} entries`
     const unmet = isNew ? unmetMembers(incarnation, this.#isFounder(incarnation)) : []
-    if (unmet.length > 0) return `this member has not joined up with ${unmet.join(', ')} yet`
+    if (unmet.length > 0) return `this member is waiting to connect or merge with ${unmet.join(', ')}`
     if (this.#awaited.size > 0) return `${[...this.#awaited.keys()].join(', ')} may hold or know of writes that this lineage lacks`
     const merge = isNew ? unfinishedMerge() : undefined
     if (merge !== undefined) return merge

@@ -6,7 +6,7 @@ import type { LogStoreCase } from './types.ts'
 
 const COUNT = 5
 
-/** Appending, truncating and pruning, at every boundary. */
+/** Cases for appending, truncating and pruning, at every boundary. */
 export const entryCases: readonly LogStoreCase[] = [
   {
     name: 'a fresh store is empty',
@@ -33,7 +33,7 @@ export const entryCases: readonly LogStoreCase[] = [
     },
   },
   {
-    name: 'entries have any size, none included',
+    name: 'entries have any size, including zero',
     run: async (rig) => {
       const [store, plain] = [await rig.open(), new PlainLog()]
       for (const size of [0, 1, 511, 512, 513, 4096, 70_000, 1_200_000]) {
@@ -58,7 +58,7 @@ export const entryCases: readonly LogStoreCase[] = [
     },
   },
   {
-    name: 'every way to prune, truncate and go on',
+    name: 'every combination of pruning, truncating and appending',
     run: async (rig) => {
       for (let upTo = 0; upTo <= COUNT; upTo++) {
         for (let from = 1; from <= COUNT + 2; from++) {
@@ -86,7 +86,7 @@ export const entryCases: readonly LogStoreCase[] = [
     },
   },
   {
-    name: 'what was pruned is refused, what is not there yet too',
+    name: 'reading pruned or future entries is refused',
     run: async (rig) => {
       const store = await rig.open()
       await store.append(new PlainLog().next(COUNT, 2))

@@ -4,10 +4,10 @@ import { makeEntry, PlainLog } from './plain-log.ts'
 import { assertCode, collect } from './rig.ts'
 import type { LogStoreCase } from './types.ts'
 
-/** Opening, closing, owners, crashes. */
+/** Cases for opening, closing, ownership and crashes. */
 export const lifecycleCases: readonly LogStoreCase[] = [
   {
-    name: 'a store is open once',
+    name: 'a store cannot be opened twice',
     run: async (rig) => {
       const store = await rig.open()
       await assertCode(() => store.open(), 'ERR_STORAGE')
@@ -81,7 +81,7 @@ export const lifecycleCases: readonly LogStoreCase[] = [
           await store.prune(plain.last.index - 2)
         }
         if (round % 5 === 0) saved = (await store.saveSnapshot({ at: plain.last, chunks: [new Uint8Array([round])] })).at
-        // Not waited for: after the crash all of it is there or nothing.
+        // This write is not awaited. After the crash, the store must have all of it or none of it.
         const under = { entries: plain.next(2, 1000 + round) }
         store.write(under).catch(() => {})
         store = await rig.crash(store)

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import type { Cursor, Index, Term } from '../../logic/types.ts'
 import type { LogEntry, LogStore, LogWrite } from '../../storage/types.ts'
 
-/** A log as simple as it can be, to compare stores with. It checks nothing. */
+/** A minimal reference model of a log, to compare stores with. It validates nothing. */
 export class PlainLog {
   entries: LogEntry[] = []
   before: Cursor = { term: 0, index: 0 }
@@ -26,7 +26,7 @@ export class PlainLog {
     this.entries = this.entries.filter(({ index }) => index > upTo)
   }
 
-  /** Another one that shows the same. */
+  /** Returns an independent copy of this log. */
   copy(): PlainLog {
     const copy = new PlainLog()
     copy.entries = [...this.entries]
@@ -35,21 +35,21 @@ export class PlainLog {
     return copy
   }
 
-  /** Entries after the last one, of `term`, with bytes of their own. */
+  /** Returns `count` entries of `term` that follow the last one, each with distinct bytes. It does not append them. */
   next(count: number, term: Term, size = 40): LogEntry[] {
     const first = this.last.index + 1
     return Array.from({ length: count }, (_, i) => makeEntry(first + i, term, size))
   }
 }
 
-/** An entry whose bytes nobody else's are. */
+/** Returns an entry whose bytes are derived from its index and term. */
 export function makeEntry(index: Index, term: Term, size = 40): LogEntry {
   const bytes = new Uint8Array(size)
   for (let i = 0; i < size; i++) bytes[i] = (index * 31 + term * 7 + i * 13) & 0xff
   return { index, term, bytes }
 }
 
-/** Asserts that a store shows what `plain` does, at every index. */
+/** Asserts that a store has the same content as `plain`, at every index. */
 export async function assertSame(store: LogStore, plain: PlainLog): Promise<void> {
   const { before, last, entries } = plain
   assert.equal(store.first, before.index + 1, 'first')

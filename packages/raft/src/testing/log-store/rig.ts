@@ -4,7 +4,7 @@ import type { LogStore } from '../../storage/types.ts'
 import { assertSame } from './plain-log.ts'
 import type { LogRig, LogStoreBuilder, LogStoreCase } from './types.ts'
 
-/** Runs one case and closes what it opened, also after a failure. */
+/** Runs one case, and closes the stores that it opened even if it fails. */
 export async function runLogCase(testCase: LogStoreCase, builder: LogStoreBuilder): Promise<void> {
   const places = new Map<LogStore, string>()
   const rig = createRig(builder, places)
@@ -56,7 +56,7 @@ function createRig(builder: LogStoreBuilder, places: Map<LogStore, string>): Log
   }
 }
 
-/** Asserts that a call was refused with this code. */
+/** Asserts that a call throws or rejects with this error code, and returns the error. */
 export async function assertCode(call: () => unknown, code: string): Promise<MosaikError> {
   try {
     await call()
@@ -64,7 +64,7 @@ export async function assertCode(call: () => unknown, code: string): Promise<Mos
     assert.ok(MosaikError.is(error, code), `${String(error)} instead of ${code}`)
     return error
   }
-  return assert.fail(`nothing was refused; ${code} was expected`)
+  return assert.fail(`the call succeeded, but should have failed with ${code}`)
 }
 
 export async function collect(chunks: AsyncIterable<Uint8Array>): Promise<Uint8Array[]> {

@@ -6,7 +6,7 @@ import type { LogStoreCase } from './types.ts'
 
 const text = (value: string): Uint8Array => new TextEncoder().encode(value)
 
-/** Hard state, snapshots, and what goes together. */
+/** Cases for the hard state, for snapshots, and for writes that combine them. */
 export const stateCases: readonly LogStoreCase[] = [
   {
     name: 'hard state is replaced, alone or with entries',
@@ -27,7 +27,7 @@ export const stateCases: readonly LogStoreCase[] = [
     },
   },
   {
-    name: 'reset drops everything and goes on elsewhere, before or behind',
+    name: 'reset drops all entries and continues at any index, earlier or later',
     run: async (rig) => {
       const plain = new PlainLog()
       let store = await rig.open()
@@ -45,7 +45,7 @@ export const stateCases: readonly LogStoreCase[] = [
     },
   },
   {
-    name: 'a snapshot comes back as it was cut, with what belongs to it',
+    name: 'a snapshot is read back in the same chunks, with its metadata',
     run: async (rig) => {
       let store = await rig.open()
       assert.equal(store.snapshot, undefined)
@@ -84,7 +84,7 @@ export const stateCases: readonly LogStoreCase[] = [
     },
   },
   {
-    name: 'a snapshot replaces the one before, which is read to its end by those who began',
+    name: 'a snapshot replaces the one before, which readers in progress can finish',
     run: async (rig) => {
       let store = await rig.open()
       await store.saveSnapshot({ at: { term: 1, index: 1 }, chunks: [text('old'), text('older')] })
@@ -101,7 +101,7 @@ export const stateCases: readonly LogStoreCase[] = [
     },
   },
   {
-    name: 'a snapshot and what goes with it are one write',
+    name: 'a snapshot and its accompanying write are atomic',
     run: async (rig) => {
       const [store, plain] = [await rig.open(), new PlainLog()]
       await store.append(plain.next(6, 1))

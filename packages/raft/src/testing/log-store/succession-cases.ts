@@ -6,10 +6,10 @@ import type { LogStoreCase } from './types.ts'
 
 const text = (value: string): Uint8Array => new TextEncoder().encode(value)
 
-/** A store that can keep ended histories. */
+/** A store that can archive ended lineages. */
 type ArchivingStore = LogStore & Required<Pick<LogStore, 'succeed' | 'ended'>>
 
-/** Ends the history and begins one at `index`; answers the directory. */
+/** Ends the store's lineage and starts the next one at `index`. Returns the archive's directory. */
 async function succeed(store: LogStore, plain: PlainLog, name: string, index: number): Promise<string> {
   const [at, hardState] = [{ term: 8, index }, text(`after ${name}`)]
   const { directory } = await (store as ArchivingStore).succeed({ at, chunks: [text(`state ${index}`)] }, { hardState, name })
@@ -30,10 +30,10 @@ async function assertEnded(ended: EndedLog, plain: PlainLog): Promise<void> {
   )
 }
 
-/** Histories that follow each other in one store. */
+/** Cases for lineages that succeed each other in one store. */
 export const successionCases: readonly LogStoreCase[] = [
   {
-    name: 'a history ends, and the next one begins with its snapshot; the old one can be read until it is handed over',
+    name: 'a lineage ends, and the next one begins with its snapshot; the old one can be read until it is handed over',
     needs: 'succession',
     run: async (rig) => {
       const plain = new PlainLog()
@@ -69,7 +69,7 @@ export const successionCases: readonly LogStoreCase[] = [
     },
   },
   {
-    name: 'ended histories are kept until they are handed over',
+    name: 'ended lineages are kept until they are handed over',
     needs: 'succession',
     run: async (rig) => {
       const plain = new PlainLog()
@@ -107,7 +107,7 @@ export const successionCases: readonly LogStoreCase[] = [
     },
   },
   {
-    name: 'the old history is written until the snapshot is there, and not after it',
+    name: 'writes go to the old lineage until the new snapshot is stored, and not afterwards',
     needs: 'succession',
     run: async (rig) => {
       const [store, plain] = [(await rig.open()) as ArchivingStore, new PlainLog()]

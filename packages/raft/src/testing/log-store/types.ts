@@ -1,34 +1,37 @@
 import type { LogStore } from '../../storage/types.ts'
 import type { PlainLog } from './plain-log.ts'
 
-/** Where the stores of one case live. Disposed of after the case when it can be. */
+/** Creates the stores of one case. If the builder is disposable, the suite disposes of it after the case. */
 export interface LogStoreBuilder extends Partial<AsyncDisposable> {
-  /** A store that has not been opened. Durable stores made with the same `place` find what was left there. */
+  /** Returns a store that is not open yet. Durable stores that are created with the same `place` share their data. */
   create(place: string): LogStore
   /**
-   * Ends a store as a crash of the machine would: what was not acknowledged may be lost. Without it the cases of sudden
-   * death are left out.
+   * Stops a store as a machine crash would: unacknowledged writes may be lost. Without this method the crash cases are
+   * skipped.
    */
   crash?(store: LogStore): void | Promise<void>
 }
 
-/** What a case works with. */
+/** Helpers that a case uses to open and check stores. */
 export interface LogRig {
-  /** A store, opened, in a place of its own. The suite closes it. */
+  /** Opens a new, empty store. The suite closes it. */
   open(): Promise<LogStore>
-  /** A durable store, closed and opened again; another one is answered as it is. */
+  /** Closes a durable store, and returns a new one opened on the same data. Returns any other store unchanged. */
   reopen(store: LogStore): Promise<LogStore>
-  /** The same after a crash. Only in cases that say `needs: 'crash'`. */
+  /** Crashes a store, and returns a new one opened on the same data. Only for cases with `needs: 'crash'`. */
   crash(store: LogStore): Promise<LogStore>
-  /** Asserts that the store shows what `plain` does, also after another `open`; answers the store to go on with. */
+  /**
+   * Asserts that the store has the same content as `plain`, before and after `reopen`. Returns the store to continue
+   * with.
+   */
   check(store: LogStore, plain: PlainLog): Promise<LogStore>
-  /** Another handle on the place of a store, not opened. */
+  /** Returns a second, unopened store on the same data. */
   beside(store: LogStore): LogStore
 }
 
 export interface LogStoreCase {
   readonly name: string
-  /** `succession`: a store with `succeed` and `ended`. */
+  /** The feature without which the case is skipped. `succession` means the methods `succeed` and `ended`. */
   readonly needs?: 'crash' | 'durable' | 'succession'
   readonly run: (rig: LogRig) => Promise<void>
 }

@@ -9,7 +9,7 @@ import type { SettledOptions, SimGroup, SimGroupOptions, SimMachine, SimMember, 
 
 const POLL_MS = 20
 const WITHIN = '60s'
-/** Those whom a newcomer is told; discovery takes no more. */
+/** Maximum number of bootstrap addresses that discovery accepts. */
 const MAX_BOOTSTRAP = 64
 
 export class Cluster<M extends SimMachine> implements SimGroup<M> {
@@ -67,7 +67,7 @@ export class Cluster<M extends SimMachine> implements SimGroup<M> {
       const difference = differenceOf(stateOf(machine), state)
       if (difference === undefined) continue
       const { index } = leader.group.position.value
-      throw new Error(`the state of ${name} is not that of its leader ${leader.name} at index ${index}: ${difference}`)
+      throw new Error(`the state of ${name} differs from that of its leader ${leader.name} at index ${index}: ${difference}`)
     }
     return leader
   }
@@ -140,7 +140,7 @@ export class Cluster<M extends SimMachine> implements SimGroup<M> {
     await this.world.close()
   }
 
-  /** Polls these until they agree on a leader in this sense. */
+  /** Advances time until `find` returns a leader for these members. Rejects if one of them has failed. */
   #agreed(
     members: readonly SimMember<M>[] | undefined,
     { voters, within = WITHIN }: SettledOptions,
@@ -168,7 +168,7 @@ export class Cluster<M extends SimMachine> implements SimGroup<M> {
     }
   }
 
-  /** Where those who run can be found. */
+  /** Returns bootstrap addresses: one for each running member. */
   #addresses(): string[] {
     return this.running.flatMap(({ endpoint }) => endpoint.addresses.slice(0, 1)).slice(0, MAX_BOOTSTRAP)
   }
@@ -179,7 +179,7 @@ export class Cluster<M extends SimMachine> implements SimGroup<M> {
 
   #own(member: SimMember<M>): ClusterMember<M> {
     const place = this.members.find((one) => one === member)
-    if (place === undefined) throw new MosaikError('ERR_INVALID_OPTION', `member: ${member.name} is not of this group`)
+    if (place === undefined) throw new MosaikError('ERR_INVALID_OPTION', `member: ${member.name} does not belong to this group`)
     return place
   }
 }

@@ -21,17 +21,17 @@ interface Run<M> {
   readonly group: SimHandle<M>
   readonly machine: M
   readonly events: readonly GroupEvent[]
-  /** Its store outlives it. */
+  /** Whether the store survives a restart. */
   readonly isDurable: boolean
 }
 
-/** A place in the world, and the life that is led there now. */
+/** A member of a simulated group. It keeps its identity and disk across restarts, and exposes its current run. */
 export class ClusterMember<M extends SimMachine> implements SimMember<M> {
   readonly name: string
   readonly id: PeerId
   readonly disk: SimDisk
   state: 'running' | 'paused' | 'gone' = 'running'
-  /** What it joins with, in its next life too. */
+  /** The options with which the member joins, also after a restart. */
   options: SimMemberOptions<M>
   #run: Run<M>
 
@@ -65,7 +65,7 @@ export class ClusterMember<M extends SimMachine> implements SimMember<M> {
     return this.#run.groups
   }
 
-  /** Why its group has ended here, if it has. */
+  /** The error with which the group has failed on this member, if any. */
   get failure(): Error | undefined {
     for (const event of this.events) if (event.type === 'failed') return event.error
     return undefined
@@ -76,7 +76,7 @@ export class ClusterMember<M extends SimMachine> implements SimMember<M> {
     this.state = 'running'
   }
 
-  /** With goodbyes, from the top down. */
+  /** Leaves gracefully, closing the layers from the top down. */
   async leave(): Promise<void> {
     const { groups, discovery, endpoint } = this.#run
     await groups.close()
@@ -86,7 +86,7 @@ export class ClusterMember<M extends SimMachine> implements SimMember<M> {
   }
 }
 
-/** Starts what a member consists of, and joins. */
+/** Starts discovery and groups on a member's endpoint, and joins the group. */
 export async function startRun<M extends SimMachine>(
   place: SimPlace,
   { machine: make, storage, discovery: discoveryOptions, endpoint: _, ...options }: SimMemberOptions<M>,

@@ -6,15 +6,15 @@ import type { SimMachine } from './types.ts'
 
 const DEFAULT_MAX_VOTERS = 5
 
-/** Who of these leads all of these. */
+/** Returns the one of these members that all of them follow, if there is one. */
 export function commonLeader<M extends SimMachine>(members: readonly ClusterMember<M>[]): ClusterMember<M> | undefined {
   const leader = members.find(({ group }) => group.isLeader)
   return leader !== undefined && members.every(({ group }) => group.leader === leader.id) ? leader : undefined
 }
 
-/** What these lack to be settled, in words; nothing when they are. */
+/** Describes why these members are not settled. Returns an empty list if they are. */
 export function unsettledReasons<M extends SimMachine>(members: readonly ClusterMember<M>[], voters?: number): string[] {
-  if (members.length === 0) return ['nobody is running']
+  if (members.length === 0) return ['no member is running']
   const leader = commonLeader(members)
   if (leader === undefined) return withoutLeader(members)
   const { group } = leader
@@ -28,11 +28,11 @@ export function unsettledReasons<M extends SimMachine>(members: readonly Cluster
       if (!isDurable && standings.get(id) === 'voter') lacks.push(`${name} has a vote, and only members with a disk should`)
     }
   }
-  // Before that, entries of earlier terms may be in its log that count as committed only then.
+  // Until the leader has applied an entry of its own term, its log may hold earlier entries that are not committed yet.
   if (group.position.value.term !== group.term) lacks.push(`${leader.name} has applied nothing of its term ${group.term}`)
   for (const member of members) {
     const { lineage, position, committed } = member.group
-    if (lineage !== group.lineage) lacks.push(`${member.name} is in another history than its leader ${leader.name}`)
+    if (lineage !== group.lineage) lacks.push(`${member.name} is in another lineage than its leader ${leader.name}`)
     else if (!standings.has(member.id)) lacks.push(`${member.name} is not a member for its leader ${leader.name}`)
     const [has, all] = [position.value.index, Math.max(group.committed.value, committed.value)]
     if (has !== all) lacks.push(`${member.name} has applied ${has} of ${all}`)
@@ -59,7 +59,7 @@ function maxVotersOf<M extends SimMachine>([member]: readonly ClusterMember<M>[]
   return consensusOf(member).maxVoters ?? DEFAULT_MAX_VOTERS
 }
 
-/** What decides on whether it will have a vote when all is well; nothing of a member that never has one. */
+/** Returns the facts that decide whether a member becomes a voter, or an empty list if it can never be one. */
 function claimOf<M extends SimMachine>(member: ClusterMember<M>): VoterCandidate[] {
   const { id, isDurable, options } = member
   const { preference = 'normal' } = options

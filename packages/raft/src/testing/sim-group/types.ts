@@ -5,7 +5,7 @@ import type { AnyMachine } from '../../driver/machine-host.ts'
 import type { LogStore } from '../../storage/types.ts'
 import type { Group, GroupEvent, Groups, JoinOptions, Machine } from '../../types.ts'
 
-/** Any state machine of a user's. */
+/** A user's state machine of any type. */
 export type SimMachine = AnyMachine
 
 /** The handle of a group that replicates machines of this type. */
@@ -13,51 +13,54 @@ export type SimHandle<M> =
   M extends Machine<infer Command, infer Query, infer Result, infer Reply> ? Group<Command, Query, Result, Reply> : never
 
 /**
- * `memory`: lost with the process. `durable`: a `fileLog` on the member's simulated disk. A function makes the store of each life of a
- * member, for stores of your own.
+ * A member's kind of store. `memory` is lost with the process. `durable` is a `fileLog` on the member's simulated disk.
+ * A function creates your own store, and is called at each start of the member.
  */
 export type SimStorage = 'memory' | 'durable' | ((place: SimPlace) => LogStore)
 
-/** What a member's store may stand on. */
+/** The simulated resources from which a member's store can be built. */
 export interface SimPlace {
   readonly name: string
-  /** Its clock is what a disk is mounted with. */
+  /** The member's endpoint. Mount the disk with its clock. */
   readonly endpoint: Endpoint
-  /** The same for each life of the member. */
+  /** The member's disk, which survives restarts. */
   readonly disk: SimDisk
 }
 
-/** What a member joins with. Those of the whole group apply where a member has none of its own. */
+/** The options with which a member joins. Omitted ones are taken from the options of the whole group. */
 export interface SimMemberOptions<M extends SimMachine> extends Omit<Partial<JoinOptions>, 'storage'> {
-  /** Makes the machine of one life of one member. */
+  /** Creates the state machine. Called at each start of each member. */
   readonly machine?: () => M
   /** Default `memory`. */
   readonly storage?: SimStorage
-  /** Default: it is bootstrapped with all members that run, and announces itself every 2 s. */
+  /** Discovery options. By default a member bootstraps from all running members, and announces itself every 2 s. */
   readonly discovery?: DiscoveryOptions
-  /** Its machine in the simulated world: clock skew, address, key … Only its first life looks at it. */
+  /** The member's simulated machine: clock skew, address, key and so on. Used only at the member's first start. */
   readonly endpoint?: SimEndpointOptions
 }
 
-/** `consensus` is `'fast'` unless told otherwise, and latencies are 1 to 5 ms. */
+/** Options of `simGroup`. `consensus` defaults to `'fast'`, and `latency` to 1 to 5 ms. */
 export interface SimGroupOptions<M extends SimMachine> extends SimWorldOptions, SimMemberOptions<M> {
   readonly machine: () => M
-  /** Who may vote and lead. Default 3; with 0 the group begins with whoever is added. */
+  /** Number of members that may vote and lead. Default 3. With 0, the group starts when members are added. */
   readonly members?: number
-  /** Default 0. */
+  /** Number of observers. Default 0. */
   readonly observers?: number
 }
 
-/** A member and its place: what is here is of its newest life. Its handles end with the life that they are of. */
+/**
+ * A member of a simulated group. Its properties refer to its latest run; handles from an earlier run stop working at a
+ * restart.
+ */
 export interface SimMember<M extends SimMachine> {
-  /** As in the trace: `n1`, `n2` … */
+  /** The member's name in the trace: `n1`, `n2` and so on. */
   readonly name: string
   readonly id: PeerId
-  /** `gone`: crashed, or has left. */
+  /** `gone` means that the member has crashed or left. */
   readonly state: 'running' | 'paused' | 'gone'
   readonly group: SimHandle<M>
   readonly machine: M
-  /** Everything that its group has told in this life, as far as that has been read. */
+  /** The group's events that have been collected since the member's latest start. */
   readonly events: readonly GroupEvent[]
   readonly endpoint: Endpoint
   readonly discovery: Discovery
@@ -69,59 +72,90 @@ export interface SimMember<M extends SimMachine> {
 export type SimMembers<M extends SimMachine> = SimMember<M> | readonly SimMember<M>[]
 
 export interface SettledOptions {
-  /** How many are to have a vote. Default: as many as may, which is an odd number from three on, up to `maxVoters`. */
+  /**
+   * Expected number of voters. Default: as many as are eligible, up to `maxVoters`, and an odd number from three on.
+   */
   readonly voters?: number
-  /** Virtual time. Default 60 s. */
+  /** Timeout in virtual time. Default 60 s. */
   readonly within?: Duration
 }
 
 /**
- * A group in virtual time. Time passes only while one of these methods is waited for: what the group's handles promise is
- * waited for in `run`. Each of them may be called within `run`, too. The same seed and the same program give the same history.
+ * A group that runs in virtual time. Time passes only while one of these methods is awaited, so pass the promises of
+ * the group's handles to `run`. The methods may also be called inside `run`. The same seed and program always give the
+ * same execution.
  */
 export interface SimGroup<M extends SimMachine> extends AsyncDisposable {
-  /** Everyone who has ever been added, in this order. */
+  /** All members that were ever added, in that order. */
   readonly members: readonly SimMember<M>[]
-  /** Those that run: not paused, crashed or gone. */
+  /** The members that are not paused, crashed or gone. */
   readonly running: readonly SimMember<M>[]
-  /** Virtual ms since the beginning. */
+  /** Virtual ms since the start. */
   readonly now: number
-  /** `trace.hash` is the same for the same seed and program; `trace.lines()` are the newest messages. */
+  /**
+   * The trace of the simulation. `trace.hash` is the same for the same seed and program; `trace.lines()` returns the
+   * latest messages.
+   */
   readonly trace: Trace
-  /** For whatever else can happen: slow and lossy paths, broken connections, clocks that are set. */
+  /** The simulated world, for further faults: slow and lossy paths, broken connections and clock changes. */
   readonly world: SimWorld
 
-  /** Lets time pass until it settles; rejects `ERR_TIMEOUT` after `within` (default 10 m of virtual time). */
+  /**
+   * Advances time until `work` settles. Rejects with `ERR_TIMEOUT` after `within` (default 10 minutes of virtual time).
+   */
   run<T>(work: Promise<T> | (() => Promise<T>), options?: { readonly within?: Duration }): Promise<T>
-  /** Lets that much time pass. */
+  /** Advances virtual time by `duration`. */
   pass(duration: Duration): Promise<void>
-  /** Lets time pass until it holds; rejects, naming `what`, after `within` (default 60 s). */
+  /**
+   * Advances time until `holds` returns true. Rejects with an error that names `what` after `within` (default 60 s).
+   */
   until(holds: () => boolean, what: string, within?: Duration): Promise<void>
-  /** The leader that all of them (default: all that run) follow, as soon as they do. */
+  /** Advances time until all `members` (default: all running ones) follow the same leader, and returns that leader. */
   leader(members?: readonly SimMember<M>[]): Promise<SimMember<M>>
   /**
-   * Until all of them (default: all that run) follow one of them in one history, have the standing that they are to have,
-   * and have applied everything that is committed, something of the leader's term included. Returns the leader. Rejects `ERR_TIMEOUT` saying who lacks what, and at once when a group has failed.
+   * Advances time until `members` (default: all running ones) are settled, and returns their leader. They are settled
+   * when they follow one of them in the same lineage, the expected number of them are voters, and all have applied
+   * every committed entry, including one of the leader's term.
+   *
+   * Rejects with an `ERR_TIMEOUT` that says what is missing, or at once if the group has failed on a member.
    */
   settled(members?: readonly SimMember<M>[], options?: SettledOptions): Promise<SimMember<M>>
-  /** Settled, and all states are the same to the byte; rejects saying whose is not. */
+  /**
+   * Like `settled`, and then checks that all states have identical bytes. Rejects with the name of a member that
+   * differs.
+   */
   converged(members?: readonly SimMember<M>[], options?: SettledOptions): Promise<SimMember<M>>
 
-  /** Another member, or observer (`preference: 'observer'`), that has joined and may not yet have found the others. */
+  /**
+   * Adds a member, or an observer with `preference: 'observer'`. It may not have found the other members yet when this
+   * resolves.
+   */
   add(options?: SimMemberOptions<M>): Promise<SimMember<M>>
-  /** Leaves with a goodbye, and ends. It may be restarted. Rejects `ERR_INVALID_OPTION` for one that does not run. */
+  /**
+   * Makes a member leave gracefully and stop. It can be restarted. Rejects with `ERR_INVALID_OPTION` if the member is
+   * not running.
+   */
   leave(member: SimMember<M>): Promise<void>
-  /** `SIGKILL`: nobody is told, and its calls never settle. What it wrote to its disk is there. */
+  /**
+   * Kills a member as `SIGKILL` would: no peer is notified, and its calls never settle. Its disk keeps everything that
+   * it wrote.
+   */
   crash(member: SimMember<M>): void
-  /** Crashes it, and of what it had not synced to its disk only some is left. */
+  /** Crashes a member and cuts its power, so its disk keeps only some of the writes that were not synced. */
   cutPower(member: SimMember<M>): void
-  /** Another life at the same place, after a crash unless it is gone: same key, same disk, a new machine. `wiped`: its disk is empty. */
+  /**
+   * Restarts a member with the same key and disk and a new state machine, crashing it first if it is not gone. With
+   * `wiped`, its disk is emptied.
+   */
   restart(member: SimMember<M>, options?: SimMemberOptions<M> & { readonly wiped?: boolean }): Promise<SimMember<M>>
-  /** `SIGSTOP`: what it is sent and what it has planned waits. */
+  /** Pauses a member as `SIGSTOP` would: its incoming messages and timers wait until `resume`. */
   pause(member: SimMember<M>): void
   resume(member: SimMember<M>): void
-  /** Cuts the ways between these and others (default: all others), or only the way from these. Returns what heals this cut. */
+  /**
+   * Cuts the network between `members` and `others` (default: all others). With `oneWay`, only messages from `members`
+   * are dropped. Returns a function that heals this partition.
+   */
   partition(members: SimMembers<M>, others?: SimMembers<M>, options?: { readonly oneWay?: boolean }): () => void
-  /** Heals all cuts. */
+  /** Heals all partitions. */
   heal(): void
 }

@@ -7,10 +7,10 @@ import type { Replica } from './replica.ts'
 import type { StateMachineCase } from './types.ts'
 
 const MAX_BATCH = 8
-/** Answers that a history is compared with at a time. */
+/** Number of earlier replies and results that are checked again after each command. */
 const KEPT = 8
 
-/** Commands and queries: what a machine does follows from what it was told, and from nothing else. */
+/** Cases for commands and queries: a machine's behaviour must depend only on its inputs. */
 export const applyCases: readonly StateMachineCase[] = [
   {
     name: 'it has a name, and if it has a version, a whole number',
@@ -67,7 +67,7 @@ export const applyCases: readonly StateMachineCase[] = [
     },
   },
   {
-    name: 'queries change nothing, and answer the same again',
+    name: 'queries change nothing, and return the same result when repeated',
     needs: 'queries',
     run: (history) => {
       const [asked, quiet] = [history.replica(), history.replica()]
@@ -89,14 +89,14 @@ export const applyCases: readonly StateMachineCase[] = [
       for (let i = 0; i < history.commands.length; i++) {
         keep('reply', i + 1, replica.apply(i))
         if (history.queries.length > 0) keep('result', i + 1, replica.query(i))
-        for (const { kind, at, answer, before } of kept) history.same(i + 1, kind, before, answer, `what was told at command ${at}`)
+        for (const { kind, at, answer, before } of kept) history.same(i + 1, kind, before, answer, `the value returned at command ${at}`)
         while (kept.length > KEPT) kept.splice(history.below(kept.length), 1)
       }
     },
   },
 ]
 
-/** What `Replica` looks at by itself is what is looked for. */
+/** Exercises every method of the machine. `Replica` itself performs the checks that these rules need. */
 function playAll(history: History): void {
   const replica = history.replica()
   replica.install(replica.state(0), 0)
@@ -109,5 +109,5 @@ function playAll(history: History): void {
 
 function sameState(history: History, after: number, one: Replica, other: Replica): void {
   const difference = differenceOf(other.state(after), one.state(after))
-  if (difference !== undefined) history.fail(after, `two machines differ that have had the same commands: ${difference}`)
+  if (difference !== undefined) history.fail(after, `two machines differ after the same commands: ${difference}`)
 }

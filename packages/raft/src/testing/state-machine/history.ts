@@ -9,16 +9,16 @@ import { shown } from './shown.ts'
 import type { StateMachineBuilder } from './types.ts'
 
 export const CODECS = 'commands, queries, results, replies and states come out of their codecs as they went in'
-/** For a machine's own codecs, by what they are for. */
+/** A machine's codecs, by the kind of value that they encode. */
 export type Codecs = Readonly<Record<'command' | 'query' | 'result' | 'reply' | 'snapshot', Codec<unknown>>>
 
-/** Commands and queries drawn from a seed, and any number of machines that are given them. */
+/** A random sequence of commands and queries, generated from a seed, that can be applied to any number of machines. */
 export class History {
   readonly rule: string
   readonly seed: number
-  /** For what a rule draws itself. */
+  /** Randomness for a rule's own choices. */
   readonly prng: Prng
-  /** As they were drawn. */
+  /** The generated commands, before any encoding. */
   readonly commands: readonly unknown[]
   readonly queries: readonly unknown[]
   readonly codecs: Codecs
@@ -47,19 +47,19 @@ export class History {
     return this.#builder.create()
   }
 
-  /** A fresh machine that has had so many commands. */
+  /** Returns a new machine that has applied the first `commands` commands. */
   replica(commands = 0): Replica {
     const replica = new Replica(this)
     for (let i = 0; i < commands; i++) replica.apply(i)
     return replica
   }
 
-  /** From 0 to below `end`. */
+  /** Returns a random integer from 0 to `end - 1`. */
   below(end: number): number {
     return Math.floor(this.prng.float() * end)
   }
 
-  /** Some points of the history, in order: before the first command, after the last, and a few between. */
+  /** Returns ascending positions in the sequence: before the first command, after the last, and three random ones. */
   points(): readonly number[] {
     const { length } = this.commands
     return [0, ...Array.from({ length: 3 }, () => this.below(length)).toSorted((a, b) => a - b), length]
@@ -81,24 +81,24 @@ export class History {
     }
   }
 
-  /** As it is on the other side of its codec. */
+  /** Returns a value after encoding and decoding it with its codec. */
   through(kind: keyof Codecs, value: unknown, after: number): unknown {
     return this.decode(kind, this.encode(kind, value, after), after)
   }
 
-  /** Fails unless a value comes through its codec as it is. */
+  /** Fails unless encoding and decoding leaves a value unchanged. */
   survives(kind: keyof Codecs, value: unknown, after: number): void {
     const other = this.through(kind, value, after)
     if (!isDeepStrictEqual(other, value)) this.fail(after, `a ${kind} went in as ${shown(value)} and came out as ${shown(other)}`, CODECS)
   }
 
-  /** Fails unless two machines have answered the same. */
+  /** Fails unless two replies or results encode to the same bytes. */
   same(after: number, kind: 'reply' | 'result', expected: unknown, found: unknown, what: string): void {
     if (isSame(this.encode(kind, expected, after), this.encode(kind, found, after))) return
     this.fail(after, `${what} has the ${kind} ${shown(found)} instead of ${shown(expected)}`)
   }
 
-  /** The rule is broken after so many commands, by the last of them or what came then. */
+  /** Throws an error that reports a rule as broken after `after` commands. */
   fail(after: number, what: string, rule: string = this.rule, cause?: unknown): never {
     const where = after === 0 ? 'before the first command' : `at command ${after} of ${this.commands.length}`
     throw new Error(`broken rule: ${rule}: ${what} (${where}, seed ${this.seed})`, { cause })

@@ -8,7 +8,7 @@ import type { StateMachineCase } from './types.ts'
 
 const MAX_PACKED_BYTES = 256
 
-/** States that are offered as items. */
+/** Cases for machines whose state consists of keyed items. */
 export const itemCases: readonly StateMachineCase[] = [
   {
     name: 'items come in the order of their keys, as many as are counted',
@@ -58,17 +58,17 @@ export const itemCases: readonly StateMachineCase[] = [
         const before = replica.state(at)
         const look = (): void => {
           const difference = differenceOf(replica.state(at), before)
-          if (difference !== undefined) history.fail(at, `a state that was not committed yet shows: ${difference}`)
+          if (difference !== undefined) history.fail(at, `a state that was not committed yet is visible: ${difference}`)
         }
         replica.install(state, at, look)
         const difference = differenceOf(replica.state(at), state)
-        if (difference !== undefined) history.fail(at, `a state that was committed is not there: ${difference}`)
+        if (difference !== undefined) history.fail(at, `the committed state differs from the snapshot: ${difference}`)
       }
     },
   },
 ]
 
-/** Whether `packItems` writes the first of `items`. True for a source without it. */
+/** Whether `packItems` writes the expected prefix of `items`. True for a source without `packItems`. */
 function packsAlike(source: SnapshotSource, items: readonly SnapshotItem[], from: Uint8Array, room: number, maxItems: number): boolean {
   if (source.packItems === undefined) return true
   const expected = Buffer.alloc(room)

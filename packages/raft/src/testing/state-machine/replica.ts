@@ -6,10 +6,10 @@ import type { History } from './history.ts'
 import { sealed } from './sealed.ts'
 import { shown } from './shown.ts'
 
-export const PURE = 'nothing is asked of clocks, chance and timers'
-export const AT_ONCE = 'apply and query answer at once, and never throw'
+export const PURE = 'the machine uses no clocks, randomness or timers'
+export const AT_ONCE = 'apply and query return synchronously, and never throw'
 
-/** One machine of a history, behind its codecs as it is in a group: whatever reaches it has been bytes. */
+/** One machine under test. As in a real group, every value that reaches it has been encoded and decoded. */
 export class Replica {
   readonly machine: SimMachine
   readonly #history: History
@@ -19,7 +19,7 @@ export class Replica {
     this.machine = history.create()
   }
 
-  /** The `i`-th command; answers the reply as it was given. */
+  /** Applies the `i`-th command, and returns the machine's reply without encoding it. */
   apply(i: number, context: Partial<ApplyContext> = {}): unknown {
     const { commands, context: ids } = this.#history
     const command = this.#history.through('command', commands[i], i + 1)
@@ -27,13 +27,13 @@ export class Replica {
     return this.#answer(i + 1, 'apply', () => this.machine.apply(command, all))
   }
 
-  /** The `i`-th query; answers the result as it was given. */
+  /** Runs the `i`-th query, and returns the machine's result without encoding it. */
   query(i: number, at: number = i + 1): unknown {
     const query = this.#history.through('query', this.#history.queries[i], at)
     return this.#answer(at, `the query ${shown(query)}`, () => this.machine.query(query))
   }
 
-  /** The state as it is now, to be read later. */
+  /** Captures the current state, and returns a function that reads it later. */
   view(at: number): () => SnapshotItem[] {
     const read = this.do(at, 'taking the snapshot', () => viewOf(this.machine))
     return () => this.do(at, 'reading the snapshot', read)
@@ -43,7 +43,7 @@ export class Replica {
     return this.view(at)()
   }
 
-  /** Replaces the state; `pause` comes before the last step. */
+  /** Replaces the state. For a keyed machine, `pause` is called just before the commit. */
   install(items: readonly SnapshotItem[], at: number, pause: () => void = () => {}): void {
     const { machine } = this
     const doing = 'installing the snapshot'
@@ -59,10 +59,10 @@ export class Replica {
     }
   }
 
-  /** Does something with the machine that must not throw, nor ask anything of the world. */
+  /** Runs `work`, and fails if it throws or uses a clock, randomness or timers. */
   do<T>(at: number, doing: string, work: () => T): T {
     const { touched, value, error } = sealed(work)
-    if (touched !== undefined) this.#history.fail(at, `${doing} asked for ${touched}`, PURE)
+    if (touched !== undefined) this.#history.fail(at, `${doing} used ${touched}`, PURE)
     if (error !== undefined) {
       this.#history.fail(at, `${doing} threw ${error instanceof Error ? error.message : String(error)}`, AT_ONCE, error)
     }
@@ -72,12 +72,12 @@ export class Replica {
   #answer(at: number, doing: string, work: () => unknown): unknown {
     const answer = this.do(at, doing, work)
     if (typeof (answer as PromiseLike<unknown> | undefined)?.then !== 'function') return answer
-    void Promise.resolve(answer).catch(() => {}) // it comes too late to matter
-    return this.#history.fail(at, `${doing} answered a promise`, AT_ONCE)
+    void Promise.resolve(answer).catch(() => {}) // the failure is reported on the next line
+    return this.#history.fail(at, `${doing} returned a promise`, AT_ONCE)
   }
 }
 
-/** Items that come together, when a state is installed. */
+/** Number of items per `add` call when a state is installed. */
 const TOGETHER = 7
 
 function feed(receiver: SnapshotReceiver, items: readonly SnapshotItem[]): void {

@@ -1,21 +1,21 @@
-/** Something that is not the same on every member. */
+/** A replacement for a nondeterministic property of a global object. */
 interface Override {
   readonly owner: object
   readonly name: string
   readonly value: unknown
 }
 
-// What may not be used is used here once: to notice who uses it.
+// These globals are otherwise forbidden. They are accessed here only to detect a machine's use of them.
 // oxlint-disable-next-line no-restricted-globals
 const world = globalThis as unknown as { Date: DateConstructor; Math: object; performance: object; crypto: object }
 
-/** The first that the code under way has touched. */
+/** The first nondeterministic API that the running code has used. */
 let touched: string | undefined
 
 function refusal(what: string): () => never {
   return () => {
     touched ??= what
-    throw new Error(`${what} is not the same on every member`)
+    throw new Error(`${what} is not deterministic, so a state machine must not use it`)
   }
 }
 
@@ -23,7 +23,7 @@ function refuse(owner: object, name: string, what: string): Override {
   return { owner, name, value: refusal(what) }
 }
 
-/** Dates that are given a time are as good as any value. */
+/** A `Date` that refuses to read the clock. Constructing a date from an explicit time is deterministic, and allowed. */
 const fixedDates = new Proxy(world.Date, {
   construct: (target, args, newTarget) => (args.length === 0 ? refusal('new Date()')() : Reflect.construct(target, args, newTarget)),
   apply: refusal('Date()'),
@@ -40,8 +40,8 @@ const OVERRIDES: readonly Override[] = [
 ]
 
 /**
- * Runs something synchronous where the clock, chance and timers of the platform refuse to answer. `touched` names the first that it has
- * asked nevertheless, whether or not it has survived that.
+ * Runs synchronous `work` while the platform's clock, randomness and timers throw. `touched` names the first of them
+ * that `work` used, even if it caught the error.
  */
 export function sealed<T>(work: () => T): { readonly touched: string | undefined; readonly value?: T; readonly error?: unknown } {
   const before = OVERRIDES.map(({ owner, name }) => Object.getOwnPropertyDescriptor(owner, name))

@@ -4,10 +4,10 @@ import type { History } from './history.ts'
 import type { Replica } from './replica.ts'
 import type { StateMachineCase } from './types.ts'
 
-/** Snapshots that a history is compared with at a time. */
+/** Number of earlier snapshots that are checked again after each command. */
 const KEPT = 4
 
-/** Whatever way a member came to its state, it is the same. */
+/** Cases for snapshots: a member must reach the same state whether it replays the log or installs a snapshot. */
 export const snapshotCases: readonly StateMachineCase[] = [
   {
     name: 'a snapshot does not change when the machine continues',
@@ -26,7 +26,7 @@ export const snapshotCases: readonly StateMachineCase[] = [
     },
   },
   {
-    name: 'a snapshot, installed, is the machine that it was taken of',
+    name: 'installing a snapshot reproduces the machine that it was taken of',
     run: (history) => {
       for (const at of history.points()) compareInstalled(history, at, history.replica(), 'a fresh machine')
     },
@@ -38,7 +38,7 @@ export const snapshotCases: readonly StateMachineCase[] = [
     },
   },
   {
-    name: 'the same state is the same bytes, whatever way led to it',
+    name: 'the same state is the same bytes, however it was reached',
     run: (history) => {
       const replayed = history.replica()
       let other = history.replica()
@@ -59,13 +59,16 @@ export const snapshotCases: readonly StateMachineCase[] = [
   },
 ]
 
-/** Installs the state of `at` commands there, and goes on with both. */
+/**
+ * Installs the state after `at` commands in `target`, then applies the remaining commands to it and to the original,
+ * comparing both.
+ */
 function compareInstalled(history: History, at: number, target: Replica, into: string): void {
   const original = history.replica(at)
   const state = original.state(at)
   target.install(state, at)
   const difference = differenceOf(target.state(at), state)
-  if (difference !== undefined) history.fail(at, `what was taken there and installed in ${into} is no longer the same: ${difference}`)
+  if (difference !== undefined) history.fail(at, `the snapshot installed in ${into} is no longer the same: ${difference}`)
   const where = `a machine with the snapshot of ${at} commands`
   for (let i = at; i < history.commands.length; i++) {
     history.same(i + 1, 'reply', original.apply(i), target.apply(i), where)

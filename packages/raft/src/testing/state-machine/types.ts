@@ -3,36 +3,48 @@ import type { Machine } from '../../types.ts'
 import type { SimMachine } from '../sim-group/types.ts'
 import type { History } from './history.ts'
 
-/** What a machine takes as a command. */
+/** The command type of a machine. */
 export type CommandOf<M> = M extends Machine<infer Command, infer _Query, infer _Result, infer _Reply> ? Command : never
-/** What a machine takes as a query. */
+/** The query type of a machine. */
 export type QueryOf<M> = M extends Machine<infer _Command, infer Query, infer _Result, infer _Reply> ? Query : never
 
-/** Machines of one kind, and what they are asked to do. Made anew for each history, so it may remember what it has drawn. */
+/**
+ * Creates the machines under test, and their random commands and queries. Each sequence of commands gets a new builder,
+ * so a builder may remember what it has generated.
+ */
 export interface StateMachineBuilder<M extends SimMachine> {
-  /** Another machine, in its first state. */
+  /** Returns a new machine in its initial state. */
   create(): M
-  /** Any command that may come, also those that cannot be carried out. Over few keys and values, so that they get in each other's way. */
+  /**
+   * Returns a random command. Include commands that the machine refuses, and use few keys and values so that commands
+   * conflict.
+   */
   command(prng: Prng): CommandOf<M>
-  /** Without it the rules for queries are left out. */
+  /** Returns a random query. Without this method the rules for queries are skipped. */
   query?(prng: Prng): QueryOf<M>
-  /** The machine looks at the context of its commands; then commands may do something else when they come in other batches. */
+  /**
+   * Whether the machine reads its `ApplyContext`. If so, the suite allows commands to behave differently in different
+   * batches.
+   */
   readonly usesContext?: boolean
 }
 
 export interface StateMachineSuiteOptions {
-  /** Histories that are played for each rule. Default 10. */
+  /** Number of random command sequences that are run for each rule. Default 10. */
   readonly histories?: number
-  /** Commands of a history. Default 100. */
+  /** Number of commands in each sequence. Default 100. */
   readonly commands?: number
-  /** Of the first history; each next one has the next number. With `histories: 1` it plays the one that an error names. Default 1. */
+  /**
+   * Seed of the first sequence; each further one uses the next number. Default 1. To reproduce a failure, pass its seed
+   * with `histories: 1`.
+   */
   readonly seed?: number
 }
 
 export interface StateMachineCase {
-  /** The rule. */
+  /** The rule, as a sentence. */
   readonly name: string
   readonly needs?: 'queries' | 'items' | 'no context'
-  /** Throws when the rule is broken, naming it, the command and the seed. */
+  /** Checks the rule. Throws an error that names the rule, the command and the seed if it is broken. */
   readonly run: (history: History) => void
 }

@@ -10,13 +10,13 @@ import { decodeMessage, encodeMessage } from '../../../src/wire/message-codec.ts
 import { isSnapshotFrame } from '../../../src/wire/snapshot-frames.ts'
 import type { GroupWorld, Node } from '../world.ts'
 
-/** The number of its one group on each of its bonds. */
+/** The channel number of the malicious member's only group on each of its bonds. */
 const N = 1
 const BEAT_MS = 100
 const NONCE = new Uint8Array(32).fill(1)
 export const LIFE = 'e'.repeat(16)
 
-/** Sorts before all of these, so that it is the one who opens groups. */
+/** Returns a key whose peer id sorts before all of `peers`, so that its owner is the side that opens groups. */
 function keyBefore(peers: readonly PeerId[]): SecretKey {
   for (let i = 0; ; i++) {
     const key = secretKey(`evil ${i}`)
@@ -24,17 +24,17 @@ function keyBefore(peers: readonly PeerId[]): SecretKey {
   }
 }
 
-/** Its bond with one member. */
+/** The malicious member's bond with one victim. */
 export class EvilBond {
   readonly victim: Node
   readonly link: Link
-  /** Messages of the victim, in order. */
+  /** The messages received from the victim, in order. */
   readonly heard: Message[] = []
-  /** Frames of the group that are no messages. */
+  /** The group's frames from the victim that are not Raft messages. */
   readonly frames: Uint8Array[] = []
-  /** What the victim has announced with its heartbeats. */
+  /** The statuses that the victim has announced with its heartbeats. */
   readonly statuses: Uint8Array[] = []
-  /** Why the victim has closed the group. */
+  /** The reason with which the victim has closed the group. */
   closed: CloseReason | undefined
   readonly #evil: EvilMember
   readonly #welcomed = Promise.withResolvers<void>()
@@ -69,13 +69,13 @@ export class EvilBond {
     this.frame({ type: 'bulk', n: N, payload })
   }
 
-  /** As a member of the victim's history, in the term that it knows, unless told otherwise. */
+  /** Sends a message. By default its envelope has the victim's lineage and term. */
   say(content: MessageBody, envelope: Partial<Envelope> = {}): void {
     const { lineage, term } = this.victim.group
     this.bytes(Uint8Array.from(encodeMessage({ lineage, term, incarnation: LIFE, ...envelope, ...content } as Message)))
   }
 
-  /** Announced with the next heartbeat. */
+  /** Sets the status that the next heartbeat announces. */
   announce(status: Uint8Array): void {
     this.#news.push({ n: N, status })
   }
@@ -127,7 +127,7 @@ export class EvilBond {
   }
 }
 
-/** Holds the key, has a bond with each of the others, and says what it likes. */
+/** A member that has the group's key, bonds with every other member, and sends arbitrary messages. */
 export class EvilMember {
   readonly endpoint: Endpoint
   readonly bonds: EvilBond[] = []
@@ -166,7 +166,7 @@ export class EvilMember {
   }
 }
 
-/** As a new member would. */
+/** Introduces the malicious member as a new member would. */
 function introduce(bond: EvilBond): void {
   const nowhere = { term: 0, index: 0 }
   bond.say(
@@ -184,7 +184,7 @@ function introduce(bond: EvilBond): void {
   )
 }
 
-/** Does what a good follower does, but keeps nothing. */
+/** Responds as an honest follower would, but stores nothing. */
 export function follow(bond: EvilBond, message: Message): void {
   if (message.type === 'append') {
     bond.say({ type: 'append-answer', index: message.previous.index + message.entries.length, hint: undefined })

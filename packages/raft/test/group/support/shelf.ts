@@ -19,7 +19,7 @@ import type {
 
 const PAGE = 256
 
-/** Writes `count` neighbouring places. */
+/** A command that writes `count` consecutive slots. */
 export interface Fill {
   readonly from: number
   readonly count: number
@@ -28,17 +28,17 @@ export interface Fill {
 
 type Pages = readonly (readonly string[])[]
 
-/** Texts in numbered places, without gaps, in pages that are copied when they change: a view costs nothing. */
+/** A machine that holds texts in consecutively numbered slots. Its pages are copied on write, so views are cheap. */
 export class Shelf implements KeyedStateMachine<Fill, 'size', number, number> {
   readonly name = 'shelf'
   pages: Pages = []
-  /** Is told of every item that is read or installed. */
+  /** Called for every item that is read or installed. */
   onItem: () => void = () => {}
-  /** Gives something else than what is here, for this item. */
+  /** Number of an item for which snapshots return a wrong value. */
   forged: number | undefined
-  /** How often a state has been built aside. */
+  /** Number of receivers that have been created. */
   receivers = 0
-  /** How many items the states had that were installed. */
+  /** The item count of each installed state. */
   readonly installed: number[] = []
 
   get size(): number {
@@ -107,7 +107,9 @@ export interface ShelfNode {
   readonly told: GroupEvent[]
 }
 
-/** Nodes of a simulated world that share a shelf, and what the most items were that one of them has handled in one turn. */
+/**
+ * A simulated group of `Shelf` machines. It records the most items that a node has handled in one event-loop iteration.
+ */
 export class ShelfWorld implements AsyncDisposable {
   readonly sim: SimWorld
   readonly nodes: ShelfNode[] = []
@@ -155,7 +157,7 @@ export class ShelfWorld implements AsyncDisposable {
     return new Promise((resolve) => void this.sim.clock.after(ms, resolve))
   }
 
-  /** Lets time pass until it holds. */
+  /** Advances time until `holds` returns true. */
   async until(holds: () => boolean, what: string, ms = 60_000): Promise<void> {
     for (const deadline = this.sim.now + ms; !holds(); await this.run(this.pass(5))) {
       if (this.sim.now > deadline) throw new Error(`${what}: not within ${ms} ms (${this.#standing()})`)
@@ -166,7 +168,7 @@ export class ShelfWorld implements AsyncDisposable {
     return this.nodes.find(({ group }) => group.isLeader)
   }
 
-  /** So many that vote, with so many items that everyone has a snapshot of. */
+  /** Starts `members` voters and writes `items` items, so that every member has a snapshot of them. */
   async filled(members: number, items: number, options: (i: number) => Partial<JoinOptions> = () => ({})): Promise<void> {
     for (let i = 0; i < members; i++) await this.node(options(i))
     const voters = (): number => this.leader?.group.members.value.filter(({ standing }) => standing === 'voter').length ?? 0
@@ -174,13 +176,13 @@ export class ShelfWorld implements AsyncDisposable {
     await this.write(0, items)
   }
 
-  /** In commands of at most 5 000 items each. */
+  /** Writes `count` items, in commands of at most 5 000 items each. */
   async write(from: number, count: number, text = 'first'): Promise<void> {
     const { group } = this.nodes[0]!
     for (let at = 0; at < count; at += 5_000) await this.run(group.execute({ from: from + at, count: Math.min(5_000, count - at), text }))
   }
 
-  /** All have applied the same, and have the same. */
+  /** Waits until all nodes have applied the same entries, and checks that their states are equal. */
   async same(ms = 60_000): Promise<void> {
     const last = (): number => Math.max(...this.nodes.map(({ group }) => group.committed.value))
     await this.until(() => this.nodes.every(({ group }) => group.position.value.index === last()), 'all are at the same place', ms)
