@@ -27,16 +27,16 @@ export function differenceOf(one: readonly SnapshotItem[], other: readonly Snaps
   for (const [i, [key, value]] of one.entries()) {
     const [otherKey, otherValue] = other[i] ?? []
     if (otherKey === undefined || otherValue === undefined) return `${one.length} items instead of ${other.length}`
-    if (!isSame(key, otherKey)) return `item ${i} has the key ${hex(key)} instead of ${hex(otherKey)}`
+    if (!haveSameBytes(key, otherKey)) return `item ${i} has the key ${hex(key)} instead of ${hex(otherKey)}`
     const where = one.length === 1 ? 'the state' : `item ${i} (key ${hex(key)})`
     if (value.length !== otherValue.length) return `${where} has ${value.length} bytes instead of ${otherValue.length}`
-    if (isSame(value, otherValue)) continue
+    if (haveSameBytes(value, otherValue)) continue
     return `${where}, of ${value.length} bytes, differs from byte ${value.findIndex((byte, j) => byte !== otherValue[j])} on`
   }
   return one.length === other.length ? undefined : `${one.length} items instead of ${other.length}`
 }
 
-export function isSame(one: Uint8Array, other: Uint8Array): boolean {
+export function haveSameBytes(one: Uint8Array, other: Uint8Array): boolean {
   return Buffer.compare(one, other) === 0
 }
 

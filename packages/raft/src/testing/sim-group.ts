@@ -1,5 +1,5 @@
 import { check } from '@mosaik/core'
-import { Cluster } from './sim-group/cluster.ts'
+import { SimulatedGroup } from './sim-group/cluster.ts'
 import type { SimGroup, SimGroupOptions, SimMachine } from './sim-group/types.ts'
 
 const MAX_COUNT = 1_000
@@ -22,7 +22,7 @@ const MAX_COUNT = 1_000
 export async function simGroup<M extends SimMachine>(options: SimGroupOptions<M>): Promise<SimGroup<M>> {
   const members = check.integer('members', options.members, { min: 0, max: MAX_COUNT, default: 3 })
   const observers = check.integer('observers', options.observers, { min: 0, max: MAX_COUNT, default: 0 })
-  const cluster = new Cluster(options)
+  const cluster = new SimulatedGroup(options)
   try {
     for (let i = 0; i < members; i++) await cluster.add()
     for (let i = 0; i < observers; i++) await cluster.add({ preference: 'observer' })

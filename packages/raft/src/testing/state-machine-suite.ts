@@ -1,12 +1,11 @@
-import type { SuiteRunner } from '@mosaik/core/testing'
 import { check } from '@mosaik/core'
+import type { SuiteRunner } from '@mosaik/core/testing'
 import { isKeyed } from '../driver/machine-host.ts'
 import type { SimMachine } from './sim-group/types.ts'
 import { applyCases } from './state-machine/apply-cases.ts'
-import { History } from './state-machine/history.ts'
+import { History, type StateMachineBuilder, type StateMachineCase, type StateMachineSuiteOptions } from './state-machine/harness.ts'
 import { itemCases } from './state-machine/item-cases.ts'
 import { snapshotCases } from './state-machine/snapshot-cases.ts'
-import type { StateMachineBuilder, StateMachineCase, StateMachineSuiteOptions } from './state-machine/types.ts'
 
 /** One named test case for each observable rule that a state machine must follow. */
 export const stateMachineCases: readonly StateMachineCase[] = [...applyCases, ...snapshotCases, ...itemCases]

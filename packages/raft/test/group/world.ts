@@ -4,7 +4,7 @@ import type { SimEndpointOptions, SimWorld } from '@mosaik/core/testing'
 import type { Discovery, DiscoveryOptions } from '@mosaik/discovery'
 import { groupKey } from '../../src/group-key.ts'
 import type { LogStore } from '../../src/storage/types.ts'
-import { Cluster } from '../../src/testing/sim-group/cluster.ts'
+import { SimulatedGroup } from '../../src/testing/sim-group/cluster.ts'
 import type { SimGroup, SimMember, SimStorage } from '../../src/testing/sim-group/types.ts'
 import type { Group, GroupEvent, Groups, JoinOptions, StateMachine } from '../../src/types.ts'
 
@@ -81,7 +81,7 @@ export class GroupWorld implements AsyncDisposable {
   readonly #group: SimGroup<Journal>
 
   constructor(seed: string | number) {
-    this.#group = new Cluster({ seed, latency: { min: 1, max: 4 }, machine: () => new Journal(), key: groupKey('journal') })
+    this.#group = new SimulatedGroup({ seed, latency: { min: 1, max: 4 }, machine: () => new Journal(), key: groupKey('journal') })
   }
 
   get sim(): SimWorld {

@@ -2,7 +2,7 @@ import { format } from 'node:util'
 import type { Disk, Logger } from '@mosaik/core'
 import { describe, expect, it } from 'vitest'
 import { fileLog } from '../../src/storage/file-log.ts'
-import { Cluster } from '../../src/testing/sim-group/cluster.ts'
+import { SimulatedGroup } from '../../src/testing/sim-group/cluster.ts'
 import type { SimGroupOptions, SimMember, SimMemberOptions } from '../../src/testing/sim-group/types.ts'
 import { Journal } from '../group/world.ts'
 
@@ -10,7 +10,7 @@ type Member = SimMember<Journal>
 type Options = SimMemberOptions<Journal>
 
 /** A group with the default timing, and the warnings of all its members. */
-class Deployment extends Cluster<Journal> {
+class Deployment extends SimulatedGroup<Journal> {
   readonly warnings: string[]
 
   constructor(seed: string, options: Partial<SimGroupOptions<Journal>> = {}) {

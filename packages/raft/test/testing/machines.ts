@@ -1,6 +1,6 @@
 import { canonical, cbor, decodeCanonical } from '@mosaik/core'
 import type { Prng } from '@mosaik/core'
-import type { StateMachineBuilder } from '../../src/testing/state-machine/types.ts'
+import type { StateMachineBuilder } from '../../src/testing/state-machine/harness.ts'
 import type { KeyedStateMachine, SnapshotItem, SnapshotReceiver, SnapshotSource, StateMachine } from '../../src/types.ts'
 
 export type Command = { readonly put: string; readonly value: bigint } | { readonly remove: string }

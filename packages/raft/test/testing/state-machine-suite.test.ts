@@ -1,13 +1,11 @@
-import type { Codec } from '@mosaik/core'
-import { canonical } from '@mosaik/core'
+import { canonical, type Codec } from '@mosaik/core'
 import { describe, expect, it, test } from 'vitest'
-import { runStateMachineCase, stateMachineCases, stateMachineSuite } from '../../src/testing/state-machine-suite.ts'
 import type { SimMachine } from '../../src/testing/sim-group/types.ts'
-import type { StateMachineBuilder } from '../../src/testing/state-machine/types.ts'
+import { runStateMachineCase, stateMachineCases, stateMachineSuite } from '../../src/testing/state-machine-suite.ts'
+import type { StateMachineBuilder } from '../../src/testing/state-machine/harness.ts'
 import type { ApplyContext, SnapshotReceiver, SnapshotSource, StateMachine } from '../../src/types.ts'
 import { Journal } from '../group/world.ts'
-import { builderOf, Items, Register } from './machines.ts'
-import type { Command, Reply } from './machines.ts'
+import { builderOf, type Command, Items, Register, type Reply } from './machines.ts'
 
 const journals = (): StateMachineBuilder<Journal> => ({
   create: () => new Journal(),

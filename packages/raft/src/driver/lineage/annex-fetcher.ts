@@ -2,7 +2,7 @@ import type { PeerId } from '@mosaik/core'
 import { annexSources } from '../../logic/lineage/stamps.ts'
 import { AnnexReceiver, type ReceivedAnnex } from '../../wire/annex.ts'
 import type { DriverContext } from '../context.ts'
-import { type FetchRequest, SnapshotFetcher } from '../snapshot/fetcher.ts'
+import { type SnapshotFetchOptions, SnapshotFetcher } from '../snapshot/fetcher.ts'
 import { SnapshotInstaller } from '../snapshot/installer.ts'
 
 /** Maximum number of members that are asked for one annex. */
@@ -10,7 +10,7 @@ const MAX_SOURCES = 8
 /** Delay before the sources are listed again if a peer has not announced its version yet, ms. */
 const ANNOUNCEMENT_MS = 50
 
-export interface AnnexRequest extends Pick<FetchRequest, 'meta' | 'onVerified'> {
+export interface AnnexRequest extends Pick<SnapshotFetchOptions, 'meta' | 'onVerified'> {
   /** Returns the members that may have the snapshot. */
   readonly peers: () => readonly PeerId[]
   /** Called with the annex, or with undefined if the snapshot is available only without one. */

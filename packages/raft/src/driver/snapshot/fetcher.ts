@@ -23,7 +23,7 @@ export interface FetchProgress {
   hashes: Uint8Array | undefined
 }
 
-export interface FetchRequest {
+export interface SnapshotFetchOptions {
   /** Returns the members that may have the snapshot. */
   readonly peers: () => readonly PeerId[]
   /** Whether to give up as soon as `peers` is empty, instead of waiting for a source. */
@@ -53,7 +53,7 @@ interface Asked {
  */
 export class SnapshotFetcher {
   readonly #context: DriverContext
-  readonly #request: FetchRequest
+  readonly #request: SnapshotFetchOptions
   readonly #logger: Logger
   readonly #sources: SnapshotSources
   readonly #asked = new Map<number, Asked>()
@@ -67,7 +67,7 @@ export class SnapshotFetcher {
   #cancelWait: () => void = () => {}
   #cancelIdleTimeout: () => void = () => {}
 
-  constructor(context: DriverContext, request: FetchRequest) {
+  constructor(context: DriverContext, request: SnapshotFetchOptions) {
     const isAnnex = request.isAnnex === true
     this.#context = context
     this.#request = request
@@ -288,7 +288,7 @@ class SnapshotSources {
   readonly #peers: () => readonly PeerId[]
   readonly #leader: () => PeerId | undefined
   readonly #sources = new Map<PeerId, Source>()
-  #turn = 0
+  #rotation = 0
 
   constructor(peers: () => readonly PeerId[], leader: () => PeerId | undefined) {
     this.#peers = peers
@@ -305,8 +305,8 @@ class SnapshotSources {
     const others = ready.filter((peer) => peer !== leader)
     const from = others.length > 0 ? others : ready
     if (from.length === 0) return undefined
-    this.#turn++
-    let best = from[this.#turn % from.length] as PeerId
+    this.#rotation++
+    let best = from[this.#rotation % from.length] as PeerId
     for (const peer of from) if (this.#of(peer).asked < this.#of(best).asked) best = peer
     this.#of(best).asked++
     return best

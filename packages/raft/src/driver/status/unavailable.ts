@@ -15,7 +15,7 @@ export function explainUnavailable(state: Readonly<State> | undefined, leaderles
   if (state === undefined) return 'the group has not started on this node'
   const s = state as State
   if (s.halted !== undefined) return `this member has stopped: ${s.halted}`
-  if (s.lineage === undefined) return founding(s)
+  if (s.lineage === undefined) return explainBootstrap(s)
   const { configuration } = s.log
   if (s.installing !== undefined) return `this member is fetching a snapshot up to index ${s.installing.index}`
   if (s.leader === s.options.me.peerId) return `this node leads, but has not heard from ${needed(s)}: ${reach(s)}`
@@ -25,7 +25,7 @@ export function explainUnavailable(state: Readonly<State> | undefined, leaderles
   return `${since}: ${reach(s)}${prospects(s)} (lineage ${shortId(s.lineage.id)})`
 }
 
-function founding(s: State): string {
+function explainBootstrap(s: State): string {
   const { preference, minMembers, quorum, timing } = s.options
   if (preference === 'observer') return `waiting for another member to start the group, since an observer cannot; ${connected(s)}`
   const candidates = [...s.peers.values()].filter(

@@ -12,7 +12,7 @@ const WITHIN = '60s'
 /** Maximum number of bootstrap addresses that discovery accepts. */
 const MAX_BOOTSTRAP = 64
 
-export class Cluster<M extends SimMachine> implements SimGroup<M> {
+export class SimulatedGroup<M extends SimMachine> implements SimGroup<M> {
   readonly world: SimWorld
   readonly members: ClusterMember<M>[] = []
   readonly #defaults: SimMemberOptions<M>

@@ -1,10 +1,6 @@
 import { check, MosaikError } from '@mosaik/core'
 import { differenceOf } from '../machine-state.ts'
-import { CODECS } from './history.ts'
-import type { History } from './history.ts'
-import { AT_ONCE, PURE } from './replica.ts'
-import type { Replica } from './replica.ts'
-import type { StateMachineCase } from './types.ts'
+import { AT_ONCE, CODECS, type History, PURE, type TestedMachine, type StateMachineCase } from './harness.ts'
 
 const MAX_BATCH = 8
 /** Number of earlier replies and results that are checked again after each command. */
@@ -96,7 +92,7 @@ export const applyCases: readonly StateMachineCase[] = [
   },
 ]
 
-/** Exercises every method of the machine. `Replica` itself performs the checks that these rules need. */
+/** Exercises every method of the machine. `TestedMachine` itself performs the checks that these rules need. */
 function playAll(history: History): void {
   const replica = history.replica()
   replica.install(replica.state(0), 0)
@@ -107,7 +103,7 @@ function playAll(history: History): void {
   }
 }
 
-function sameState(history: History, after: number, one: Replica, other: Replica): void {
+function sameState(history: History, after: number, one: TestedMachine, other: TestedMachine): void {
   const difference = differenceOf(other.state(after), one.state(after))
   if (difference !== undefined) history.fail(after, `two machines differ after the same commands: ${difference}`)
 }

@@ -2,9 +2,7 @@ import { isKeyed } from '../../driver/machine-host.ts'
 import type { SnapshotItem, SnapshotSource } from '../../types.ts'
 import { recordSize, writeRecord } from '../../wire/chunks.ts'
 import { differenceOf } from '../machine-state.ts'
-import type { History } from './history.ts'
-import type { Replica } from './replica.ts'
-import type { StateMachineCase } from './types.ts'
+import type { History, TestedMachine, StateMachineCase } from './harness.ts'
 
 const MAX_PACKED_BYTES = 256
 
@@ -85,7 +83,7 @@ function packsAlike(source: SnapshotSource, items: readonly SnapshotItem[], from
   return isNext && length === end && expected.subarray(0, end).equals(target.subarray(0, end))
 }
 
-function everywhere(history: History, look: (replica: Replica, after: number) => void): void {
+function everywhere(history: History, look: (replica: TestedMachine, after: number) => void): void {
   const replica = history.replica()
   look(replica, 0)
   for (let i = 0; i < history.commands.length; i++) {
@@ -94,7 +92,7 @@ function everywhere(history: History, look: (replica: Replica, after: number) =>
   }
 }
 
-function sourceOf({ machine }: Replica): SnapshotSource {
+function sourceOf({ machine }: TestedMachine): SnapshotSource {
   if (isKeyed(machine)) return machine.source()
   throw new TypeError(`${machine.name} offers no items`)
 }

@@ -1,8 +1,6 @@
 import type { SnapshotItem } from '../../types.ts'
 import { differenceOf } from '../machine-state.ts'
-import type { History } from './history.ts'
-import type { Replica } from './replica.ts'
-import type { StateMachineCase } from './types.ts'
+import type { History, TestedMachine, StateMachineCase } from './harness.ts'
 
 /** Number of earlier snapshots that are checked again after each command. */
 const KEPT = 4
@@ -63,7 +61,7 @@ export const snapshotCases: readonly StateMachineCase[] = [
  * Installs the state after `at` commands in `target`, then applies the remaining commands to it and to the original,
  * comparing both.
  */
-function compareInstalled(history: History, at: number, target: Replica, into: string): void {
+function compareInstalled(history: History, at: number, target: TestedMachine, into: string): void {
   const original = history.replica(at)
   const state = original.state(at)
   target.install(state, at)

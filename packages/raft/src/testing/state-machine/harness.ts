@@ -1,0 +1,236 @@
+import { inspect, isDeepStrictEqual } from 'node:util'
+import { type Codec, datumCodec, type Prng, seededPrng, uniqueId } from '@mosaik/core'
+import { isKeyed } from '../../driver/machine-host.ts'
+import type { ApplyContext, Machine, SnapshotItem, SnapshotReceiver, StateMachine } from '../../types.ts'
+import { haveSameBytes, viewOf } from '../machine-state.ts'
+import type { SimMachine } from '../sim-group/types.ts'
+import { sealed } from './sealed.ts'
+
+/** The command type of a machine. */
+export type CommandOf<M> = M extends Machine<infer Command, infer _Query, infer _Result, infer _Reply> ? Command : never
+/** The query type of a machine. */
+export type QueryOf<M> = M extends Machine<infer _Command, infer Query, infer _Result, infer _Reply> ? Query : never
+
+/**
+ * Creates the machines under test, and their random commands and queries. Each sequence of commands gets a new builder,
+ * so a builder may remember what it has generated.
+ */
+export interface StateMachineBuilder<M extends SimMachine> {
+  /** Returns a new machine in its initial state. */
+  create(): M
+  /**
+   * Returns a random command. Include commands that the machine refuses, and use few keys and values so that commands
+   * conflict.
+   */
+  command(prng: Prng): CommandOf<M>
+  /** Returns a random query. Without this method the rules for queries are skipped. */
+  query?(prng: Prng): QueryOf<M>
+  /**
+   * Whether the machine reads its `ApplyContext`. If so, the suite allows commands to behave differently in different
+   * batches.
+   */
+  readonly usesContext?: boolean
+}
+
+export interface StateMachineSuiteOptions {
+  /** Number of random command sequences that are run for each rule. Default 10. */
+  readonly histories?: number
+  /** Number of commands in each sequence. Default 100. */
+  readonly commands?: number
+  /**
+   * Seed of the first sequence; each further one uses the next number. Default 1. To reproduce a failure, pass its seed
+   * with `histories: 1`.
+   */
+  readonly seed?: number
+}
+
+export interface StateMachineCase {
+  /** The rule, as a sentence. */
+  readonly name: string
+  readonly needs?: 'queries' | 'items' | 'no context'
+  /** Checks the rule. Throws an error that names the rule, the command and the seed if it is broken. */
+  readonly run: (history: History) => void
+}
+
+export const CODECS = 'commands, queries, results, replies and states come out of their codecs as they went in'
+/** A machine's codecs, by the kind of value that they encode. */
+export type Codecs = Readonly<Record<'command' | 'query' | 'result' | 'reply' | 'snapshot', Codec<unknown>>>
+
+/** A random sequence of commands and queries, generated from a seed, that can be applied to any number of machines. */
+export class History {
+  readonly rule: string
+  readonly seed: number
+  /** Randomness for a rule's own choices. */
+  readonly prng: Prng
+  /** The generated commands, before any encoding. */
+  readonly commands: readonly unknown[]
+  readonly queries: readonly unknown[]
+  readonly codecs: Codecs
+  readonly context: { readonly groupId: ReturnType<typeof uniqueId>; readonly networkId: ReturnType<typeof uniqueId> } = {
+    groupId: uniqueId('a group'),
+    networkId: uniqueId('a network'),
+  }
+  readonly #builder: StateMachineBuilder<SimMachine>
+
+  constructor(rule: string, builder: StateMachineBuilder<SimMachine>, seed: number, length: number) {
+    this.rule = rule
+    this.seed = seed
+    this.#builder = builder
+    this.prng = seededPrng(`rule ${seed}`)
+    const prng = seededPrng(`history ${seed}`)
+    this.commands = Array.from({ length }, () => builder.command(prng))
+    this.queries = builder.query === undefined ? [] : Array.from({ length }, () => builder.query?.(prng))
+    const { codecs = {} } = this.create() as StateMachine<unknown, unknown, unknown, unknown>
+    const { command, query, result, reply, snapshot } = codecs
+    this.codecs = {
+      command: datumCodec(command), query: datumCodec(query), result: datumCodec(result), reply: datumCodec(reply), snapshot: datumCodec(snapshot),
+    } // prettier-ignore
+  }
+
+  create(): SimMachine {
+    return this.#builder.create()
+  }
+
+  /** Returns a new machine that has applied the first `commands` commands. */
+  replica(commands = 0): TestedMachine {
+    const replica = new TestedMachine(this)
+    for (let i = 0; i < commands; i++) replica.apply(i)
+    return replica
+  }
+
+  /** Returns a random integer from 0 to `end - 1`. */
+  below(end: number): number {
+    return Math.floor(this.prng.float() * end)
+  }
+
+  /** Returns ascending positions in the sequence: before the first command, after the last, and three random ones. */
+  points(): readonly number[] {
+    const { length } = this.commands
+    return [0, ...Array.from({ length: 3 }, () => this.below(length)).toSorted((a, b) => a - b), length]
+  }
+
+  encode(kind: keyof Codecs, value: unknown, after: number): Uint8Array {
+    try {
+      return this.codecs[kind].encode(value).slice()
+    } catch (error) {
+      return this.fail(after, `a ${kind} cannot be encoded: ${String(error)}`, CODECS, error)
+    }
+  }
+
+  decode(kind: keyof Codecs, bytes: Uint8Array, after: number): unknown {
+    try {
+      return this.codecs[kind].decode(bytes)
+    } catch (error) {
+      return this.fail(after, `a ${kind} cannot be decoded: ${String(error)}`, CODECS, error)
+    }
+  }
+
+  /** Returns a value after encoding and decoding it with its codec. */
+  through(kind: keyof Codecs, value: unknown, after: number): unknown {
+    return this.decode(kind, this.encode(kind, value, after), after)
+  }
+
+  /** Fails unless encoding and decoding leaves a value unchanged. */
+  survives(kind: keyof Codecs, value: unknown, after: number): void {
+    const other = this.through(kind, value, after)
+    if (!isDeepStrictEqual(other, value)) this.fail(after, `a ${kind} went in as ${shown(value)} and came out as ${shown(other)}`, CODECS)
+  }
+
+  /** Fails unless two replies or results encode to the same bytes. */
+  same(after: number, kind: 'reply' | 'result', expected: unknown, found: unknown, what: string): void {
+    if (haveSameBytes(this.encode(kind, expected, after), this.encode(kind, found, after))) return
+    this.fail(after, `${what} has the ${kind} ${shown(found)} instead of ${shown(expected)}`)
+  }
+
+  /** Throws an error that reports a rule as broken after `after` commands. */
+  fail(after: number, what: string, rule: string = this.rule, cause?: unknown): never {
+    const where = after === 0 ? 'before the first command' : `at command ${after} of ${this.commands.length}`
+    throw new Error(`broken rule: ${rule}: ${what} (${where}, seed ${this.seed})`, { cause })
+  }
+}
+
+export const PURE = 'the machine uses no clocks, randomness or timers'
+export const AT_ONCE = 'apply and query return synchronously, and never throw'
+
+/** One machine under test. As in a real group, every value that reaches it has been encoded and decoded. */
+export class TestedMachine {
+  readonly machine: SimMachine
+  readonly #history: History
+
+  constructor(history: History) {
+    this.#history = history
+    this.machine = history.create()
+  }
+
+  /** Applies the `i`-th command, and returns the machine's reply without encoding it. */
+  apply(i: number, context: Partial<ApplyContext> = {}): unknown {
+    const { commands, context: ids } = this.#history
+    const command = this.#history.through('command', commands[i], i + 1)
+    const all = { index: i + 1, offset: 0, term: 1, ...ids, ...context }
+    return this.#answer(i + 1, 'apply', () => this.machine.apply(command, all))
+  }
+
+  /** Runs the `i`-th query, and returns the machine's result without encoding it. */
+  query(i: number, at: number = i + 1): unknown {
+    const query = this.#history.through('query', this.#history.queries[i], at)
+    return this.#answer(at, `the query ${shown(query)}`, () => this.machine.query(query))
+  }
+
+  /** Captures the current state, and returns a function that reads it later. */
+  view(at: number): () => SnapshotItem[] {
+    const read = this.do(at, 'taking the snapshot', () => viewOf(this.machine))
+    return () => this.do(at, 'reading the snapshot', read)
+  }
+
+  state(at: number): SnapshotItem[] {
+    return this.view(at)()
+  }
+
+  /** Replaces the state. For a keyed machine, `pause` is called just before the commit. */
+  install(items: readonly SnapshotItem[], at: number, pause: () => void = () => {}): void {
+    const { machine } = this
+    const doing = 'installing the snapshot'
+    if (isKeyed(machine)) {
+      const receiver = this.do(at, doing, () => machine.receiver())
+      this.do(at, doing, () => feed(receiver, items))
+      pause()
+      this.do(at, doing, () => receiver.commit())
+    } else {
+      const [[, bytes]] = items as readonly [SnapshotItem]
+      const state = this.#history.decode('snapshot', bytes, at)
+      this.do(at, doing, () => machine.install(state))
+    }
+  }
+
+  /** Runs `work`, and fails if it throws or uses a clock, randomness or timers. */
+  do<T>(at: number, doing: string, work: () => T): T {
+    const { touched, value, error } = sealed(work)
+    if (touched !== undefined) this.#history.fail(at, `${doing} used ${touched}`, PURE)
+    if (error !== undefined) {
+      this.#history.fail(at, `${doing} threw ${error instanceof Error ? error.message : String(error)}`, AT_ONCE, error)
+    }
+    return value as T
+  }
+
+  #answer(at: number, doing: string, work: () => unknown): unknown {
+    const answer = this.do(at, doing, work)
+    if (typeof (answer as PromiseLike<unknown> | undefined)?.then !== 'function') return answer
+    void Promise.resolve(answer).catch(() => {}) // the failure is reported on the next line
+    return this.#history.fail(at, `${doing} returned a promise`, AT_ONCE)
+  }
+}
+
+/** Number of items per `add` call when a state is installed. */
+const TOGETHER = 7
+
+function feed(receiver: SnapshotReceiver, items: readonly SnapshotItem[]): void {
+  for (let i = 0; i < items.length; i += TOGETHER) receiver.add(items.slice(i, i + TOGETHER))
+}
+
+const MAX_SHOWN = 120
+
+/** Formats a value on one line for an error message, truncating it if it is long. */
+function shown(value: unknown): string {
+  const text = inspect(value, { breakLength: Infinity })
+  return text.length > MAX_SHOWN ? `${text.slice(0, MAX_SHOWN)}…` : text
+}
