@@ -1,4 +1,4 @@
-/** Faults that end by themselves after a while, and all at once when everything heals. */
+/** The faults that are currently in effect. Each is undone after its duration, or earlier when the world heals. */
 export class ActiveFaults {
   readonly #pass: (ms: number) => Promise<void>
   readonly #undo = new Set<() => void>()
@@ -7,7 +7,7 @@ export class ActiveFaults {
     this.#pass = pass
   }
 
-  /** Undoes something after so many virtual ms, at the latest with `all`; once. */
+  /** Calls `undo` once: after `ms` of virtual time, or when `all` is called, whichever comes first. */
   after(ms: number, undo: () => void): void {
     const once = (): void => {
       if (this.#undo.delete(once)) undo()

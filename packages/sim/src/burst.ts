@@ -3,7 +3,7 @@ import { GivenUp } from './calls.ts'
 import type { CallConditions } from './calls.ts'
 import type { Draw } from './draw.ts'
 
-/** The ways in which a call of a burst can differ from the others. */
+/** The ways in which one call of a burst can differ from the ordinary calls. */
 const ODDITIES = [
   'aborted',
   'aborts at once',
@@ -13,7 +13,7 @@ const ODDITIES = [
   'unencodable',
   'large',
 ] as const
-/** Large commands of one burst. */
+/** Maximum number of large commands in one burst. */
 const MAX_LARGE = 3
 
 export interface Burst {
@@ -23,15 +23,19 @@ export interface Burst {
   readonly clock: Clock
   /** Timeout of the ordinary calls in the burst, ms. */
   readonly timeout: number
-  /** About as long as a call takes, ms. */
+  /** Approximate duration of one call, in ms. */
   readonly flightMs: number
   /** The sizes of large commands to choose from, in bytes. */
   readonly largeBytes: readonly number[]
-  /** Makes one call, and resolves when it has ended. `isOrdinary`: the limits give the call no reason to fail. */
+  /**
+   * Makes one call, and resolves when it has ended. `isOrdinary` is true if its conditions give it no reason to fail.
+   */
   readonly call: (limits: CallConditions, isOrdinary: boolean) => Promise<unknown>
 }
 
-/** Most bursts are small, because their cost grows with their size. The largest need several frames. */
+/**
+ * Draws the number of calls in a burst. Most bursts are small, to keep seeds cheap; the largest need several frames.
+ */
 export function drawBurstSize(draw: Draw): number {
   const share = draw.float(0, 1)
   if (share < 0.55) return draw.int(2, 8)
@@ -64,7 +68,7 @@ export async function playBurst({ draw, size, clock, timeout, flightMs, largeByt
   const calls: Promise<unknown>[] = []
   while (calls.length < size) {
     calls.push(next())
-    if (draw.chance(0.05)) await Promise.resolve() // a microtask does not end the iteration
+    if (draw.chance(0.05)) await Promise.resolve() // a microtask does not end the event-loop iteration
   }
   abort(afterBurst)
   clock.after(draw.float(0, flightMs), () => abort(inFlight))

@@ -1,25 +1,24 @@
 import { MosaikError } from '@mosaik/core'
 import type { Clock } from '@mosaik/core'
 
-/** How one call is made. */
+/** The conditions under which the simulator makes one call. */
 export interface CallConditions {
   readonly timeout: number
   readonly signal: AbortSignal | undefined
   /** Why the call must fail without sending anything: its signal has aborted already, or its command cannot be encoded. */
   readonly flaw?: 'aborted' | 'unencodable'
-  /** Bytes by which its command is made larger. */
+  /** Number of bytes added to the call's command to make it large. */
   readonly padding?: number
 }
 
-export const FAILS_ALONE =
-  'a call ends at its own deadline, with its own signal or for its own command (docs/consistency.md, promise 6 and errors)'
+export const FAILS_ALONE = 'a call fails only because of its own deadline, signal or command (docs/consistency.md, promise 6 and errors)'
 
 /** A value that no codec accepts. */
 export const UNENCODABLE = (): void => {}
 
-/** The reason of a signal that the simulator has aborted. */
+/** The abort reason that the simulator uses when it cancels a call. */
 export class GivenUp extends Error {
-  /** Monotonic time of the caller, ms. */
+  /** When the signal was aborted, on the caller's monotonic clock, in ms. */
   readonly at: number
 
   constructor(at: number) {
@@ -28,17 +27,20 @@ export class GivenUp extends Error {
   }
 }
 
-/** As options of a call. */
+/** Returns the options object to pass to a call. */
 export function optionsOf({ timeout, signal }: CallConditions): { timeout: number; signal?: AbortSignal } {
   return { timeout, ...(signal !== undefined && { signal }) }
 }
 
-/** Whether this is the error with which a call that has a flaw must fail. */
+/** Whether `error` is the expected rejection for the call's `flaw`. */
 export function isRejectedForFlaw({ flaw, signal }: CallConditions, error: unknown): boolean {
   return flaw === 'aborted' ? error === signal?.reason : flaw === 'unencodable' && MosaikError.is(error, 'ERR_INVALID_DATUM')
 }
 
-/** Checks that a call which has just begun ends when its own limits say so, whatever the limits of other calls are. */
+/**
+ * Checks that a call that has just started ends according to its own timeout and signal, regardless of those of other
+ * calls.
+ */
 export function checkEnd(
   call: Promise<unknown>,
   limits: CallConditions,

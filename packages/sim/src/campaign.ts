@@ -1,7 +1,7 @@
 import { Worker } from 'node:worker_threads'
 import type { SeedOutcome, WorldName } from './outcome.ts'
 
-/** What a worker is asked. */
+/** The message that asks a worker thread to play one seed. */
 export interface SeedRequest {
   readonly world: WorldName
   readonly seed: string
@@ -15,14 +15,17 @@ export interface CampaignOptions {
   readonly seeds: number
   readonly nodes: number | undefined
   readonly jobs: number
-  /** Every outcome, in no particular order. False: enough, no further seed is begun. */
+  /** Receives each outcome, in no particular order. If it returns false, no further seed is started. */
   readonly onOutcome: (outcome: SeedOutcome) => boolean
 }
 
-/** Processes that are killed leave waits behind which never end, and Node keeps those: 3 MB a seed. */
+/**
+ * A worker thread is replaced after this many seeds. Killed simulated processes leave waits that never end, and Node
+ * retains about 3 MB of them per seed.
+ */
 const SEEDS_OF_A_WORKER = 250
 
-/** Plays seeds on several threads. Which thread plays a seed makes no difference to it. */
+/** Plays seeds on several threads. A seed's outcome does not depend on the thread that plays it. */
 export async function runCampaign({ world, from, seeds, nodes, jobs, onOutcome }: CampaignOptions): Promise<void> {
   let next = from
   let end = from + seeds

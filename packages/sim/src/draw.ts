@@ -1,15 +1,15 @@
 import { seededPrng } from '@mosaik/core'
 
-/** Chance with a name: what is drawn under one name does not move what is drawn under another. */
+/** A named source of random values. Drawing from one name never affects the values drawn from another. */
 export interface Draw {
-  /** Whole, from `min` to `max`, both included. */
+  /** Returns an integer from `min` to `max`, both included. */
   int(min: number, max: number): number
   float(min: number, max: number): number
   chance(probability: number): boolean
-  /** Around this on average, as gaps between independent events are; at most eight times as much. */
+  /** Returns an exponentially distributed value with this mean, capped at eight times the mean. */
   around(mean: number): number
   pick<T>(items: readonly T[]): T
-  /** `count` different ones, or all. */
+  /** Returns `count` distinct items, or all items if there are fewer. */
   some<T>(items: readonly T[], count: number): T[]
   bytes(length: number): Uint8Array
   under(name: string): Draw

@@ -1,13 +1,13 @@
-/** One operation of a history: it took effect at one moment between these two. */
+/** One operation of a concurrent history. It must take effect at some moment between `calledAt` and `endedAt`. */
 export interface TimedOperation<S> {
   readonly calledAt: number
-  /** Infinity when nobody was told that it is over. */
+  /** `Infinity` if the caller never learned the outcome. */
   readonly endedAt: number
-  /** The state after it, or undefined when it cannot have happened in this one. */
+  /** Returns the state after the operation, or undefined if the operation is impossible in `state`. */
   readonly step: (state: S) => S | undefined
 }
 
-/** Orders that a search tries. A burst has too many to try them all. */
+/** Maximum number of orderings that the search tries. A burst has too many to try them all. */
 const MAX_TRIED = 200_000
 
 interface Moment {
@@ -15,15 +15,16 @@ interface Moment {
   readonly isCall: boolean
   next: Moment | undefined
   previous: Moment | undefined
-  /** Of a call: its end. */
+  /** For the start of an operation, the moment of its end. */
   end: Moment | undefined
 }
 
 /**
- * Whether all operations can be put in an order that agrees with real time and in which each is possible (Wing and Gong's search, with
- * Lowe's cache of what was tried: the same set of operations and the same state are not tried twice). States are compared by `key`.
- * The order in which they are given is tried first: the search takes too long where many have no end. A search that has tried
- * `MAX_TRIED` orders in vain returns false.
+ * Whether the operations have an order that respects real time and in which each of them is possible.
+ *
+ * This is Wing and Gong's search with Lowe's cache, so the same set of operations is never tried twice with the same
+ * state; `key` identifies states. The given order is tried first, because the search is too slow when many operations
+ * have no end. Returns false after `MAX_TRIED` failed orderings.
  */
 export function isLinearizable<S>(operations: readonly TimedOperation<S>[], initial: S, key: (state: S) => string): boolean {
   if (isInOrder(operations, initial)) return true
@@ -48,7 +49,7 @@ export function isLinearizable<S>(operations: readonly TimedOperation<S>[], init
         at = head.next
       } else at = at.next
     } else {
-      // It is over and has found no place: the last choice was wrong.
+      // This operation has ended without being placed in the order, so backtrack.
       const last = done.pop()
       if (last === undefined) return false
       state = last.before
@@ -60,7 +61,7 @@ export function isLinearizable<S>(operations: readonly TimedOperation<S>[], init
   return true
 }
 
-/** Whether each is possible after the one before it, and none was over before an earlier one was called. */
+/** Whether the given order is itself a valid linearization. */
 function isInOrder<S>(operations: readonly TimedOperation<S>[], initial: S): boolean {
   let state = initial
   let lastCall = Number.NEGATIVE_INFINITY
@@ -73,7 +74,7 @@ function isInOrder<S>(operations: readonly TimedOperation<S>[], initial: S): boo
   return true
 }
 
-/** Calls and ends in the order of time; an end comes before a call of the same moment. */
+/** Links the starts and ends of all operations in time order. At equal times, ends come first. */
 function chain<S>(operations: readonly TimedOperation<S>[]): Moment | undefined {
   const all: { readonly at: number; readonly moment: Moment }[] = []
   operations.forEach(({ calledAt, endedAt }, operation) => {
@@ -88,7 +89,7 @@ function chain<S>(operations: readonly TimedOperation<S>[]): Moment | undefined 
   return all[0]?.moment
 }
 
-/** Takes a call and its end out of the list. */
+/** Removes an operation's start and end from the list. */
 function lift(call: Moment): void {
   for (const { previous, next } of [call, call.end as Moment]) {
     if (previous !== undefined) previous.next = next
@@ -96,7 +97,7 @@ function lift(call: Moment): void {
   }
 }
 
-/** Puts them back, the end first: the opposite order. */
+/** Reverses `lift`, by reinserting the end and then the start. */
 function unlift(call: Moment): void {
   for (const moment of [call.end as Moment, call]) {
     if (moment.previous !== undefined) moment.previous.next = moment

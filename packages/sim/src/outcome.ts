@@ -2,36 +2,36 @@ export type WorldName = 'collections' | 'groups' | 'network' | 'operations'
 
 export interface Violation {
   readonly invariant: string
-  /** What is promised, and where. */
+  /** The promise that was broken, and where it is documented. */
   readonly rule: string
   readonly what: string
-  /** Virtual ms. */
+  /** When the violation occurred, in virtual ms. */
   readonly at: number
 }
 
-/** What became of one seed. */
+/** The result of playing one seed. */
 export interface SeedOutcome {
   readonly world: WorldName
   readonly seed: string
-  /** What the seed drew, where the world can describe it. */
+  /** The plan that the seed drew, if the world can describe it. */
   readonly plan?: readonly string[]
   readonly violation: Violation | undefined
-  /** 16 hex digits: the same for every run of the seed. */
+  /** Hash of the run's trace, as 16 hex digits. It is the same for every run of the seed. */
   readonly hash: string
-  /** What happened on the wires and clocks. */
+  /** Number of network and timer events in the trace. */
   readonly events: number
   readonly virtualMs: number
-  /** From the healing until everything was as it must be, virtual ms. */
+  /** Virtual ms from the end of the faults until all liveness goals held. */
   readonly healedInMs: number | undefined
-  /** What was in it, by its name in the plural. */
+  /** Statistics of the run, keyed by what they count. */
   readonly counts: Readonly<Record<string, number>>
-  /** The last lines of what was done, and of what went over the wires before it failed. */
+  /** The last lines of the run's log. `wire` has the last trace events before a violation. */
   readonly story: readonly string[]
   readonly wire: readonly string[]
 }
 
 export interface RunOptions {
-  /** Exactly so many nodes, instead of a number that is drawn. */
+  /** The exact number of nodes. Default: drawn from the seed. */
   readonly nodes?: number
   readonly onLine?: (line: string) => void
   /** Receives the product's log lines, its events and the outcome of each call. Only `operations` reports them. */

@@ -1,6 +1,9 @@
 import type { SeedOutcome } from './outcome.ts'
 
-/** What somebody needs who has never seen this seed: what broke, what was promised, how to see it again, what led to it. */
+/**
+ * Formats a failed seed for a reader who has never seen it: the violation, the broken promise, the replay command and
+ * the preceding events.
+ */
 export function failureReport({ world, seed, plan, violation, story, wire, hash }: SeedOutcome, nodes?: number): string {
   if (violation === undefined) return `seed ${seed}: nothing failed`
   const command = `pnpm sim${world === 'groups' ? '' : ` --world ${world}`} --seed ${seed}${nodes === undefined ? '' : ` --nodes ${nodes}`} --verbose`
@@ -10,9 +13,9 @@ export function failureReport({ world, seed, plan, violation, story, wire, hash 
     `  replay:   ${command}`,
     `  trace:    ${hash}`,
     ...(plan === undefined ? [] : ['  plan:', ...plan.map((line) => `    ${line}`)]),
-    '  what was done last:',
+    '  last steps:',
     ...story.map((line) => `    ${line}`),
-    ...(wire.length === 0 ? [] : ['  on the wires last:', ...wire.map((line) => `    ${line}`)]),
+    ...(wire.length === 0 ? [] : ['  last trace events:', ...wire.map((line) => `    ${line}`)]),
   ].join('\n')
 }
 
@@ -27,7 +30,7 @@ function inWords(counts: SeedOutcome['counts']): string {
     .join(', ')
 }
 
-/** Sums over a campaign. */
+/** The accumulated statistics of a campaign. */
 export class CampaignTotals {
   seeds = 0
   failed = 0

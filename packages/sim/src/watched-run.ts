@@ -1,7 +1,7 @@
 import { GatheredCounts } from './gathered-counts.ts'
 import type { Violation } from './outcome.ts'
 
-/** What is promised, and who looks whether it is kept. */
+/** An invariant: its name, the documented promise that it checks, and a function that creates its probe for one run. */
 export interface InvariantSpec<Run, Probe> {
   readonly name: string
   readonly rule: string
@@ -9,16 +9,19 @@ export interface InvariantSpec<Run, Probe> {
 }
 
 interface World {
-  /** Virtual ms. */
+  /** The current virtual time in ms. */
   readonly now: number
   readonly trace: { lines(): readonly string[] }
 }
 
-/** One run of one seed as those see it who watch: what they are told, what was done, and the first promise that was broken. */
+/**
+ * The base class for one run of a seed. It passes events to the invariants' probes, keeps a log, and records the first
+ * violation.
+ */
 export abstract class WatchedRun<Probe> {
   abstract readonly world: World
   violation: Violation | undefined
-  /** The newest lines of what was done, and of what went over the wires when it failed. */
+  /** The latest lines of the run's log. `wire` has the last trace events before a violation. */
   readonly story: string[] = []
   wire: readonly string[] = []
   readonly gathering: GatheredCounts = new GatheredCounts()
@@ -45,12 +48,12 @@ export abstract class WatchedRun<Probe> {
     this.#probes = invariants.map(({ name, rule, watch }) => watch(this, (what) => this.fail(name, rule, what)))
   }
 
-  /** Tells every invariant. Nothing is told after the first violation. */
+  /** Calls `what` with each invariant's probe. Does nothing after the first violation. */
   notify(what: (probe: Probe) => void): void {
     for (const probe of this.#probes) if (this.violation === undefined) what(probe)
   }
 
-  /** The first answer that any invariant gives. */
+  /** Calls `what` with each probe, and returns the first result that is not undefined. */
   ask(what: (probe: Probe) => string | undefined): string | undefined {
     for (const probe of this.#probes) {
       const answer = what(probe)

@@ -4,7 +4,7 @@ import { runNetworkSeed } from './network/run-seed.ts'
 import { runOperationsSeed } from './operations/run-seed.ts'
 import type { SeedOutcome, RunOptions, WorldName } from './outcome.ts'
 
-/** Plays one seed in one of the worlds. */
+/** For each world, the function that plays one of its seeds. */
 export const WORLDS: Readonly<Record<WorldName, (seed: string, options?: RunOptions) => Promise<SeedOutcome>>> = {
   collections: runCollectionsSeed,
   groups: runGroupsSeed,

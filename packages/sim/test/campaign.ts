@@ -6,7 +6,10 @@ import { WORLDS } from '../src/worlds.ts'
 
 const CHUNK = 10
 
-/** Plays the seeds from `from` to `to`, a few in each test. The seeds of each test must together count something of each name in `reaches`. */
+/**
+ * Defines tests that play the seeds from `from` to `to`, ten per test. In each test, every count named in `reaches`
+ * must be above zero for some seed.
+ */
 export function campaign(world: WorldName, from: number, to: number, reaches: readonly string[] = []): void {
   for (let first = from; first <= to; first += CHUNK) {
     const last = Math.min(to, first + CHUNK - 1)

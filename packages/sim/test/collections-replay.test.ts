@@ -6,7 +6,7 @@ import { runCollectionsSeed } from '../src/collections/run-seed.ts'
 import type { CollectionInvariant } from '../src/collections/world/collections-sim.ts'
 import { failureReport } from '../src/report.ts'
 
-it('tells the same story twice for one seed', { timeout: 60_000 * TIME_FACTOR }, async () => {
+it('plays the same run twice for one seed', { timeout: 60_000 * TIME_FACTOR }, async () => {
   for (const seed of ['1', '2', '3', 'words work too']) {
     const { hash, events, counts } = await runCollectionsSeed(seed)
     expect(await runCollectionsSeed(seed)).toMatchObject({ hash, events, counts })
@@ -25,7 +25,7 @@ it('draws all kinds about as often as each other, on three to six nodes, with re
   expect(plans.some(({ nodes }) => nodes.some(({ joinAtMs }) => joinAtMs > 1_500))).toBe(true)
 })
 
-it('says what broke, and how to see it again', async () => {
+it('reports the violation and the replay command', async () => {
   const picky: CollectionInvariant = {
     name: 'nobody-is-told',
     rule: 'silence is golden',

@@ -6,7 +6,7 @@ import { runGroupsSeed } from '../src/groups/run-seed.ts'
 import type { RegisterInvariant } from '../src/groups/world/groups-sim.ts'
 import { failureReport } from '../src/report.ts'
 
-it('tells the same story twice for one seed, and another one for another', { timeout: 60_000 * TIME_FACTOR }, async () => {
+it('plays the same run twice for one seed, and different runs for different seeds', { timeout: 60_000 * TIME_FACTOR }, async () => {
   const hashes = new Set<string>()
   for (const seed of ['1', '2', '3', '4', 'words work too']) {
     const { hash, events, counts } = await runGroupsSeed(seed)
@@ -16,7 +16,7 @@ it('tells the same story twice for one seed, and another one for another', { tim
   expect(hashes.size).toBe(5)
 })
 
-it('draws everything that it can make', () => {
+it('draws plans that cover every fault and option', () => {
   const plans = Array.from({ length: 200 }, (_, seed) => drawGroupsPlan(String(seed)))
   expect(new Set(plans.flatMap(({ faults }) => faults))).toEqual(new Set(FAULTS))
   expect(new Set(plans.map(({ storage }) => storage))).toEqual(new Set(['memory', 'durable', 'mixed']))
@@ -25,7 +25,7 @@ it('draws everything that it can make', () => {
   expect(plans.some(({ world }) => world.loss > 0.2)).toBe(true)
 })
 
-it('says what broke, what was promised, and how to see it again', async () => {
+it('reports the violation, the broken promise and the replay command', async () => {
   const picky: RegisterInvariant = {
     name: 'nobody-writes',
     rule: 'silence is golden',

@@ -65,7 +65,7 @@ it('agrees with trying all orders', () => {
   expect(good).toBeLessThan(380)
 })
 
-/** The same, without any cleverness: whoever comes next was called before all others ended. */
+/** A brute-force reference check. It tries as the next operation each one that started before any other ended. */
 function tryAll(operations: readonly TimedOperation<number>[], state: number): boolean {
   if (operations.length === 0) return true
   const firstEnd = Math.min(...operations.map(({ endedAt }) => endedAt))
@@ -75,7 +75,7 @@ function tryAll(operations: readonly TimedOperation<number>[], state: number): b
   })
 }
 
-it('judges a thousand operations of eight clients at once', () => {
+it('checks a thousand operations of eight clients at once', () => {
   const operations: TimedOperation<number>[] = []
   let state = 0
   for (let at = 0; at < 1_000; at++) {
@@ -86,7 +86,7 @@ it('judges a thousand operations of eight clients at once', () => {
   expect(check(...operations)).toBe(true)
 })
 
-it('judges many writes without an answer that are given in their order', () => {
+it('checks many writes without a result that are given in their order', () => {
   const writes = Array.from({ length: 60 }, (_, i) => swap(i, i + 1, 60 - i, NEVER))
   expect(check(...writes, read(60, 70, 71))).toBe(true)
 })

@@ -6,7 +6,7 @@ import { failureReport } from '../src/report.ts'
 import { runNetworkSeed } from '../src/network/run-seed.ts'
 import type { NetworkInvariant } from '../src/network/world/network-sim.ts'
 
-it('tells the same story twice for one seed, and another one for another', { timeout: 60_000 * TIME_FACTOR }, async () => {
+it('plays the same run twice for one seed, and different runs for different seeds', { timeout: 60_000 * TIME_FACTOR }, async () => {
   const hashes = new Set<string>()
   for (const seed of ['1', '2', '3', 'words work too']) {
     const { hash, events, counts } = await runNetworkSeed(seed, { nodes: 6 })
@@ -16,7 +16,7 @@ it('tells the same story twice for one seed, and another one for another', { tim
   expect(hashes.size).toBe(4)
 })
 
-it('draws everything that it can make', () => {
+it('draws plans that cover every fault and option', () => {
   const plans = Array.from({ length: 200 }, (_, seed) => drawNetworkPlan(String(seed)))
   expect(new Set(plans.flatMap(({ faults }) => faults))).toEqual(new Set(NETWORK_FAULT_NAMES))
   const producers = plans.flatMap(({ nodes }) => nodes.flatMap((node) => node.producers))
@@ -25,7 +25,7 @@ it('draws everything that it can make', () => {
   expect(plans.some(({ nodes }) => nodes.some(({ network }) => network === 'other'))).toBe(true)
 })
 
-it('says what broke, what was promised, and how to see it again', async () => {
+it('reports the violation, the broken promise and the replay command', async () => {
   const picky: NetworkInvariant = {
     name: 'nobody-sends',
     rule: 'silence is golden',

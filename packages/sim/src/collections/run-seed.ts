@@ -7,7 +7,7 @@ import { drawCollectionsPlan } from './plan/plan.ts'
 import { CollectionsSim, type CollectionInvariant } from './world/collections-sim.ts'
 
 export interface CollectionsRunOptions extends RunOptions {
-  /** Default: all of them. */
+  /** The invariants to check. Default: all. */
   readonly invariants?: readonly CollectionInvariant[]
 }
 

@@ -8,40 +8,49 @@ import { leaveMember, startMember } from './world/lifecycle.ts'
 import { type MemberCall, type MemberRun, type MembersSim, elapse } from './world/members-sim.ts'
 import { Nemesis, type StaleLeader } from './world/nemesis.ts'
 
-/** Bonds are dialled again at the latest 10 s × 1.5 after the last attempt; a refused group is tried again when entries change. */
+/**
+ * Time allowed for bonds to return. A bond is redialled at most 10 s × 1.5 after the last attempt, and a refused group
+ * is retried when catalog entries change.
+ */
 const BONDS_MS = 30_000
 const ELECTION_MS = 400
-/** From the bonds on: the longest bootstrap delay, ten election timeouts, the default recovery timeout, and an election timeout for each who comes first. */
+/**
+ * Time allowed for electing a leader once bonds are up: the longest bootstrap delay, ten election timeouts, the default
+ * recovery timeout, and one election timeout per higher-ranked survivor.
+ */
 const LEADER_MS = 3_000 + 10 * ELECTION_MS + 6_000 + 10 * ELECTION_MS
-/** Ten election timeouts, and two parts of a snapshot that were asked of somebody who does not answer. */
+/** Time allowed for a write: ten election timeouts, plus two snapshot requests to a member that does not respond. */
 const WRITE_MS = 10 * ELECTION_MS + 2 * 5_000
 const VOTES_MS = 30_000
-/** A burst may have just filled the logs. This is the time to agree on a snapshot and to save it. */
+/** Time allowed for agreeing on a snapshot and saving it, since a burst may have just filled the logs. */
 const PRUNE_MS = 1_000
 const POLL_MS = 50
 const WITHIN_MS = 600_000
 
-/** What is done in a world of groups, beside what happens to it. */
+/** The workload and goals that are specific to one world of groups. */
 export interface Script<Run extends MemberRun> {
   readonly world: SeedOutcome['world']
   readonly ask: ClientAction<Run>
   readonly burstCalls: BurstCalls<Run>
-  /** Writes something as this client within so many ms, where members write at all; it is among the calls then. */
+  /**
+   * Makes one write as `client` with the given timeout, unless the member is read-only. The call is recorded in
+   * `sim.calls`.
+   */
   readonly writeFresh: (client: number, run: Run, timeout: number) => Promise<void>
   readonly makeStale?: StaleLeader<Run>
-  /** Makes further faults beside those of the nemesis, until the safety phase ends. */
+  /** Injects further faults in addition to the nemesis, until the safety phase ends. */
   readonly disturb?: () => Promise<void>
-  /** What must hold with one leader, beside what every group promises. */
+  /** Additional goals that must hold once the group has a single leader. */
   readonly goals: readonly Goal[]
-  /** What is worth counting, beside what is counted anyway. */
+  /** Returns additional statistics for the outcome. */
   readonly counts: () => SeedOutcome['counts']
 }
 
-/** Plays one seed from the first start to the last goodbye. Who watches must have been told before. */
+/** Plays one seed from start to finish. The invariants must already be registered with `watchWith`. */
 export async function playSeed<Run extends MemberRun>(sim: MembersSim<Run>, script: Script<Run>): Promise<SeedOutcome> {
   const surprise = (error: unknown): void => {
     const what = error instanceof Error ? (error.stack ?? error.message) : String(error)
-    sim.fail('no-surprises', 'calls fail only as their documentation says, and no rejection is left to nobody', what)
+    sim.fail('no-surprises', 'calls fail only as their documentation says, and no rejection is unhandled', what)
   }
   process.on('unhandledRejection', surprise)
   let healedInMs: number | undefined
@@ -85,7 +94,7 @@ function countsOf(sim: MembersSim, { counts }: Pick<Script<MemberRun>, 'counts'>
   }
 }
 
-/** Answers how long the healing took. */
+/** Runs the fault phase and then the healing phase. Returns how long healing took, in ms. */
 async function play<Run extends MemberRun>(sim: MembersSim<Run>, script: Script<Run>): Promise<number> {
   const { ask, burstCalls, disturb, goals, makeStale, writeFresh } = script
   const nemesis = new Nemesis(sim, makeStale)
@@ -115,18 +124,18 @@ async function play<Run extends MemberRun>(sim: MembersSim<Run>, script: Script<
   return took
 }
 
-/** Waits until nothing is missing, at most so long. */
+/** Waits until all goals hold, and reports a violation if that takes longer than `within` ms. */
 async function reach(sim: MembersSim, goals: readonly Goal[], within: number): Promise<void> {
   const until = sim.now + within
   for (;;) {
     const goal = goals.find((one) => one.missing(sim) !== undefined)
     if (goal === undefined || sim.violation !== undefined) return
-    if (sim.now >= until) return sim.fail(goal.name, goal.rule, `${goal.missing(sim)}, ${within} ms after it could`)
+    if (sim.now >= until) return sim.fail(goal.name, goal.rule, `${goal.missing(sim)}, ${within} ms after the goal became reachable`)
     await elapse(sim, POLL_MS)
   }
 }
 
-/** Everyone writes something. */
+/** Checks that a new write succeeds on every member. */
 async function freshWrites<Run extends MemberRun>(sim: MembersSim<Run>, write: Script<Run>['writeFresh']): Promise<void> {
   const runs = sim.open.flatMap((proc) => sim.runsIn(proc))
   const before = sim.calls.length
@@ -150,7 +159,7 @@ async function freshWrites<Run extends MemberRun>(sim: MembersSim<Run>, write: S
     )
 }
 
-/** One after the other they leave. */
+/** Makes all members leave gracefully. */
 async function leaveAll(sim: MembersSim): Promise<void> {
   sim.phase = 'farewell'
   await Promise.all(sim.open.map((proc) => leaveMember(sim, proc)))

@@ -8,7 +8,7 @@ import { GroupsSim, type RegisterInvariant } from './world/groups-sim.ts'
 import { makeStaleLeader } from './world/stale-leader.ts'
 
 export interface GroupsRunOptions extends RunOptions {
-  /** Default: all of them. */
+  /** The invariants to check. Default: all. */
   readonly invariants?: readonly RegisterInvariant[]
 }
 

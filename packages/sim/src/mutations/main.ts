@@ -14,7 +14,7 @@ import { checkMutation, type Verdict } from './verdict.ts'
  */
 
 const HELP = 'pnpm sim:mutations [--only NAME|WORLD]… [--search N] [--verbose]'
-/** The seeds that `pnpm test` plays. */
+/** Default number of seeds to search in each world: those that `pnpm test` plays. */
 const SEARCH: Readonly<Record<WorldName, number>> = { groups: 130, collections: 130, network: 30, operations: 50 }
 /** Real time after which a seed counts as an endless loop. */
 const HANG_MS = 300_000
@@ -38,7 +38,7 @@ function readArguments(): CliOptions {
   return { mutations: [...new Set(named ?? MUTATIONS)], search, verbose: values.verbose }
 }
 
-/** Plays seeds on a thread of its own, which has the mutation if one is given. */
+/** Plays seeds on a worker thread, with the mutation applied if one is given. */
 class Player {
   readonly #mutation: Mutation | undefined
   #worker: Worker | undefined

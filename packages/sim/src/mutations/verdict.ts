@@ -9,7 +9,10 @@ export type Verdict =
   | { readonly type: 'survived' }
   | { readonly type: 'invalid'; readonly reason: string }
 
-/** Messages of a replacement that no longer fits its surroundings. The simulator reports these as violations, but they prove nothing. */
+/**
+ * Matches the errors of a replacement that no longer fits the code around it. The simulator reports them as violations,
+ * but they do not count as catching the mutation.
+ */
 const MISTAKE = /SyntaxError|ReferenceError|is not defined|is not a function|is not iterable|Cannot read properties of/
 
 /** Plays the recorded seed, then seeds 1 to `search`, until one fails with the mutation and passes without it. */

@@ -19,26 +19,29 @@ import { NetworkNemesis } from './world/nemesis.ts'
 import { type NetworkInvariant, elapseNetwork, NetworkSim } from './world/network-sim.ts'
 
 const TICK_MS = 500
-/** Beside what time itself must do (entries become too old, clocks that leapt are waited for): the reconnecting and syncing. */
+/** Time allowed for reconnecting and syncing, in addition to the time that entries take to expire after clock steps. */
 const SETTLE_MS = 60_000
-/** Longer than a producer keeps the place of a consumer that is away. */
+/**
+ * Time allowed for items to flow again. It exceeds the time for which a producer reserves a disconnected consumer's
+ * slot.
+ */
 const FLOW_MS = 35_000
-/** So long nothing may change once everything is well. */
+/** How long the network must stay unchanged once all goals hold. */
 const STABLE_MS = 3_000
-/** Survivors have taken a goodbye out of their catalogs by then. */
+/** Time within which the remaining nodes must have removed a departed node from their catalogs. */
 const GOODBYE_MS = 1_500
 const WITHIN_MS = 3_600_000
 
 export interface NetworkRunOptions extends RunOptions {
-  /** Default: all of them. */
+  /** The invariants to check. Default: all. */
   readonly invariants?: readonly NetworkInvariant[]
 }
 
-/** Plays one seed from the first start to the last goodbye. */
+/** Plays one seed of discovery and streams from start to finish. */
 export async function runNetworkSeed(seed: string, options: NetworkRunOptions = {}): Promise<SeedOutcome> {
   const sim = new NetworkSim(drawNetworkPlan(seed, options), options.onLine)
   const onRejection = (error: unknown): void =>
-    sim.fail('no-unhandled-rejection', 'a rejection that nobody could await is a fault of the library', describeError(error))
+    sim.fail('no-unhandled-rejection', 'an unhandled rejection is a bug of the library', describeError(error))
   process.on('unhandledRejection', onRejection)
   let healedInMs: number | undefined
   try {
@@ -71,7 +74,7 @@ export async function runNetworkSeed(seed: string, options: NetworkRunOptions = 
   return outcome
 }
 
-/** Answers how long the healing took. */
+/** Runs the fault phase and then the healing phase. Returns how long healing took, in ms. */
 async function play(sim: NetworkSim): Promise<number> {
   const nemesis = new NetworkNemesis(sim)
   void tick(sim)
@@ -105,12 +108,12 @@ async function tick(sim: NetworkSim): Promise<void> {
   while (sim.violation === undefined) {
     await elapseNetwork(sim, TICK_MS)
     seeAll(sim)
-    await elapseNetwork(sim, 0) // whoever follows has heard of it then
+    await elapseNetwork(sim, 0) // lets the event listeners catch up first
     sim.notify((probe) => probe.tick?.())
   }
 }
 
-/** Waits until nothing is missing, at most so long. */
+/** Waits until all goals hold, and reports a violation if that takes longer than `within` ms. */
 async function reach(sim: NetworkSim, goals: readonly NetworkGoal[], within: number): Promise<void> {
   const until = sim.now + within
   for (;;) {
@@ -126,7 +129,10 @@ async function flow(sim: NetworkSim): Promise<void> {
   await reach(sim, [itemsFlow(since), pairsConnect, partingsEnd], FLOW_MS + drainMs(sim.plan))
 }
 
-/** How long the fullest queue takes to reach its slowest reader, which asks for as many items in a round trip as it has room for. */
+/**
+ * Returns how long the largest producer queue takes to drain to the slowest consumer, which requests one buffer of
+ * items per round trip.
+ */
 function drainMs({ nodes, world }: NetworkPlan): number {
   const queue = Math.max(0, ...nodes.flatMap(({ producers }) => producers.map(({ bufferSize }) => bufferSize)))
   const room = Math.min(queue, ...nodes.flatMap(({ consumers }) => consumers.map(({ bufferSize }) => bufferSize)))
@@ -134,7 +140,7 @@ function drainMs({ nodes, world }: NetworkPlan): number {
   return room === 0 ? 0 : (queue / room) * 2 * latency.max * (1 + jitter + 2 * loss)
 }
 
-/** Everything is well: then it stays so. */
+/** Checks that the healed network stays stable. */
 async function stay(sim: NetworkSim): Promise<void> {
   const ends = (): number =>
     [...sim.producerRuns, ...sim.consumerRuns].reduce(
@@ -150,7 +156,7 @@ async function stay(sim: NetworkSim): Promise<void> {
   sim.notify((probe) => probe.quiet?.())
 }
 
-/** Half of the nodes leave, then the others. */
+/** Makes half of the nodes leave, checks the remaining catalogs, then makes the rest leave. */
 async function leaveAll(sim: NetworkSim): Promise<void> {
   sim.phase = 'farewell'
   const half = sim.open.slice(Math.ceil(sim.open.length / 2))

@@ -10,16 +10,16 @@ import type { OperationsRun } from './run.ts'
 /** A `client` writes as an observer. */
 export type ProcessRole = 'writer' | 'reader' | 'client'
 
-/** What a process keeps when it restarts under the same identity. */
+/** The identity and disk that a process keeps when it restarts. */
 export interface ClusterMachine {
   readonly name: string
   readonly role: ProcessRole
-  /** The copies on its disk, one for each collection. Undefined without a disk. */
+  /** The data copies on the machine's disk, one per collection. Undefined without a disk. */
   readonly disk: readonly DataCopy[] | undefined
-  /** What the calls of its disk wait on. Default: the clock of its process. */
+  /** The clock that times the disk's operations. Default: the clock of its process. */
   readonly diskClock?: Clock
   address: string
-  /** Its side of the current partition. */
+  /** The machine's side of the current partition. */
   side: number
   starts: number
 }
@@ -32,9 +32,9 @@ export interface Process {
   state: 'running' | 'paused' | 'closing' | 'ended'
 }
 
-/** A writer that has been online for this long has a vote, if one is due. */
+/** A writer that has been online for this long has been promoted to voter, if the group needs one. */
 const PROMOTED_MS = 12_000
-/** A vacated vote is filled this long after a kill, by a writer that has been online for `CAUGHT_UP_MS`. */
+/** A killed voter's seat is refilled within this time, by a writer that has been online for `CAUGHT_UP_MS`. */
 const REFILLED_MS = 5_000
 const CAUGHT_UP_MS = 1_000
 /** A killed voter has lost its vote after this long, also if no learner replaces it. */
@@ -42,10 +42,15 @@ const REMOVED_MS = 30_000
 /** A little less than the minute for which a vacancy lasts. */
 const VACANCY_MS = 50_000
 
-/** The processes of a run. Starts and ends them, and tells the oracles what each end may cost. */
+/**
+ * The processes of a run. It starts and ends them, and tells the oracles which losses and pauses each ending may cause.
+ */
 export class OperationsCluster {
   readonly processes: Process[] = []
-  /** A voter's disk is gone without a handover, so the group may wait until an operator calls `recover()`. Holds until the system settles. */
+  /**
+   * Whether a voter's disk is gone without a handover, so that the group may wait until an operator calls `recover()`.
+   * Cleared when the system settles.
+   */
   mayNeedRecovery = false
   /** Number of sides of the current partition. */
   sides = 1
@@ -68,7 +73,7 @@ export class OperationsCluster {
     return this.running.filter(({ machine }) => machine.role === 'writer')
   }
 
-  /** Writers that count against a quorum: paused and closing ones, too. */
+  /** Number of writers that matter for the `quorum` option, including paused and closing ones. */
   get writerCount(): number {
     return this.processes.filter(({ state, machine }) => state !== 'ended' && machine.role === 'writer').length
   }
@@ -115,7 +120,7 @@ export class OperationsCluster {
     return process
   }
 
-  /** Ends processes at the same moment. `returns`: their disks will be opened again. */
+  /** Ends processes at the same moment. `returns` is true if their disks will be opened again. */
   async end(victims: readonly Process[], ending: Ending, returns: boolean): Promise<void> {
     const run = this.#run
     this.observe()
@@ -153,7 +158,7 @@ export class OperationsCluster {
     process.state = 'running'
   }
 
-  /** Cuts the network between the sides that the machines have. */
+  /** Partitions the network according to each machine's `side`. */
   partition(sides: number): void {
     this.sides = sides
     this.#lastFaultAt = this.#run.now
@@ -242,7 +247,10 @@ export class OperationsCluster {
     return this.running.some(({ replicas }) => replicas[i]?.handle.group.isLeader === true && replicas[i].handle.group.lineage === lineage)
   }
 
-  /** A close costs nothing if a writer can take over, and the voters that are left can commit. */
+  /**
+   * Allows a new lineage if this close may require one. None is needed if another writer can take over and the
+   * remaining voters can commit.
+   */
   #allowForClose({ machine, replicas }: Process, neighbours: readonly Process[], i: number, returns: boolean): void {
     const { availability } = this.#run
     const replica = replicas[i] as ObservedReplica

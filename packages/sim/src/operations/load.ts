@@ -16,9 +16,11 @@ const LONG_TIMEOUT_MS = 120_000
 /** Large values stay in the state and in each snapshot, so they are smaller than in the other worlds. */
 const LARGE_BYTES = [17_000, 17_000, 70_000]
 
-/** The application: it writes on the processes that run. */
+/** The simulated application, which writes through the running processes. */
 export class Load {
-  /** A Once takes only one write, so its first write waits for a fork if the plan has one. */
+  /**
+   * Whether writes to a Once are held back. A Once accepts only one write, so that write waits for the planned fork.
+   */
   holdsOnce: boolean
   readonly #run: OperationsRun
   readonly #cluster: OperationsCluster
@@ -102,7 +104,7 @@ export class Load {
     }
   }
 
-  /** Adds one entry to each collection. Returns whether all calls were answered. */
+  /** Adds one entry to each collection. Returns whether all calls returned a result. */
   async add({ replicas }: Process, timeout: number, valueBytes = 0): Promise<boolean> {
     const calls = replicas.map(
       async (replica, i) => this.#isHeld(replica) || replica.call((this.#sources[i] as WriteSource).addition(valueBytes), timeout),

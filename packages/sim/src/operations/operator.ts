@@ -9,7 +9,7 @@ import type { OperationsRun } from './run.ts'
 
 /** Longest wait for a system without faults: a redial, a recovery timeout and a merge, twice over. */
 const SETTLE_MS = 120_000
-/** How long the operator waits for a new process during a fault, and for a group before calling `recover()`. */
+/** How long the operator waits for a new process during a fault, and for a stuck group before calling `recover()`. */
 const SHORT_TIMEOUT_MS = 6_000
 const MAX_STALL_MS = 2_500
 
@@ -69,7 +69,7 @@ export class Operator {
     const probe = async (): Promise<void> => {
       isProbing = true
       const answers = await Promise.all(cluster.writers.map((writer) => this.#load.add(writer, SHORT_TIMEOUT_MS)))
-      // A Once that is held takes no write, so only time shows that it has noticed a fault.
+      // A Once whose writes are held back cannot be probed, so wait until it must have noticed any fault.
       if (this.#load.holdsOnce && run.oracles.some(({ kind }) => kind === 'once')) await run.pass(SHORT_TIMEOUT_MS)
       isSettled = answers.every(Boolean) && isUnited()
       isProbing = false
@@ -146,7 +146,8 @@ export class Operator {
     const surplus = this.#draw.some(cluster.writers, Math.max(0, cluster.writers.length - to))
     for (const victims of together ? [surplus] : surplus.map((victim) => [victim])) {
       if (victims.length > 0) await this.#end(victims, ending, false)
-      // A disk that left in a fault may hold a lineage of its own, whose return is a fork that no later operation explains.
+      // A disk that was removed during a fault may hold its own lineage. Its return would be a fork that no later
+      // operation explains.
       if (this.#run.plan.system.keepsIdentity && this.#run.availability.isCalm) this.#parked.push(...victims.map(({ machine }) => machine))
     }
   }
@@ -231,7 +232,7 @@ export class Operator {
     }
   }
 
-  /** Ends a process, and starts its replacement without surge. */
+  /** Ends a process, and only then starts its replacement. */
   async #restart(old: Process, ending: Ending, withBurst = true): Promise<Process> {
     const { keepsIdentity } = this.#run.plan.system
     await this.#end([old], ending, keepsIdentity, withBurst)
@@ -271,7 +272,7 @@ export class Operator {
     run.violate('replicas-converge', `${failure} within ${SETTLE_MS} ms; ${this.#status()}`)
   }
 
-  /** Calls `recover()` on one writer without a leader of each side. */
+  /** Calls `recover()` on one leaderless writer on each side of the partition. */
   recover(): void {
     for (const writers of Map.groupBy(this.#cluster.writers, ({ machine }) => machine.side).values()) {
       for (const all of this.#byCollection(writers)) {
@@ -286,7 +287,7 @@ export class Operator {
     }
   }
 
-  /** How many more writers may run without making the quorum insufficient. */
+  /** Returns how many more writers may run while `quorum` remains a majority of them. */
   #room(): number {
     return 2 * (this.#run.plan.system.quorum ?? Infinity) - 1 - this.#cluster.writerCount
   }

@@ -6,7 +6,10 @@ export type OperationsKind = (typeof OPERATIONS_KINDS)[number]
 
 export type Ending = 'close' | 'kill'
 
-/** An operation that must neither fork nor stall. `gapMs` is the time for which a new process is online before the next step. */
+/**
+ * An operation that must neither fork nor stall the group. `gapMs` is how long a new process is online before the next
+ * step.
+ */
 export type Deployment =
   | { readonly type: 'rolling'; readonly ending: Ending; readonly surge: boolean; readonly gapMs: number }
   | { readonly type: 'blue-green'; readonly ending: Ending; readonly gapMs: number }
@@ -14,7 +17,7 @@ export type Deployment =
   | { readonly type: 'jobs'; readonly runs: number; readonly observer: boolean; readonly gapMs: number }
   | { readonly type: 'restart'; readonly ending: Ending; readonly times: number; readonly gapMs: number }
 
-/** What ends a process while the lineages merge. */
+/** How a process is ended while the lineages merge, if at all. */
 export type Interruption = Ending | undefined
 
 export type Operation =
@@ -24,7 +27,10 @@ export type Operation =
   | {
       readonly type: 'partition'
       readonly sides: number
-      /** An operator calls `recover()` on each side, which forks sooner than the recovery timeout, and also on disk. */
+      /**
+       * Whether an operator calls `recover()` on each side. That forks sooner than the recovery timeout would, and also
+       * forks durable groups.
+       */
       readonly recover: boolean
       readonly ms: number
       readonly during: Deployment | undefined
@@ -35,21 +41,21 @@ export interface SystemPlan {
   readonly kinds: readonly OperationsKind[]
   readonly capacity: number | undefined
   readonly storage: 'memory' | 'disk' | 'mixed'
-  /** A process that is replaced without surge keeps its key, address and disk. */
+  /** Whether a process that is replaced without surge keeps its key, address and disk. */
   readonly keepsIdentity: boolean
-  /** Replicas at the start. With 0, only jobs write. */
+  /** Number of writers at the start. With 0, only jobs write. */
   readonly writers: number
   readonly readers: number
-  /** If set, fewer than twice as many writers ever run at once. */
+  /** The `quorum` option. If it is set, fewer than twice that many writers ever run at once. */
   readonly quorum: number | undefined
-  /** Undefined: the default, which `preload` then exceeds. */
+  /** The `retention` option. If it is undefined, the default applies and `preload` exceeds it. */
   readonly retention: { readonly entries: number; readonly bytes: number; readonly resubmitBytes: number } | undefined
   readonly preload: { readonly writes: number; readonly valueBytes: number }
   readonly stallsAtStart: boolean
   readonly writesPerSecond: number
-  /** Writes of a burst, at 2 000 a second. Bursts begin just before processes end. */
+  /** Number of writes in a burst, made at 2 000 per second. Bursts begin just before processes end. */
   readonly burst: number
-  /** Processes also make many calls in one event-loop iteration. */
+  /** Whether processes also make many calls in one event-loop iteration. */
   readonly callsAtOnce: boolean
   readonly maxLatencyMs: number
   /** Replaces the default timeout of `close()`. */
@@ -127,7 +133,7 @@ function drawFault(draw: Draw, system: SystemPlan): Operation {
   }
 }
 
-/** One line without quotes, for the story. */
+/** Formats part of a plan as one line for the run's log. */
 export function describePlan(part: object): string {
   return JSON.stringify(part).replaceAll('"', '').replaceAll(',', ', ').replaceAll(':', ': ')
 }

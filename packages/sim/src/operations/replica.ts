@@ -25,12 +25,14 @@ export class ObservedReplica {
   readonly oracle: Oracle
   readonly copy: DataCopy
   content: Content
-  /** Virtual ms at which it first was online. */
+  /** Virtual time at which the replica first came online. */
   onlineAt = Infinity
-  /** It has left a lineage for one that is not its child, and has not been online since. */
+  /**
+   * Whether the replica has moved to a lineage that is not a child of its previous one, and has not been online since.
+   */
   isMerging = false
   readonly #run: OperationsRun
-  /** Calls without an answer, and whether the replica had been online before each. */
+  /** The pending calls, and for each whether the replica had been online before it. */
   readonly #pending = new Map<RecordedCall, boolean>()
   /** States at recent versions: a `reset` is read after later writes may have been applied. */
   readonly #states = new Map<string, unknown>()
@@ -56,7 +58,10 @@ export class ObservedReplica {
     for (const following of [this.#followChanges(), this.#followEvents()]) following.catch((error: unknown) => this.#onError(error))
   }
 
-  /** Resolves, with whether the call was answered, when it has ended. Never rejects. `given` is its limits or its timeout. */
+  /**
+   * Makes a call and resolves when it has ended, with true if it returned a result. Never rejects. `given` is its
+   * conditions or its timeout.
+   */
   async call(write: DrawnWrite, given?: CallConditions | number): Promise<boolean> {
     const limits = typeof given === 'object' ? given : { timeout: given ?? REPLICA_CALL_MS, signal: undefined }
     const number = ++this.#callCount
@@ -87,7 +92,7 @@ export class ObservedReplica {
       const isAborted = limits.signal?.aborted === true && error === limits.signal.reason
       if (!isUnsent && !isAborted && !UNKNOWN_OUTCOMES.some((code) => MosaikError.is(error, code))) this.#onError(error)
       if (!this.#isKilled) this.#end(call, isUnsent ? 'unsent' : 'unknown')
-      // A call of a burst that was given up early is still in flight.
+      // A call of a burst that was abandoned early may still take effect.
       if (isAborted || (given === limits && limits.timeout < REPLICA_CALL_MS))
         call.endedAt = Math.max(call.endedAt, call.at + REPLICA_CALL_MS)
       return false
@@ -109,7 +114,7 @@ export class ObservedReplica {
     oracle.checkOnline(this.copy, handle.version, this.content, this.name)
   }
 
-  /** The entries that the handle shows, as a text. Checks that `changes()` has led to the same. */
+  /** Returns the handle's entries as a string, and checks that replaying `changes()` gives the same. */
   shown(): string {
     const text = (content: Content): string => {
       const entries = content.entries()
@@ -125,7 +130,7 @@ export class ObservedReplica {
     return shown
   }
 
-  /** Its process is about to close or to be killed. */
+  /** Records that the replica's process is about to close or be killed. */
   stop(isKilled: boolean): void {
     this.#isKilled = isKilled
     for (const call of this.#pending.keys()) {

@@ -48,9 +48,9 @@ export const COUNTS = [
   "excused: each side dropped the other's value",
 ] as const
 
-/** Where the oracle and the operator report. */
+/** The interface through which the oracles and the operator report to the run. */
 export interface RunReporter {
-  /** Virtual ms. */
+  /** The current virtual time in ms. */
   readonly now: number
   log(line: string): void
   count(what: (typeof COUNTS)[number], by?: number): void

@@ -44,7 +44,8 @@ export async function runOperationsSeed(seed: string, options: RunOptions = {}):
   }
   run.isOver = true
   await world.close()
-  // Node keeps a combined AbortSignal, and with it the whole run, until it aborts. These closes abort them, but never finish without time.
+  // Node retains a combined AbortSignal, and with it the whole run, until it aborts. Closing the networks aborts those
+  // signals. The closes never finish, since virtual time has stopped.
   for (const { network } of cluster.processes) network.close().catch(() => {})
   return outcome
 }

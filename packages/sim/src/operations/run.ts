@@ -12,7 +12,7 @@ import type { RunReporter } from './rules.ts'
 
 const STORY_LINES = 60
 
-/** One seed: its world, its oracles and its story. */
+/** One run of one seed: its simulated world, its oracles and its log. */
 export class OperationsRun extends WatchedRun<never> implements RunReporter {
   readonly plan: OperationsPlan
   readonly world: SimWorld
@@ -22,9 +22,11 @@ export class OperationsRun extends WatchedRun<never> implements RunReporter {
   readonly counts: Record<string, number> = Object.fromEntries(COUNTS.map((name) => [name, 0]))
   /** Names of the newest process of each peer id. */
   readonly names: Map<string, string> = new Map()
-  /** Prints a line that is too detailed for the story. Undefined unless logs were asked for. */
+  /** Prints a line that is too detailed for the run's log. Undefined unless `--logs` was given. */
   readonly detail: ((line: string) => void) | undefined
-  /** The outcome is final; closing the world fails the calls that are left. */
+  /**
+   * Whether the outcome is final. Later violations are ignored, because closing the world fails the remaining calls.
+   */
   isOver = false
 
   constructor(plan: OperationsPlan, { onLine, onDetail }: RunOptions) {

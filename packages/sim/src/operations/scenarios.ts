@@ -20,10 +20,10 @@ export interface Scenario {
 }
 
 const LONG_TIMEOUT_MS = 120_000
-/** A writer that has stayed for this long has a vote, if one is due. */
+/** A writer that has stayed for this long has been promoted to voter, if the group needs one. */
 const PROMOTED_MS = 12_000
 
-/** Snapshots are frequent, but each store keeps all entries that it has ever had. */
+/** The default system of a scenario. Snapshots are frequent, but each store keeps all entries that it has ever had. */
 const SYSTEM: Omit<SystemPlan, 'maxLatencyMs'> = {
   kinds: ['vec'],
   capacity: undefined,
@@ -56,7 +56,10 @@ const SCENARIOS: readonly Scenario[] = [
   { play: closeDuringMerge },
 ]
 
-/** Of every 200 seeds, those from the 38th on play one scenario each, so that the gate plays them all. */
+/**
+ * Returns the scenario for a seed, if any. In each block of 200 seeds, those from 38 on play one scenario each, so
+ * `pnpm test` covers them all.
+ */
 export function scenarioOf(seed: string): Scenario | undefined {
   return SCENARIOS[(Number(seed) % 200) - 38]
 }
@@ -106,7 +109,7 @@ async function hangingDisk(stage: ScenarioContext): Promise<void> {
   run.world.resume(drive)
 }
 
-/** The state takes longer to arrive than a silent bond lives. */
+/** Transferring the state over a narrow link takes longer than the bond's heartbeat timeout. */
 async function narrowLink(stage: ScenarioContext): Promise<void> {
   const { run } = stage
   const [, reader] = await joinLargeState(stage, 'reader', run.draw.int(30_000, 50_000))
@@ -124,7 +127,7 @@ async function closeDuringTransfer(stage: ScenarioContext): Promise<void> {
   await cluster.end([old], 'close', false)
 }
 
-/** The newcomer's first write must go to the lineage that exists. */
+/** A newcomer's first dial is slow. Its first write must still go to the existing lineage. */
 async function slowFirstDial(stage: ScenarioContext): Promise<void> {
   const { run, cluster, load, operator } = stage
   const first = await start(stage)
@@ -149,7 +152,10 @@ async function growthUnderLoad(stage: ScenarioContext): Promise<void> {
   }
 }
 
-/** The sleeper wakes beside the leader of its lineage's grandchild, and must join it without founding a child. */
+/**
+ * A paused voter resumes after its lineage has forked twice. It must join the current lineage without forking a child
+ * of its own.
+ */
 async function sleepThroughTwoLineages(stage: ScenarioContext): Promise<void> {
   const { run, cluster, operator } = stage
   const server = await start(stage)
@@ -167,7 +173,10 @@ async function sleepThroughTwoLineages(stage: ScenarioContext): Promise<void> {
   cluster.resume(sleeper)
 }
 
-/** The reader has heard each job's goodbye, so the next job gets in within the default timeout. */
+/**
+ * Short-lived jobs write next to a reader. The reader has received each job's goodbye, so the next job can write within
+ * the default timeout.
+ */
 async function jobsBesideReader(stage: ScenarioContext): Promise<void> {
   await start(stage, 'reader')
   await runJobs(stage, 6, REPLICA_CALL_MS)
@@ -179,7 +188,8 @@ async function longAncestry(stage: ScenarioContext): Promise<void> {
   await start(stage, 'reader')
   await start(stage, 'reader')
   await runJobs(stage, 18, LONG_TIMEOUT_MS)
-  // The second writer is only a learner, so only its side founds a child, and the two sides remember different ancestors.
+  // The second writer is only a learner, so only its side forks a child, and the two sides remember different
+  // ancestors.
   for (let n = 0; n < 2; n++) {
     await start(stage)
     await operator.settle()
@@ -188,7 +198,10 @@ async function longAncestry(stage: ScenarioContext): Promise<void> {
   cluster.heal()
 }
 
-/** On each side one member has the whole log, and one only its end. The latter has the faster link to the other side. */
+/**
+ * On each side of a fork, one member has the whole log and a late joiner only its end. The late joiner has the faster
+ * link to the other side.
+ */
 async function lateJoinersInFork(stage: ScenarioContext): Promise<void> {
   const { run, cluster, operator } = stage
   const founders = [await start(stage), await start(stage)] as const
@@ -205,7 +218,10 @@ async function lateJoinersInFork(stage: ScenarioContext): Promise<void> {
   cluster.heal()
 }
 
-/** Each side is refused a lock that the other side releases. */
+/**
+ * Each side of a fork fails to take a lock that the other side releases. The refused calls must stay without effect
+ * after the merge.
+ */
 async function refusedLock(stage: ScenarioContext): Promise<void> {
   const { cluster, load, operator } = stage
   const replicas = [replicaOf(await start(stage)), replicaOf(await start(stage))]
@@ -223,7 +239,10 @@ async function refusedLock(stage: ScenarioContext): Promise<void> {
   cluster.heal()
 }
 
-/** The only member of the lineage that yields is closed as soon as it follows the other one's leader, with several pieces to send. */
+/**
+ * The only member of the yielding lineage is closed as soon as it follows the other leader, while it still has several
+ * pieces to send.
+ */
 async function closeDuringMerge(stage: ScenarioContext): Promise<void> {
   const { run, cluster, operator } = stage
   const writers = [await start(stage), await start(stage)]
@@ -249,7 +268,7 @@ async function joinLargeState(stage: ScenarioContext, role: ProcessRole, bandwid
   return [first, second]
 }
 
-/** Puts the processes on two sides in turn, and waits until each side has a leader. */
+/** Partitions the processes alternately into two sides, and waits until each side has a leader. */
 async function fork({ run, cluster, operator }: ScenarioContext): Promise<void> {
   run.availability.allow('fork', 'the network is cut')
   await run.pass(100)

@@ -7,7 +7,10 @@ import type { OperationsKind } from './plan.ts'
 export interface DrawnWrite {
   readonly method: string
   readonly args: readonly unknown[]
-  /** The values that it stores if it succeeds. No other call stores them, unless a Set's element is inserted again. */
+  /**
+   * The values that the write stores if it succeeds. No other call stores them, unless a Set's element is inserted
+   * again.
+   */
   readonly values: readonly number[]
 }
 
@@ -41,7 +44,7 @@ export class WriteSource {
     this.#draw = draw
   }
 
-  /** Any method, with arguments that mostly fit the content that the caller sees. */
+  /** Draws a write of any method, with arguments that mostly fit the content that the caller sees. */
   any(content: Content): DrawnWrite {
     this.#values = []
     const method = this.#draw.pick(METHODS[this.#kind])

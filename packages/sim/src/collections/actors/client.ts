@@ -50,7 +50,7 @@ async function readStrongly(sim: CollectionsSim, run: CollectionRun, limits: Cal
   await checkSettles(sim, run, work, 'a strong query', limits.timeout)
 }
 
-/** What it resolved to. */
+/** Returns the version to which a write resolved, or undefined if it has not succeeded. */
 export function versionOf({ lineage, index }: CollectionCall): Version | undefined {
   return lineage && { lineage, index }
 }
@@ -66,7 +66,7 @@ export interface Writing {
   readonly limits: CallConditions
 }
 
-/** Answers its record, unless it is a batch of none: that is no write. */
+/** Performs a write and returns its record. Returns undefined for an empty batch, which writes nothing. */
 export async function write(
   sim: CollectionsSim,
   { client, run, write: { method, args }, limits }: Writing,
@@ -93,13 +93,13 @@ export async function write(
   return isWrite ? call : undefined
 }
 
-/** The command is encoded within this step. */
+/** Calls the writer's method. The command is encoded synchronously, during this call. */
 function send({ handle }: CollectionRun, { method, args }: NumberedWrite, limits: CallConditions): Promise<Committed<unknown>> {
   const writer = handle as unknown as Record<string, Method>
   return (writer[method] as Method).call(writer, ...args, optionsOf(limits))
 }
 
-/** What one member was told, another waits for. */
+/** Makes a member wait with `when.reaches` for a version that another member's write returned. */
 async function reach(sim: CollectionsSim, run: CollectionRun, version: Version): Promise<void> {
   const giveUp = new AbortController()
   void elapse(sim, REACH_MS).then(() => giveUp.abort(new Error('given up')))

@@ -6,10 +6,10 @@ import { jsonOf } from '../world/text.ts'
 import type { NumberedWrite } from '../world/watched.ts'
 import { inWords, shownAt, writeAt } from './states.ts'
 
-/** What each reader was told is done again to what it had read at first. */
+/** Replays the changes that each reader receives on a model of the state that the reader started from. */
 export const changes: CollectionInvariant = {
   name: 'changes-tell-all',
-  rule: '`changes()` tells what each write does, in order, without gaps unless it says so, and what it tells makes the state (Collection.changes)',
+  rule: '`changes()` reports every write in order, announces any gap, and replaying it reproduces the state (Collection.changes)',
   watch: (_sim, fail) => {
     const models = new WeakMap<ChangeReader, Model>()
     return {
@@ -17,13 +17,13 @@ export const changes: CollectionInvariant = {
         const model = models.get(reader) ?? loaded(reader.run, reader.from.shown)
         models.set(reader, model)
         const problem = problemOf(reader, model, change)
-        if (problem !== undefined) fail(`a reader at ${reader.run.name} is told ${problem}`)
+        if (problem !== undefined) fail(`a reader at ${reader.run.name} received ${problem}`)
       },
     }
   },
 }
 
-/** A write that is read at a reader's handle, and that it was not told of. */
+/** Describes a write that the reader's handle already shows but `changes()` has not reported, if there is one. */
 export function unreportedWrite({ run, at }: ChangeReader): string | undefined {
   const { lineage, index } = run.handle.version
   return missing(run, at, { lineage, index: index + 1 })
@@ -36,7 +36,7 @@ function loaded({ kind, plan }: CollectionRun, shown: string): Model {
 }
 
 function problemOf({ run, at }: ChangeReader, model: Model, change: Change): string | undefined {
-  if (change.type === 'lagged') return `that it has missed ${change.missed}, which are fewer than are kept`
+  if (change.type === 'lagged') return `a notice of ${change.missed} missed changes, although the backlog holds more`
   const { version } = change
   if (change.type === 'reset') {
     model.load(JSON.parse(shownAt(run, version)) as never)
@@ -47,21 +47,24 @@ function problemOf({ run, at }: ChangeReader, model: Model, change: Change): str
   const { type: _, version: __, method, result, ...args } = change
   const write = writeAt(run.oracle, version)
   const what = jsonOf([method, Object.values(args), { result }])
-  if (write === undefined) return `of ${what} at ${inWords(version)}, where there is no write`
+  if (write === undefined) return `${what} at ${inWords(version)}, where there is no write`
   const wrote = write.change as NumberedWrite
   if (what !== jsonOf([wrote.method, wrote.args, JSON.parse(String(write.reply))]))
-    return `of ${what} at ${inWords(version)}, where ${wrote.method} stands`
+    return `${what} at ${inWords(version)}, where the committed write is ${wrote.method}`
   const replayed = jsonOf({ result: modelResult(model, wrote) })
-  if (replayed !== write.reply) return `${what}, which a plain one answers with ${replayed}`
+  if (replayed !== write.reply) return `${what}, for which the model returns ${replayed}`
   const shown = jsonOf(model.shown())
-  return shown === write.chain ? undefined : `what makes ${shown} by ${inWords(version)}, where the state is ${write.chain}`
+  return shown === write.chain ? undefined : `changes that produce ${shown} at ${inWords(version)}, where the state is ${write.chain}`
 }
 
-/** A write behind `after` and before `next`, if there is one; or that the two do not go on from each other. */
+/**
+ * Describes the gap between two versions: a write that lies between them, or the reason why `next` does not follow
+ * `after`.
+ */
 function missing({ oracle }: CollectionRun, after: Version, next: Version): string | undefined {
-  if (next.index <= after.index) return 'having gone on'
+  if (next.index <= after.index) return 'a higher index'
   const before = oracle.lineages.get(after.lineage)?.committed.get(after.index)
-  if (after.index > 0 && before !== undefined && !oracle.isCommittedIn(next.lineage, before)) return 'having been told of another history'
+  if (after.index > 0 && before !== undefined && !oracle.isCommittedIn(next.lineage, before)) return 'a reset to the other lineage'
   for (let index = after.index + 1; index < next.index; index++)
     if (writeAt(oracle, { lineage: next.lineage, index }) !== undefined) return `the write at ${index}`
   return undefined

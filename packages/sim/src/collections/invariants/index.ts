@@ -13,7 +13,7 @@ import { onlineIsCurrent } from './online.ts'
 import { forwards, replicas } from './replicas.ts'
 import { asWritten, ownWrites, reaching } from './writes.ts'
 
-/** Everything that must hold at every moment. What must come to hold is in `liveness.ts`. */
+/** The safety invariants, which must hold at every moment. The liveness goals are in `liveness.ts`. */
 export const COLLECTION_INVARIANTS: readonly CollectionInvariant[] = [
   sameState, replicas, forwards, models, linearizableKeys, onceForEver, exactlyOnce, ownIndex, callOrder, currentReads,
   asWritten, ownWrites, reaching, onlineIsCurrent, nothingLost, changes, bounded, surprises,

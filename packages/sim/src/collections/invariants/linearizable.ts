@@ -5,20 +5,23 @@ import type { CollectionPlan } from '../plan/types.ts'
 import type { CollectionCall, CollectionsSim, CollectionInvariant } from '../world/collections-sim.ts'
 import { jsonOf } from '../world/text.ts'
 
-/** What one key holds; undefined: nothing. */
+/** The content of one key. `value` is undefined if the key is absent. */
 type Held = { readonly value: Value | undefined }
 
-/** What a write does to one key; `result`: what it answers, if that tells of this key alone. */
+/** The effect of a write on one key. `result` is the write's return value, if that depends on this key alone. */
 interface Effect extends Held {
   readonly result?: Value | boolean | undefined
 }
 
 const EMPTY: Held = { value: undefined }
 
-/** Only what clients saw counts: when they wrote, when they were answered, and what. Of a write without an answer the logs say whether it was. */
+/**
+ * Checks linearizability from what clients saw: the start, end and result of each write. For a write without a result,
+ * the logs show whether it was applied.
+ */
 export const linearizableKeys: CollectionInvariant = {
   name: 'linearizable',
-  rule: 'within a history, writes of a key of a Map, of a Cell and of a Once take effect at one moment between call and answer (docs/consistency.md, promise 2)',
+  rule: 'within a lineage, writes to a Map key, a Cell or a Once take effect at one moment between call and return (docs/consistency.md, promise 2)',
   watch: (sim, fail) => ({
     end: () => {
       for (const plan of sim.plan.groups) {
@@ -26,7 +29,7 @@ export const linearizableKeys: CollectionInvariant = {
           for (const key of keysOf(plan)) {
             const operations = operationsOf(sim, { plan, lineage, key })
             if (!isLinearizable(operations, EMPTY, jsonOf))
-              fail(`the ${operations.length} writes of ${key} in ${lineage.slice(0, 8)} have no order in which all answers are right`)
+              fail(`the ${operations.length} writes of ${key} in ${lineage.slice(0, 8)} are not linearizable`)
           }
         }
       }
@@ -70,7 +73,7 @@ function operationsOf(sim: CollectionsSim, { plan, lineage, key }: Part): TimedO
   })
 }
 
-/** Whether a write of the collection is of this key. */
+/** Whether a write affects this key. */
 function isOf({ change: { method, args } }: CollectionCall, { kind }: CollectionPlan, key: Key): boolean {
   const [first] = args
   if (kind !== 'map' || method === 'clear') return true

@@ -2,23 +2,26 @@ import type { Goal } from '../../groups/invariants/liveness.ts'
 import type { CollectionsSim } from '../world/collections-sim.ts'
 import { unreportedWrite } from './changes.ts'
 
-/** Readers take what they are told one by one, an instant after it was written. */
+/**
+ * Every reader eventually receives every write. This is a goal, not an invariant, because changes arrive just after the
+ * write.
+ */
 export function allReported(sim: CollectionsSim): Goal {
   return {
     name: 'changes-are-told',
-    rule: '`changes()` tells every write (Collection.changes)',
+    rule: '`changes()` reports every write (Collection.changes)',
     missing: () => {
       const reader = sim.readers.find((one) => one.run.isOpen && unreportedWrite(one) !== undefined)
-      return reader === undefined ? undefined : `a reader at ${reader.run.name} is not told of ${unreportedWrite(reader)}`
+      return reader === undefined ? undefined : `a reader at ${reader.run.name} has not received ${unreportedWrite(reader)}`
     },
   }
 }
 
-/** Everyone is online: writes reach a leader, and what had been written before is here. */
+/** Every handle eventually comes online: it has a leader, and has applied all earlier writes. */
 export function allOnline(sim: CollectionsSim): Goal {
   return {
     name: 'online-again',
-    rule: 'with a leader a handle is online as soon as it has what had been written before (docs/reference/collections.md, reading)',
+    rule: 'with a leader, a handle comes online as soon as it has all earlier writes (docs/reference/collections.md, reading)',
     missing: () => {
       const run = sim.open.flatMap((proc) => sim.runsIn(proc)).find(({ handle }) => !handle.isOnline)
       return run === undefined ? undefined : `${run.name} is not online at ${run.handle.version.index}`

@@ -5,10 +5,13 @@ import { jsonOf } from '../world/text.ts'
 import type { NumberedWrite } from '../world/watched.ts'
 import { shownAt } from './states.ts'
 
-/** The models are made of plain arrays and Maps, and know nothing of the machines. */
+/**
+ * Compares each write with a reference model built from plain arrays and Maps, which shares no code with the state
+ * machines.
+ */
 export const models: CollectionInvariant = {
   name: 'as-a-plain-one',
-  rule: 'each write does what it does to the local structure that the collection resembles (the types of @mosaik/collections)',
+  rule: 'each write has the same effect as on the equivalent local data structure (the types of @mosaik/collections)',
   watch: (_sim, fail) => ({
     onApply: (run, applied, first) => {
       const problem = first === undefined ? problemOf(run as CollectionRun, applied) : undefined
@@ -17,7 +20,7 @@ export const models: CollectionInvariant = {
   }),
 }
 
-/** Does it again, to what was there before it. */
+/** Replays a write on a model of the previous state, and describes any difference in its result or the new state. */
 function problemOf(run: CollectionRun, { change, reply, chain, entry: { lineage, index } }: Applied): string | undefined {
   const before = shownAt(run, { lineage: run.lineage ?? lineage, index: index - 1 })
   const model = run.kind.model(run.plan)
@@ -25,7 +28,7 @@ function problemOf(run: CollectionRun, { change, reply, chain, entry: { lineage,
   const write = change as NumberedWrite
   const what = `${write.method}(${write.args.map(jsonOf).join(', ')}) on ${before}`
   const result = jsonOf({ result: modelResult(model, write) })
-  if (reply !== result) return `${what} replied ${String(reply)}, and a plain one ${result}`
+  if (reply !== result) return `${what} replied ${String(reply)}, but the model returned ${result}`
   const shown = jsonOf(model.shown())
-  return chain === shown ? undefined : `${what} made ${chain}, and of a plain one ${shown}`
+  return chain === shown ? undefined : `${what} produced ${chain}, but the model has ${shown}`
 }

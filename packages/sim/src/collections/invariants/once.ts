@@ -2,10 +2,10 @@ import type { LineageId } from '@mosaik/raft'
 import type { CollectionCall, CollectionsSim, CollectionInvariant } from '../world/collections-sim.ts'
 import { jsonOf } from '../world/text.ts'
 
-/** Who reads a Once sees nothing, and then one value for good. */
+/** A Once is empty at first, and then keeps one value forever. */
 export const onceForEver: CollectionInvariant = {
   name: 'first-write-wins',
-  rule: 'the first write holds for ever, the others change nothing, and exactly one is told that it was the first (OnceWriter)',
+  rule: 'the first write is permanent, later ones change nothing, and exactly one is reported as the first (OnceWriter)',
   watch: (sim, fail) => {
     const seen = new Map<string, string>()
     return {
@@ -22,7 +22,7 @@ export const onceForEver: CollectionInvariant = {
           if (kind !== 'once') continue
           for (const lineage of sim.oracles[index]?.lineages.keys() ?? []) {
             const winners = winnersOf(sim, index, lineage)
-            if (winners.length > 1) fail(`${winners.join(' and ')} were each told to be the first of ${lineage.slice(0, 8)}`)
+            if (winners.length > 1) fail(`${winners.join(' and ')} were each reported as the first write of ${lineage.slice(0, 8)}`)
           }
         }
       },
@@ -30,7 +30,7 @@ export const onceForEver: CollectionInvariant = {
   },
 }
 
-/** Writes whose callers were told that they were the first of a history. */
+/** Returns the ids of the writes that were reported as the first in a lineage. */
 function winnersOf(sim: CollectionsSim, index: number, lineage: LineageId): number[] {
   const oracle = sim.oracles[index]
   const isOf = (call: CollectionCall): boolean => {

@@ -2,10 +2,13 @@ import { versionOf } from '../actors/client.ts'
 import type { CollectionInvariant } from '../world/collections-sim.ts'
 import { inWords, isPast } from './states.ts'
 
-/** A handle asks how far the others are some time before it comes online: what succeeds meanwhile it may still lack. */
+/**
+ * A handle that comes online has every write that succeeded before it went offline. It may lack later ones, because it
+ * checks the group's progress some time before it comes online.
+ */
 export const onlineIsCurrent: CollectionInvariant = {
   name: 'online-is-current',
-  rule: 'who comes online has what had been written before (CollectionConditions.online)',
+  rule: 'a handle that comes online has all earlier writes (CollectionConditions.online)',
   watch: (sim, fail) => ({
     onOnline: (reading, since) => {
       const { run } = reading

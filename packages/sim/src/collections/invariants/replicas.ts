@@ -1,7 +1,7 @@
 import type { CollectionRun, CollectionInvariant } from '../world/collections-sim.ts'
 import { inWords, shownAt } from './states.ts'
 
-/** Looked at whenever a handle has another version, and whenever somebody reads. */
+/** Equal versions show equal states. Checked on every read and whenever a handle's version changes. */
 export const replicas: CollectionInvariant = {
   name: 'same-version-same-state',
   rule: 'the same version is the same state on every member (docs/reference/collections.md, reading)',

@@ -3,12 +3,12 @@ import type { Applied, GroupOracle } from '../../groups/world/oracle.ts'
 import type { CollectionRun } from '../world/collections-sim.ts'
 import { jsonOf } from '../world/text.ts'
 
-/** The write that stands there, if there is one. */
+/** Returns the write that was committed at a version, if any. */
 export function writeAt(oracle: GroupOracle, { lineage, index }: Version): Applied | undefined {
   return oracle.lineages.get(lineage)?.committed.get(index)?.applied.at(-1)
 }
 
-/** What a collection showed at a version. */
+/** Returns the state of the collection at a version, as JSON. */
 export function shownAt({ oracle, kind, plan }: Pick<CollectionRun, 'oracle' | 'kind' | 'plan'>, { lineage, index }: Version): string {
   for (let at = index; at > 0; at--) {
     const write = writeAt(oracle, { lineage, index: at })
@@ -24,7 +24,7 @@ export function inWords({ lineage, index }: Version): string {
   return `${index} of ${lineage.slice(0, 8)}`
 }
 
-/** Whether what is read at `here` has the write of `wanted`. */
+/** Whether the state at version `here` includes the write at version `wanted`. */
 export function isPast({ oracle }: CollectionRun, wanted: Version, here: Version): boolean {
   const write = writeAt(oracle, wanted)
   return write !== undefined && here.index >= wanted.index && oracle.isCommittedIn(here.lineage, write.entry)

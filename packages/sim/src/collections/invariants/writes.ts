@@ -7,7 +7,7 @@ import { inWords, isPast, writeAt } from './states.ts'
 
 export const asWritten: CollectionInvariant = {
   name: 'applied-as-written',
-  rule: 'what is applied is the write that was called, with its arguments (docs/reference/collections.md, writing)',
+  rule: 'each write is applied with the method and arguments of its call (docs/reference/collections.md, writing)',
   watch: (sim, fail) => ({
     onApply: (run, { change }, first) => {
       if (first !== undefined) return
@@ -18,7 +18,7 @@ export const asWritten: CollectionInvariant = {
   }),
 }
 
-/** Under its first name, with what is so by default. */
+/** Returns a write in normal form, with method aliases resolved and default arguments filled in. */
 function asSent({ method, args }: NumberedWrite): string {
   if (method !== 'removeRange') return jsonOf([method === 'set' && args.length === 1 ? 'write' : method, ...args])
   const { from, to, fromExclusive = false, toInclusive = false } = args[0] as Range
@@ -27,28 +27,30 @@ function asSent({ method, args }: NumberedWrite): string {
 
 export const ownWrites: CollectionInvariant = {
   name: 'own-writes-are-readable',
-  rule: 'a write resolves once it has been applied here, with the version at which it stands (docs/reference/collections.md, writing)',
+  rule: 'a write resolves once it has been applied locally, with the version that it created (docs/reference/collections.md, writing)',
   watch: (_sim, fail) => ({
     onWritten: (call, reading) => {
       const { run, change } = call
       const version = versionOf(call)
       if (version === undefined) return
       const what = `${change.method} ${change.id} of ${run.name}`
-      if (writeAt(run.oracle, version)?.change.id !== change.id) fail(`${what} does not stand at ${inWords(version)}`)
+      if (writeAt(run.oracle, version)?.change.id !== change.id) fail(`${what} is not the write at ${inWords(version)}`)
       if (!isPast(run, version, reading.version))
-        fail(`${what} resolved to ${inWords(version)}, and ${inWords(reading.version)} is read there`)
+        fail(`${what} resolved to ${inWords(version)}, but its handle shows ${inWords(reading.version)}`)
     },
   }),
 }
 
 export const reaching: CollectionInvariant = {
   name: 'versions-are-reached',
-  rule: '`when.reaches` resolves when the version is here, and rejects ERR_SUPERSEDED when it never comes (CollectionConditions)',
+  rule: '`when.reaches` resolves when the version is reached, and rejects with ERR_SUPERSEDED if it never will be (CollectionConditions)',
   watch: (_sim, fail) => ({
     onReached: (wanted, isThere, { run, version }) => {
       const is = isPast(run, wanted, version)
       if (is !== isThere)
-        fail(`${run.name} says that ${inWords(wanted)} ${isThere ? 'is there' : 'never comes'}, and is at ${inWords(version)}`)
+        fail(
+          `${run.name} reports that ${inWords(wanted)} ${isThere ? 'is reached' : 'will never be reached'}, but is at ${inWords(version)}`,
+        )
     },
   }),
 }

@@ -9,20 +9,20 @@ export interface CollectionWrite {
   readonly args: readonly unknown[]
 }
 
-/** What a write is drawn from. */
+/** The inputs for drawing a random write. */
 export interface WriteContext<Handle> {
   readonly draw: Draw
   readonly plan: CollectionPlan
-  /** For what its member believes to be there. */
+  /** The writer's handle, which shows the state that its member currently sees. */
   readonly handle: Handle
-  /** One that nobody else writes. */
+  /** Returns a new value that no other write uses. */
   readonly value: () => Value
 }
 
-/** What a kind of collection is to the simulation. */
+/** Adapts one kind of collection to the simulation. */
 export interface KindAdapter<Handle extends Collection<unknown> = Collection<unknown>> {
   define(plan: CollectionPlan, options: CollectionOptions): Definition<Handle, Handle>
-  /** All that the handle shows, in its order, as JSON; as its model shows it. */
+  /** Returns the handle's whole content as a JSON value, in the same form as `Model.shown`. */
   shown(handle: Handle): unknown
   write(means: WriteContext<Handle>): CollectionWrite
   model(plan: CollectionPlan): Model
@@ -36,19 +36,22 @@ export function drawKey({ draw, plan }: Pick<WriteContext<unknown>, 'draw' | 'pl
   return draw.pick(plan.keys)
 }
 
-/** For a batch: none, too. */
+/** Draws the items of a batch: between 0 and 3. */
 export function some<T>(draw: Draw, item: () => T): T[] {
   return Array.from({ length: draw.int(0, 3) }, item)
 }
 
-/** What the member believes is there, as another object: often true. Otherwise something else, or nothing. */
+/**
+ * Draws the expected value for a compare-and-exchange: usually a copy of the value that the member sees, sometimes
+ * undefined or a wrong value.
+ */
 export function expectedOf(draw: Draw, held: Value | undefined, value: () => Value): Value | undefined {
   const what = draw.float(0, 1)
   if (what < 0.75) return held === undefined ? undefined : { by: held.by }
   return what < 0.9 ? undefined : value()
 }
 
-/** Sometimes nothing: then it is to be removed. */
+/** Draws the new value for a compare-and-exchange. It is sometimes undefined, which removes the entry. */
 export function nextOf(draw: Draw, value: () => Value): Value | undefined {
   return draw.chance(0.8) ? value() : undefined
 }

@@ -50,7 +50,7 @@ export const queue: KindAdapter<Handle> = {
   },
 }
 
-/** Few, so that many are equal. */
+/** Draws one of only four priorities, so that ties are frequent. */
 function drawPriority(draw: Draw): number {
   return draw.pick([-1.5, 0, 1, 2])
 }

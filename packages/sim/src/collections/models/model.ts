@@ -1,16 +1,19 @@
-/** A collection as anyone would write it down, made of plain arrays and Maps: it knows nothing of the machines. */
+/**
+ * A simple reference implementation of a collection, built from plain arrays and Maps. It shares no code with the state
+ * machines.
+ */
 export interface Model {
-  /** Each does what the write of this name does, and answers its result. */
+  /** The write methods by name. Each changes the model like the real method, and returns its result. */
   readonly methods: Readonly<Record<string, (...args: never[]) => unknown>>
-  /** What a handle shows of the state, as JSON. */
+  /** Returns the state as a JSON value, in the form in which a handle shows it. */
   shown(): unknown
-  /** Goes on from what a handle has shown. */
+  /** Replaces the state with one in the form that `shown` returns. */
   load(shown: never): void
 }
 
 export type Key = string | number
 
-/** Whatever is written is different, and is equal to nothing but itself and its copies. */
+/** A value that the simulator writes. Each is unique: `by` identifies the write that created it. */
 export interface Value {
   readonly by: number
 }
@@ -19,7 +22,7 @@ export function isSameValue(a: Value | undefined, b: Value | undefined): boolean
   return a?.by === b?.by
 }
 
-/** Text by its UTF-8 bytes, numbers by value. */
+/** Orders keys like the collections do: strings by their UTF-8 bytes, numbers by value. */
 export function compareKeys(a: Key, b: Key): number {
   if (typeof a === 'number') return a - Number(b)
   return Buffer.compare(Buffer.from(a), Buffer.from(String(b)))

@@ -10,7 +10,7 @@ export interface Range {
   readonly toInclusive?: boolean
 }
 
-/** In an array that is sorted again after each write. */
+/** Returns a model of a priority queue: an array that is sorted again after each write. */
 export function queueModel(capacity: number = Number.POSITIVE_INFINITY): Model {
   let all: ModelQueueEntry[] = []
   const find = (key: Key): ModelQueueEntry | undefined => all.find((entry) => entry[1] === key)
@@ -24,7 +24,7 @@ export function queueModel(capacity: number = Number.POSITIVE_INFINITY): Model {
     all = [...all, entry].sort(([p, a], [q, b]) => p - q || compareKeys(a, b))
     return all.length > capacity ? all.shift() : undefined
   }
-  /** Answers whether it is there. */
+  /** Changes the entry of a key, and returns whether it exists. */
   const change = (key: Key, changed: (entry: ModelQueueEntry) => ModelQueueEntry): boolean => {
     const found = find(key)
     if (found !== undefined) put(changed(found))

@@ -5,7 +5,7 @@ import { FAULTS } from '../../groups/plan/types.ts'
 import { KINDS } from './types.ts'
 import type { CollectionPlan, CollectionsPlan, KindName } from './types.ts'
 
-/** In UTF-8 the order of the last two is not that of their UTF-16 units. */
+/** The last two keys sort differently in UTF-8 than in UTF-16. */
 const TEXTS = ['', 'a', 'ab', 'b', 'z', 'ü', '\uffee', '😀']
 const NUMBERS = [-1e9, -2.5, -1, 0, 1, 2.5, 10, 1e9]
 

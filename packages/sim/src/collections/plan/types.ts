@@ -5,11 +5,11 @@ export type KindName = (typeof KINDS)[number]
 
 export interface CollectionPlan extends MembershipPlan {
   readonly kind: KindName
-  /** The keys that are written: all text or all numbers. */
+  /** The keys that clients write: either all strings or all numbers. */
   readonly keys: readonly (string | number)[]
-  /** Of a queue. */
+  /** The capacity, if the collection is a priority queue. */
   readonly capacity: number | undefined
-  /** Items of a snapshot that are asked for at a time; as by default where it is undefined. */
+  /** The `sync.fetchBatchSize` option, or undefined for its default. */
   readonly fetchBatchSize: number | undefined
 }
 

@@ -12,44 +12,44 @@ import type { CollectionPlan, CollectionsPlan } from '../plan/types.ts'
 import { jsonOf } from './text.ts'
 import { type NumberedWrite, type Stamp, watched, type MachineObserver, type WriteReply } from './watched.ts'
 
-/** One reader of a handle's changes, and what it read when it began. */
+/** One consumer of a handle's `changes()`, with the state from which it started. */
 export interface ChangeReader {
   readonly run: CollectionRun
   readonly from: HandleReading
-  /** How far it has been told. */
+  /** The version of the last change that it received. */
   at: Version
 }
 
-/** What an invariant is told of members whose machines are collections. */
+/** The callbacks through which an invariant observes members that hold collections. */
 export interface CollectionProbe extends MemberProbe {
-  /** At any moment, and whenever a handle has another version. */
+  /** A handle was read. This also happens whenever its version changes. */
   onRead?(reading: HandleReading): void
   onChange?(reader: ChangeReader, change: Change): void
-  /** A write has succeeded, and this is what its writer reads in the same step. */
+  /** A write has succeeded. `reading` is what its handle shows at that same moment. */
   onWritten?(call: CollectionCall, reading: HandleReading): void
-  /** A handle has come online, and was not since that moment. */
+  /** A handle has come online, after being offline since the moment `since`. */
   onOnline?(reading: HandleReading, since: number): void
-  /** A wait for a version of another member is over: it is there, or never will be. */
+  /** A wait for another member's version has ended: the version has been reached (`isThere`), or never will be. */
   onReached?(wanted: Version, isThere: boolean, reading: HandleReading): void
 }
 
 export type CollectionInvariant = InvariantSpec<CollectionsSim, CollectionProbe>
 
-/** One write; its reply is text. */
+/** The record of one write to a collection. Its reply is stored as JSON. */
 export interface CollectionCall extends MemberCall {
   readonly run: CollectionRun
   readonly change: NumberedWrite
-  /** Bytes by which its command is made larger. */
+  /** Number of bytes added to the command to make it large. */
   readonly padding: number
   reply: string | undefined
 }
 
-/** What a handle shows at one moment, and which version it says that is. */
+/** The content and version of a handle at one moment. */
 export interface HandleReading {
   readonly run: CollectionRun
   readonly version: Version
   readonly shown: string
-  /** The member that it was then. */
+  /** The member's peer id and incarnation at that moment. */
   readonly member: string
 }
 
@@ -58,14 +58,14 @@ export class CollectionRun extends MemberRun implements MachineObserver {
   declare readonly plan: CollectionPlan
   readonly kind: KindAdapter
   handle!: Collection<unknown>
-  /** What reads on and on, and ends with the handle. */
+  /** The background tasks that follow the handle until it closes. */
   readonly following: Promise<void>[] = []
   /**
-   * It is about to leave its lineage, and has added its uncommitted entries or an earlier contribution to its state. Until the next position,
-   * that state belongs to no version.
+   * Whether the member is about to leave its lineage, and has added its uncommitted entries or an earlier contribution
+   * to its state. Until its position changes, that state matches no version.
    */
   isLeaving = false
-  /** Writes that it applied while leaving, as `lineage index`. */
+  /** The writes that the member applied while leaving its lineage, as `lineage index`. */
   readonly tail = new Set<string>()
   readonly #sim: CollectionsSim
   #isCovered: ((stamp: Stamp) => boolean) | undefined
@@ -104,7 +104,7 @@ export class CollectionRun extends MemberRun implements MachineObserver {
   }
 
   calling(): number {
-    if (this.#sim.calling === 0) throw new Error('something is sent that nobody has asked for')
+    if (this.#sim.calling === 0) throw new Error('a command was encoded outside of any call')
     return this.#sim.calling
   }
 
@@ -127,7 +127,7 @@ export class CollectionRun extends MemberRun implements MachineObserver {
 
   merged(isCovered: (stamp: Stamp) => boolean): void {
     this.#isCovered = isCovered
-    this.isLeaving = true // unless the position of a last piece follows at once
+    this.isLeaving = true // cleared at once if this merge came from a committed `end` piece
   }
 
   #onPosition(index: number): void {
@@ -145,16 +145,16 @@ export class CollectionRun extends MemberRun implements MachineObserver {
   }
 }
 
-/** Nodes that hold collections. */
+/** The simulated world of nodes that hold collections. */
 export class CollectionsSim extends MembersSim<CollectionRun, CollectionProbe> {
   readonly plan: CollectionsPlan
   readonly calls: CollectionCall[] = []
-  /** The number of the call that is being made in this step; 0: none. */
+  /** Id of the call that is being made right now, or 0. */
   calling = 0
   /** The stamp of each call that a machine has accepted. */
   readonly stamps = new Map<number, Stamp>()
   readonly readers: ChangeReader[] = []
-  /** How often things were told. */
+  /** Number of `write` and `reset` changes that readers have received. */
   readonly told = { writes: 0, resets: 0 }
 
   constructor(plan: CollectionsPlan, onLine?: (line: string) => void) {
@@ -183,7 +183,7 @@ export class CollectionsSim extends MembersSim<CollectionRun, CollectionProbe> {
   }
 }
 
-/** Follows a handle until it ends. `isRead`: its changes, too. */
+/** Observes a handle's online status until it closes. With `isRead`, also consumes its changes. */
 function followHandle(sim: CollectionsSim, run: CollectionRun, isRead: boolean): void {
   run.following.push(followOnline(sim, run))
   if (isRead) readChanges(sim, run)
@@ -197,7 +197,7 @@ export function readChanges(sim: CollectionsSim, run: CollectionRun): void {
   run.following.push(readOn(sim, reader))
 }
 
-/** Tells whenever it comes online. */
+/** Notifies the invariants each time that the handle comes online. */
 async function followOnline(sim: CollectionsSim, run: CollectionRun): Promise<void> {
   const { when } = run.handle
   try {

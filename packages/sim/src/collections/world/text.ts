@@ -1,4 +1,4 @@
-/** The same for what is the same as JSON; what is not there has a text, too. */
+/** Returns a value as JSON, for comparisons and messages. `undefined` becomes "nothing". */
 export function jsonOf(value: unknown): string {
   return JSON.stringify(value) ?? 'nothing'
 }

@@ -4,15 +4,15 @@ import type { Draw } from '../../draw.ts'
 import { type MemberRun, type MembersSim, elapse } from '../world/members-sim.ts'
 import { CALL_MS } from './calling.ts'
 
-/** The mean time between two bursts that no fault prompts. */
+/** Mean time between two bursts that are not timed to a fault, in ms. */
 const EVERY_MS = 2_000
-/** More than the first window of a follower, a piece of a bond's frame, and a frame of entries. */
+/** Sizes that just exceed a follower's initial send window, one fragment of a bond frame, and one append. */
 const LARGE_BYTES = [17_000, 17_000, 17_000, 70_000, 70_000, 270_000]
-/** Client numbers: of calls that may fail, and of calls that must succeed. */
+/** The client numbers of calls that may fail (`CLIENT`) and of calls that must succeed (`SURE_CLIENT`). */
 const CLIENT = 200
 const SURE_CLIENT = 201
 
-/** The calls of which the bursts of a world consist. Each resolves when the call has ended. */
+/** The calls that make up a world's bursts. Each function resolves when its call has ended. */
 export interface BurstCalls<Run> {
   readonly write: (client: number, run: Run, draw: Draw, limits: CallConditions) => Promise<unknown>
   readonly readStrongly: (run: Run, draw: Draw, limits: CallConditions) => Promise<void>
@@ -24,7 +24,7 @@ export class Bursts<Run extends MemberRun> {
   readonly #calls: BurstCalls<Run>
   readonly #draw: Draw
   readonly #begun: Promise<void>[] = []
-  /** About as long as a follower's call takes, ms. */
+  /** Approximate duration of a call made on a follower, in ms. */
   readonly #flightMs: number
 
   constructor(sim: MembersSim<Run>, calls: BurstCalls<Run>) {
@@ -45,7 +45,7 @@ export class Bursts<Run extends MemberRun> {
     await Promise.all(this.#begun)
   }
 
-  /** A fault strikes in `ms`. Sometimes begins a burst that will be in flight then. */
+  /** Called when a fault is due in `ms`. Sometimes starts a burst that will be in flight at that moment. */
   beforeFault(ms: number): void {
     if (!this.#sim.plan.hasBursts || this.#draw.chance(0.4)) return
     void elapse(this.#sim, ms - this.#draw.float(0, this.#flightMs)).then(() => this.#begin())
@@ -54,7 +54,7 @@ export class Bursts<Run extends MemberRun> {
   /** Makes a burst in a group without faults, where each ordinary write must succeed within `timeout` ms. */
   async last(timeout: number): Promise<void> {
     const sim = this.#sim
-    // A member's first call may end as unknown, so this member is one that has written before.
+    // A member's first call may end with an unknown outcome, so pick a member that has written before.
     const writers = new Set(sim.calls.filter(({ state }) => state === 'done').map(({ run }) => run))
     const runs = this.#running().filter((run) => writers.has(run))
     if (!sim.plan.hasBursts || runs.length === 0) return

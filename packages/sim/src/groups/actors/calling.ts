@@ -4,13 +4,16 @@ import type { Draw } from '../../draw.ts'
 import { type CallState, type MemberRun, type MembersSim, elapse } from '../world/members-sim.ts'
 
 export const CALL_MS = 6_000
-/** After the deadline of a call it must have settled; timers of a member come half a heartbeat interval (50 ms) apart. */
+/**
+ * Time after its deadline by which a call must have settled. A member checks deadlines every half heartbeat interval
+ * (50 ms).
+ */
 const SETTLE_MS = 200
 
-/** Asks one member for something. */
+/** Makes one random call on a member. */
 export type ClientAction<Run> = (client: number, run: Run, draw: Draw) => Promise<void>
 
-/** One after another it asks members for things, until it is told to stop. */
+/** Runs a client, which makes one call after another on random members until `isOver` returns true. */
 export async function runClient<Run extends MemberRun>(
   sim: MembersSim<Run>,
   client: number,
@@ -29,7 +32,7 @@ export async function runClient<Run extends MemberRun>(
   }
 }
 
-/** Some calls are given up early: what becomes of them is then unknown. */
+/** Draws a call's timeout and signal. Some calls are abandoned early, so that their outcome is unknown. */
 export function drawLimits(sim: MembersSim, draw: Draw): CallConditions {
   const timeout = draw.chance(0.1) ? draw.int(20, 400) : CALL_MS
   if (!draw.chance(0.06)) return { timeout, signal: undefined }
@@ -46,13 +49,13 @@ export function checkIsolation<T>(sim: MembersSim, run: MemberRun, call: Promise
   return call
 }
 
-/** A call ends by its deadline, by the time of its process, which may stand still or end. */
+/** Checks that a call settles by its deadline, measured on the clock of its process, which may be paused or killed. */
 export async function checkSettles(sim: MembersSim, run: MemberRun, work: Promise<void>, what: string, timeout: number): Promise<void> {
   let isSettled = false
   const done = work.then(() => void (isSettled = true))
   const { clock } = run.proc.endpoint
   const late = new Promise<void>((resolve) => {
-    // twice: whoever has stood still must have had a turn
+    // The second timer lets a process that has just resumed from a pause run its own timers first.
     clock.after(timeout + SETTLE_MS, () => clock.after(SETTLE_MS, resolve))
   })
   await Promise.race([done, run.proc.over, late])
@@ -66,7 +69,7 @@ export function outcomeOfFailedCall(sim: MembersSim, run: MemberRun, limits: Cal
   return isRejectedForFlaw(limits, error) ? 'lost' : outcomeOfError(sim, run, limits.signal, error)
 }
 
-/** What an error says of the fate of a call. Whatever is not documented is a violation. */
+/** Returns the outcome of a call that failed with `error`. An undocumented error is a violation. */
 export function outcomeOfError(sim: MembersSim, run: MemberRun, signal: AbortSignal | undefined, error: unknown): CallState {
   if (signal?.aborted === true && error === signal.reason) return 'unknown'
   if (MosaikError.is(error)) {

@@ -38,7 +38,7 @@ function drawChange(sim: GroupsSim, run: RegisterRun, draw: Draw): RegisterChang
   const what = draw.pick(['write', 'write', 'add', 'add', 'swap'] as const)
   if (what === 'add') return { id, key, what }
   if (what === 'write') return { id, key, what, value: id }
-  // what the member believes is there: sometimes true
+  // The swap expects the value that this member currently sees, which may be stale.
   return { id, key, what, from: run.machine.query(key).value, value: id }
 }
 
@@ -46,7 +46,7 @@ export interface Asking {
   readonly client: number
   readonly run: RegisterRun
   readonly kind: RegisterCall['kind']
-  /** One, or the commands of a batch. */
+  /** The single command, or the commands of a batch. */
   readonly changes: readonly RegisterChange[]
   readonly limits: CallConditions
 }
@@ -106,7 +106,7 @@ export interface ReadOptions {
   readonly draw: Draw
   readonly isStrong: boolean
   readonly key: number
-  /** Default: drawn. */
+  /** The conditions of the call. Default: drawn at random. */
   readonly limits?: CallConditions
 }
 

@@ -1,6 +1,6 @@
 import type { ApplyContext, LineageId, StateMachine } from '@mosaik/raft'
 
-/** What a key holds: a value that is written, and a count that is only added to. */
+/** The content of one key: a value that writes replace, and a counter that only increases. */
 export interface Register {
   readonly value: number
   readonly count: number
@@ -11,18 +11,18 @@ export type RegisterChange =
   | { readonly id: number; readonly key: number; readonly what: 'swap'; readonly from: number; readonly value: number }
   | { readonly id: number; readonly key: number; readonly what: 'add' }
 
-/** What the register holds afterwards. */
+/** The reply to a change: the register's content after it. */
 export interface RegisterReply extends Register {
-  /** A swap found what it expected; anything else always does. */
+  /** False only for a swap that did not find the expected value. */
   readonly ok: boolean
 }
 
-/** The register, and what answered. */
+/** The result of a query: the register, and the state of the member that served it. */
 export interface RegisterQueryResult extends Register {
-  /** The last change that it has had. */
+  /** Position of the last change that the member had applied. */
   readonly last: { readonly index: number; readonly offset: number }
   readonly chain: number
-  /** In which history the member was. */
+  /** The member's lineage at that time. */
   readonly lineage: LineageId | undefined
 }
 
@@ -35,7 +35,7 @@ export interface RegistersState {
   readonly chain: number
 }
 
-/** Whoever watches a machine from outside: not a part of its state. */
+/** Observes a `RegisterMachine` from outside. It is not part of the replicated state. */
 export interface RegisterObserver {
   lineage(): LineageId | undefined
   applied(change: RegisterChange, reply: RegisterReply, context: ApplyContext, chain: number): void
@@ -51,7 +51,7 @@ export function changed(before: Register, change: RegisterChange): RegisterReply
   return { value: ok ? change.value : before.value, count: before.count, ok }
 }
 
-/** Registers by key. Each member has one of its own. */
+/** The state machine of the `groups` world: an array of registers. Each member has its own instance. */
 export class RegisterMachine implements StateMachine<RegisterChange, number, RegisterQueryResult, RegisterReply, RegistersState> {
   readonly name = 'registers'
   readonly #observer: RegisterObserver

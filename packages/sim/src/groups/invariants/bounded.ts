@@ -1,13 +1,13 @@
 import type { MemberInvariant, MemberRun, MembersSim } from '../world/members-sim.ts'
 
-/** What a member keeps beyond its retention, to propose it again should its history end. */
+/** Bytes of log that a member keeps beyond its retention, to resubmit the commands if its lineage ends. */
 const KEPT_BYTES = 64 * 1024 * 1024
-/** Until a snapshot has been agreed on and saved, the log grows on. */
+/** Allowance for the entries that are appended while a snapshot is agreed on and saved. */
 const SLACK_ENTRIES = 400
 
 export const bounded: MemberInvariant = {
   name: 'memory-is-bounded',
-  rule: 'the log keeps what `retention` says behind a snapshot, which is taken when there is twice as much (JoinOptions.retention)',
+  rule: 'the log keeps `retention` entries after a snapshot, which is taken when it has twice as many (JoinOptions.retention)',
   watch: (sim, fail) => ({
     end: () => {
       const run = overlongLog(sim)

@@ -1,7 +1,7 @@
 import type { MemberInvariant, MemberRun } from '../world/members-sim.ts'
 import type { Applied } from '../world/oracle.ts'
 
-/** `exactly-once` checks the index and the reply that `execute` returns. */
+/** Covers `feed` and batch offsets. The index and reply of `execute` are checked by `exactly-once`. */
 export const ownIndex: MemberInvariant = {
   name: 'own-index',
   rule: 'each call has a log entry of its own, and `feed` returns the index of that entry (docs/consistency.md, promise 2)',
@@ -31,7 +31,7 @@ export const callOrder: MemberInvariant = {
       onApply: ({ lineage, oracle }, applied, first) => {
         const { change, entry } = applied
         const caller = sim.callOf(change.id)?.run
-        // A command that an ended lineage hands over may come late.
+        // A command that is resubmitted after a merge may be applied out of order.
         const isHandedOver = entry.data.kind === 'commands' && entry.data.caller !== undefined
         if (first !== undefined || caller === undefined || lineage === undefined || isHandedOver) return
         const before = newest.get(caller)

@@ -1,21 +1,24 @@
 import type { StoreContents, MemberInvariant, MemberRun } from '../world/members-sim.ts'
 import type { LogMirror } from '../world/mirror.ts'
 
-/** What a store finds after a crash is what it had confirmed, and of what it was asked beside that a beginning. */
+/** After a crash, a store holds everything that it had confirmed, plus a prefix of the writes that were pending. */
 export const durableFirst: MemberInvariant = {
   name: 'confirmed-is-on-disk',
-  rule: 'vote, term and entries are durable before anybody is told, and a durable store brings the same member back (docs/consistency.md, members)',
+  rule: 'vote, term and entries are durable before they are acknowledged, and a durable store brings the same member back (docs/consistency.md, members)',
   watch: (_sim, fail) => ({
     onOpened: (run, before) => {
       if (before === undefined || !run.store.durable || possible(before).some((holding) => isSame(holding, run))) return
       fail(
-        `${run.name} found ${inWords(run.asked)}; it had been confirmed ${inWords(before.durable)}, and ${before.pending.size} writes were under way`,
+        `${run.name} found ${inWords(run.asked)}; its store had confirmed ${inWords(before.durable)}, and ${before.pending.size} writes were pending`,
       )
     },
   }),
 }
 
-/** What may be there: of the writes under way a beginning, of other work anything, before or after them. */
+/**
+ * Returns every content that the store may have after a crash: any prefix of the pending writes, combined with any
+ * subset of the other pending work, before or after them.
+ */
 function possible({ durable, pending }: MemberRun): StoreContents[] {
   const writes = [...pending].filter(({ isWrite }) => isWrite)
   const others = [...pending].filter(({ isWrite }) => !isWrite).slice(0, 4)
@@ -36,7 +39,10 @@ function possible({ durable, pending }: MemberRun): StoreContents[] {
   return choices
 }
 
-/** A log may have been pruned less, or more, than it says: that is not waited for. */
+/**
+ * Compares the expected content with the reopened store. The start of the log is ignored, because members do not wait
+ * for pruning.
+ */
 function isSame({ log, state, snapshot }: StoreContents, { asked }: MemberRun): boolean {
   const { last } = asked.log
   const isSameEnd = log.last.index === last.index && (log.entries.length === 0 || asked.log.entries.length === 0 || log.last === last)

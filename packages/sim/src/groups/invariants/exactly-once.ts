@@ -3,7 +3,7 @@ import type { MemberInvariant, MembersSim } from '../world/members-sim.ts'
 
 export const exactlyOnce: MemberInvariant = {
   name: 'exactly-once',
-  rule: 'a command that was acknowledged stands where it was said to, with that reply; no command is applied twice; what was not sent never (docs/consistency.md, promise 2)',
+  rule: 'an acknowledged command was applied at the returned index with the returned reply; no command is applied twice; an unsent command is never applied (docs/consistency.md, promise 2)',
   watch: (sim, fail) => ({
     onApply: (run, applied, first) => {
       if (first !== undefined) return
@@ -21,7 +21,7 @@ export const exactlyOnce: MemberInvariant = {
       if (place === undefined)
         return fail(`change ${id} was acknowledged at ${run.name} as applied at ${index}, where nobody has applied it`)
       if (place.offset !== offset) fail(`change ${id} is number ${offset} of its batch, and was applied as number ${place.offset}`)
-      if (!isDeepStrictEqual(place.reply, reply)) fail(`change ${id} got another reply at ${run.name} than applying it gave`)
+      if (!isDeepStrictEqual(place.reply, reply)) fail(`change ${id} returned a different reply at ${run.name} than the state machine gave`)
     },
     end: () => {
       for (const {
@@ -30,7 +30,7 @@ export const exactlyOnce: MemberInvariant = {
         state,
       } of sim.calls)
         // prettier-ignore
-        if (state === 'lost' && run.oracle.places.has(id)) fail(`change ${id} was handed back as never sent by ${run.name}, and was applied`)
+        if (state === 'lost' && run.oracle.places.has(id)) fail(`change ${id} was reported as never sent by ${run.name}, but was applied`)
       batchesAreWhole(sim, fail)
     },
   }),

@@ -2,7 +2,7 @@ import type { MemberInvariant } from '../world/members-sim.ts'
 
 export const forwardOnly: MemberInvariant = {
   name: 'nothing-goes-back',
-  rule: 'term and commit of a member never go back, nor does its vote in a term change, not across restarts either (docs/protocol/groups.md, votes)',
+  rule: 'even across restarts, a member never lowers its term or commit index, or changes its vote within a term (docs/protocol/groups.md, votes)',
   watch: (sim, fail) => ({
     onState: (run, before, after) => {
       if (before === undefined || before.incarnation !== after.incarnation) return

@@ -21,7 +21,7 @@ import { snapshots } from './snapshots.ts'
 import { surprises } from './surprises.ts'
 import { yielding } from './yielding.ts'
 
-/** Everything that must hold at every moment. What must come to hold is in `liveness.ts`. */
+/** The safety invariants, which must hold at every moment. The liveness goals are in `liveness.ts`. */
 export const GROUP_INVARIANTS: readonly RegisterInvariant[] = [
   oneLeader, logMatching, leaderCompleteness, committedStays, onAQuorum, ownTerm, forwardOnly, durableFirst, configurations,
   sameState, snapshots, pruning, exactlyOnce, ownIndex, callOrder, currentReads, reads, linearizable,

@@ -4,9 +4,12 @@ import type { MemberInvariant } from '../world/members-sim.ts'
 
 export const leaderCompleteness: MemberInvariant = {
   name: 'leaders-have-it-all',
-  rule: 'what is committed is in the log of every later leader (docs/consistency.md, promise 1)',
+  rule: 'a committed entry is in the log of every later leader (docs/consistency.md, promise 1)',
   watch: (_sim, fail) => {
-    /** The term in which each was first known to be committed: a leader of an earlier one, elected unheard, need not have it. */
+    /**
+     * The term in which each entry was first known to be committed. A leader of an earlier term, elected late, need not
+     * have the entry.
+     */
     const under = new WeakMap<SeenEntry, Term>()
     return {
       onCommit: (run, entry, known) => {

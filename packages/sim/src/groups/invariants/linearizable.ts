@@ -4,12 +4,12 @@ import type { GroupsSim, RegisterInvariant } from '../world/groups-sim.ts'
 import type { LineageRecord, GroupOracle } from '../world/oracle.ts'
 
 /**
- * Only what clients saw counts here: when they asked, when they were answered, and what. A history has the commands of those that it goes
- * on from, up to the fork, and the queries that were answered by its own members.
+ * Checks linearizability from what clients saw: the start, end and result of each call. A lineage is checked with its
+ * ancestors' commands up to the fork, and with the queries that its own members served.
  */
 export const linearizable: RegisterInvariant = {
   name: 'linearizable',
-  rule: 'within a history, commands and strong queries of a key take effect at one moment between question and answer (docs/consistency.md, promises 2 and 3)',
+  rule: 'within a lineage, commands and strong queries of a key take effect at one moment between call and return (docs/consistency.md, promises 2 and 3)',
   watch: (sim, fail) => ({
     end: () => {
       sim.plan.groups.forEach(({ keys }, group) => {
@@ -18,9 +18,7 @@ export const linearizable: RegisterInvariant = {
           for (let key = 0; key < keys; key++) {
             const operations = operationsOf(sim, { oracle, history, key })
             if (!isLinearizable(operations, EMPTY, ({ value, count }) => `${value} ${count}`))
-              fail(
-                `the ${operations.length} operations of key ${key} in history ${history.id.slice(0, 8)} have no order in which all answers are right`,
-              )
+              fail(`the ${operations.length} operations of key ${key} in lineage ${history.id.slice(0, 8)} are not linearizable`)
           }
         }
       })
@@ -34,14 +32,14 @@ interface Part {
   readonly key: number
 }
 
-/** In the order of the log, each query behind the index that it was answered at. */
+/** Returns the operations on one key in log order. Each query follows the index at which it was served. */
 function operationsOf(sim: GroupsSim, { oracle, history, key }: Part): TimedOperation<Register>[] {
   const operations: (TimedOperation<Register> & { readonly index: number })[] = []
   for (const { change, entry } of oracle.changesOf(history.id)) {
     const call = sim.callOf(change.id)
     if (call?.change.key !== key) continue
     const reply = call.kind !== 'feed' && oracle.placeOf(call)?.entry === entry ? call.reply : undefined
-    // A fed command has only been appended when its caller hears of it.
+    // `feed` resolves when its command is appended, so the command may take effect at any later time.
     const endedAt = reply === undefined ? Number.POSITIVE_INFINITY : call.endedAt
     operations.push({
       index: entry.index,

@@ -1,10 +1,10 @@
 import type { MemberRun, MembersSim } from '../world/members-sim.ts'
 
-/** Something that must come to hold once everything has healed. */
+/** A liveness goal: a condition that must eventually hold once all faults have healed. */
 export interface Goal {
   readonly name: string
   readonly rule: string
-  /** What is in the way; undefined when it holds. */
+  /** Describes why the goal does not hold yet, or returns undefined if it does. */
   missing(sim: MembersSim): string | undefined
 }
 
@@ -32,7 +32,7 @@ export const bondsUp: Goal = {
 
 export const oneLineage: Goal = {
   name: 'one-leader-again',
-  rule: 'who can reach each other follow one leader in one history (docs/consistency.md, lineages)',
+  rule: 'members that can reach each other follow one leader in one lineage (docs/consistency.md, lineages)',
   missing: (sim) =>
     forEachGroup(sim, (runs) => {
       const leader = runs.find(({ group }) => group.isLeader)
@@ -52,13 +52,13 @@ export const sameEverywhere: Goal = {
       if (behind !== undefined) return `${behind.name} is at ${behind.group.position.value.index} of ${last}`
       const [first, ...others] = runs
       const different = others.find(({ digest }) => digest !== first?.digest)
-      return different === undefined ? undefined : `${different.name} has another state than ${first?.name}`
+      return different === undefined ? undefined : `${different.name} has a different state from ${first?.name}`
     }),
 }
 
 export const rightVoters: Goal = {
   name: 'votes-are-given',
-  rule: 'who is there has a vote, up to `maxVoters` and an odd number from three on, and in memory not beside one or at least three with a disk; who is gone has none (docs/consistency.md, members)',
+  rule: 'present members vote, up to `maxVoters` and in odd numbers from three on; in-memory members do not vote alone with one durable member or beside three or more; absent members do not vote (docs/consistency.md, members)',
   missing: (sim) =>
     forEachGroup(sim, (runs) => {
       const eligible = runs.filter((run) => !isObserver(run))

@@ -3,33 +3,33 @@ import type { MemberMachine, MemberInvariant, MemberRun, MembersSim } from '../w
 import type { Goal } from './liveness.ts'
 
 const RULE =
-  'the application has what succeeded in the history that goes on, or is told all of it where a history gives way without `resubmit` (docs/consistency.md, promise 5)'
+  'every successful command is in the surviving lineage or, without `resubmit`, is reported to the application when its lineage ends (docs/consistency.md, promise 5)'
 
-/** A member has gone from a history that has ended to another one, and has told its application so. */
+/** A member's move from an ended lineage to another one, as reported by its `superseded` event. */
 interface LineageSwitch {
   readonly run: MemberRun
   readonly from: LineageId
   readonly to: LineageId
-  /** Its machine had everything of `from` up to here. */
+  /** The last index of `from` that the member's state machine had applied. */
   readonly upTo: Index
-  /** Changes that the event named. */
+  /** Ids of the changes that the event listed. */
   readonly told: ReadonlySet<number>
-  /** The event offered all that the machine held. */
+  /** Whether the event included the state machine's whole state. */
   readonly hasState: boolean
-  /** How often the disk of its machine had been replaced. */
+  /** How often the member's disk had been replaced at that time. */
   readonly wiped: number
 }
 
 /**
- * What was acknowledged has been applied in the history that goes on, or was held only by processes and disks that are gone. A member that
- * does not propose again what its history held tells its application all of it instead.
+ * Every acknowledged change is applied in the surviving lineage, unless all processes and disks that held it are gone.
+ * A member that does not resubmit its lineage's commands must report them all to its application instead.
  */
 export const nothingLost: MemberInvariant = {
   name: 'no-silent-loss',
   rule: RULE,
   watch: (sim) => {
     const passages: LineageSwitch[] = []
-    /** How far each member's machine was in each history. */
+    /** The highest index that each member has applied in each lineage. */
     const reached = new WeakMap<MemberRun, Map<LineageId, Index>>()
     const reach = (run: MemberRun, lineage: LineageId | undefined, index: Index): void => {
       if (lineage === undefined) return
@@ -59,7 +59,7 @@ export const nothingLost: MemberInvariant = {
   },
 }
 
-/** It may take a moment until what an ended history held has been proposed again. */
+/** The same check as a liveness goal, since resubmitting the commands of an ended lineage takes time. */
 export const allArrives: Goal = { name: nothingLost.name, rule: RULE, missing: (sim) => sim.ask((probe) => probe.lacking?.()) }
 
 function problemOf(sim: MembersSim, { oracle, plan }: MemberRun, id: number, passages: readonly LineageSwitch[]): string | undefined {
@@ -69,18 +69,18 @@ function problemOf(sim: MembersSim, { oracle, plan }: MemberRun, id: number, pas
   for (const passage of passages) {
     const { run, from, to, upTo, told, hasState } = passage
     if (run.oracle !== oracle) continue
-    // Once it is there, what becomes of it is for those who go on from there.
+    // The change reached the next lineage, so that lineage's members are responsible for it now.
     if (oracle.includes(to, id)) continue
     const hadIt = places.some(({ entry }) => entry.index <= upTo && oracle.isCommittedIn(from, entry))
     if (!hadIt || (hasState && !told.has(id))) continue
     const [here, there] = [from.slice(0, 8), to.slice(0, 8)]
-    if (!plan.resubmit && !told.has(id)) return `and ${run.name} did not tell of it when it went from ${here} to ${there}`
+    if (!plan.resubmit && !told.has(id)) return `and ${run.name} did not report it when it moved from ${here} to ${there}`
     if (plan.resubmit && isThere(passage)) return `and ${run.name}, which brought it from ${here} to ${there}, still has it`
   }
   return undefined
 }
 
-/** The process that took it along still runs, or its disk is in use. */
+/** Whether the process that carried the change is still running, or its disk is still in use. */
 function isThere({ run: { proc }, wiped }: LineageSwitch): boolean {
   const { machine }: { readonly machine: MemberMachine } = proc
   return proc.isOpen || (machine.plan.durable && machine.wiped === wiped && machine.proc?.isOpen === true)

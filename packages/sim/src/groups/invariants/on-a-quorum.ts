@@ -3,17 +3,17 @@ import type { MemberInvariant } from '../world/members-sim.ts'
 import { configurationOf, type SeenEntry, type GroupOracle } from '../world/oracle.ts'
 
 /**
- * When something is committed first, a majority of the configuration in force has it: of the one before it, or of a later
- * one that is already in the log of who commits it.
+ * When an entry is first committed, a majority of some valid configuration has stored it: the configuration in effect
+ * at that entry, or a later one in the committing member's log.
  */
 export const onAQuorum: MemberInvariant = {
   name: 'committed-by-a-majority',
   rule: 'a minority commits nothing, and a success is in the stores of a majority of the voters (docs/consistency.md, promise 4 and "edges")',
   watch: (sim, fail) => ({
     onCommit: (run, entry, known) => {
-      // What a history begins with was agreed on in another way.
+      // Skip the founding entry and entries inherited from a parent lineage, which are agreed on differently.
       if (known !== undefined || entry.data.kind === 'founding' || entry.lineage !== run.lineage) return
-      // An observer learns it from a leader.
+      // An observer only learns of commits from a leader.
       if (run.proc.machine.plan.preference === 'observer') return
       const { log } = run.asked
       const inForce = configurationBefore(run.oracle, entry, log.entries)

@@ -4,7 +4,7 @@ import type { MemberInvariant, MemberRun } from '../world/members-sim.ts'
 /** Raft's election safety. */
 export const oneLeader: MemberInvariant = {
   name: 'one-leader-a-term',
-  rule: 'a term of a history has at most one leader (docs/consistency.md, promise 1)',
+  rule: 'a term of a lineage has at most one leader (docs/consistency.md, promise 1)',
   watch: (_sim, fail) => {
     const leaders = new Map<string, string>()
     const lineages = new WeakMap<MemberRun, LineageId | undefined>()

@@ -1,11 +1,11 @@
 import type { MemberInvariant, MemberRun } from '../world/members-sim.ts'
 
-/** Figure 8 of the Raft paper. */
+/** A leader never commits an entry of an earlier term by counting replicas (figure 8 of the Raft paper). */
 export const ownTerm: MemberInvariant = {
   name: 'own-term-commits',
-  rule: 'a term begins with a no-op, and a leader commits what earlier terms have left behind only together with an entry of its own term (docs/protocol/groups.md, rules)',
+  rule: 'a term begins with a no-op, and a leader commits entries of earlier terms only together with an entry of its own term (docs/protocol/groups.md, rules)',
   watch: (_sim, fail) => {
-    /** What was committed when it began to lead. */
+    /** Each member's term and commit index when it last became the leader. */
     const before = new WeakMap<MemberRun, { readonly term: number; readonly index: number }>()
     return {
       onEvent: (run, event) => {
@@ -21,7 +21,8 @@ export const ownTerm: MemberInvariant = {
         const then = before.get(run)
         const entry = run.asked.log.at(index)
         if (!isLeader || then?.term !== term || index <= then.index || entry === undefined || entry.term === term) return
-        // Behind a history's last entry nothing commits: the leader's own entry is there, on a majority, and stays.
+        // Nothing commits beyond a `yield` entry, so the commit index stops there even though a majority has the
+        // leader's own entry.
         if (entry.data.kind === 'yield' && run.asked.log.last.term === term) return
         fail(`${run.name}, leader of term ${term}, commits ${index}, which is of term ${entry.term}`)
       },

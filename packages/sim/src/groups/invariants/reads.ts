@@ -5,18 +5,19 @@ import type { Applied } from '../world/oracle.ts'
 
 export const reads: RegisterInvariant = {
   name: 'reads-tell-a-state-that-was',
-  rule: 'a query answers a state that really was, and says at which index; one handle never sees an earlier one afterwards (docs/consistency.md, promise 3)',
+  rule: 'a query returns a state that really existed, with its index; the same handle never sees an earlier state afterwards (docs/consistency.md, promise 3)',
   watch: (sim, fail) => {
     const newest = new WeakMap<MemberRun, { readonly member: string; readonly index: number }>()
     return {
-      // A weak query would return this position with this state, and few queries come right after a restart.
+      // Checked on every event as well, because few queries come right after a restart. A weak query would return this
+      // position with this state.
       onEvent: (run) => {
         const { index } = run.group.position.value
         if (run.isOpen && !run.mayFail && index < run.applied.index)
           fail(`${run.name} is at position ${index} with a state of ${run.applied.index}`)
       },
       onRead: ({ run, index, seen, member, lineage }) => {
-        // Between two of its lives a member still shows what the one before had.
+        // Between two incarnations, a member still shows the state of the previous one.
         if (lineage === undefined) return
         const before = newest.get(run)
         if (before !== undefined && before.member === member && index < before.index)
@@ -38,7 +39,7 @@ export const reads: RegisterInvariant = {
   },
 }
 
-/** What a key holds after these. */
+/** Returns the register of a key after the given changes. */
 function registerAt(line: Iterable<Applied>, key: number): Register {
   let register: Register = EMPTY
   for (const { change, reply } of line) if ((change as RegisterChange).key === key) register = reply as RegisterReply

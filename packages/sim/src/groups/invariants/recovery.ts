@@ -2,17 +2,17 @@ import type { LineageId } from '@mosaik/raft'
 import type { MemberInvariant, MemberRun, MembersSim } from '../world/members-sim.ts'
 import { configurationOf } from '../world/oracle.ts'
 
-/** A bond with a process that was killed is dead by then. */
+/** Time within which members notice that their bond with a killed process is dead, in ms. */
 const NOTICED_MS = 1_500
 
 export const recovery: MemberInvariant = {
   name: 'data-on-disks-is-waited-for',
-  rule: 'survivors do not go on without a majority while a silent voter that is durable may come back (docs/consistency.md, when the majority is lost)',
+  rule: 'survivors do not recover without a majority while an absent durable voter may return (docs/consistency.md, when the majority is lost)',
   watch: (sim, fail) => ({
     onAppend: (run, entry) => {
       if (entry.data.kind !== 'founding' || entry.data.parent === undefined || entry.data.founder.peerId !== run.proc.peerId) return
       const { parent, lineage } = entry.data
-      // Once others have gone on without the missing, nobody who comes back is kept from them.
+      // Once a child of this parent exists, other members need not wait for the missing voters either.
       if ([...run.oracle.lineages.values()].some((one) => one.parent === parent && one.id !== lineage)) return
       const { entries } = run.asked.log
       const before = entries.findLast((one) => one.index < entry.index && configurationOf(one) !== undefined)
@@ -21,14 +21,17 @@ export const recovery: MemberInvariant = {
         durable ? (waiting(sim, run, `${peerId}/${incarnation}`) ?? []) : [],
       )
       const here = voters.filter(({ peerId, incarnation }) => isOpen(sim, run, `${peerId}/${incarnation}`, parent))
-      // Without a majority those that return could not go on either.
+      // Waiting is required only if the voters that are down would restore a majority.
       if (down.length > 0 && (down.length + here.length) * 2 > voters.length)
-        fail(`${run.name} founds a child history, though ${down.map(({ name }) => name).join(', ')}, a durable voter, is only down`)
+        fail(`${run.name} forks a child lineage, though ${down.map(({ name }) => name).join(', ')}, a durable voter, is only down`)
     },
   }),
 }
 
-/** A voter that was named while it founded a history of its own has never been in this one, and does not return to it. */
+/**
+ * Whether a voter is running and in this lineage. A voter that bootstrapped its own lineage while it was being added
+ * never joins this one.
+ */
 function isOpen(sim: MembersSim, { plan }: MemberRun, member: string, lineage: LineageId): boolean {
   return sim.machines.some(({ proc, before }) => {
     const last = before.get(plan.index)
@@ -36,7 +39,7 @@ function isOpen(sim: MembersSim, { plan }: MemberRun, member: string, lineage: L
   })
 }
 
-/** The voter's last process, if it was killed a while ago and its disk is still there. */
+/** Returns the voter's last run, if its process was killed a while ago and its disk still exists. */
 function waiting(sim: MembersSim, { plan }: MemberRun, member: string): MemberRun | undefined {
   for (const { proc, before } of sim.machines) {
     const last = before.get(plan.index)

@@ -10,7 +10,7 @@ export const sameState: MemberInvariant = {
       const where = `${entry.index}.${offset} of ${entry.lineage.slice(0, 8)}`
       if (first.change.id !== change.id) fail(`${run.name} applied change ${change.id} at ${where}, others ${first.change.id}`)
       else if (first.chain !== chain || !isDeepStrictEqual(first.reply, reply))
-        fail(`the state of ${run.name} after ${where} is not that of the others`)
+        fail(`the state of ${run.name} after ${where} differs from that of other members`)
     },
   }),
 }

@@ -9,9 +9,9 @@ export const snapshots: RegisterInvariant = {
   rule: 'a snapshot is the state right after its index, the same on every member (docs/protocol/groups.md, snapshots)',
   watch: (_sim, fail) => {
     const roots = new Map<string, string>()
-    /** The newest states that a member has taken: of one of them it keeps a snapshot. */
+    /** The latest states that each member's machine has captured. Any snapshot that it saves must be one of them. */
     const taken = new WeakMap<MemberRun, RegistersState[]>()
-    /** Fetched from others, and not in the store yet. */
+    /** The state that each member has fetched and installed, but not saved yet. */
     const installed = new WeakMap<MemberRun, RegistersState>()
     return {
       onTaken: (run, state) => void taken.set(run, [...(taken.get(run) ?? []).slice(-63), state]),
@@ -21,9 +21,9 @@ export const snapshots: RegisterInvariant = {
         const lineage = isOfParent ? { id: run.lineage } : named
         const key = `${run.plan.index} ${run.oracle.ownerOf(lineage.id, index)} ${index}`
         const known = roots.get(key)
-        if (known !== undefined && known !== root) fail(`${run.name} keeps a snapshot of ${index} with another root than others`)
+        if (known !== undefined && known !== root) fail(`${run.name} keeps a snapshot of ${index} with a different root from other members`)
         roots.set(key, root)
-        // what was fetched, or one of its own that it was about to keep before that
+        // The saved state is either the fetched one, or a local one that was already about to be saved.
         const state = installed.get(run)
         const choices = [...(taken.get(run) ?? []), ...(state === undefined ? [] : [state])]
         const last = lastApplied(run.oracle, lineage.id, index)
@@ -33,8 +33,8 @@ export const snapshots: RegisterInvariant = {
       },
       onInstall: (run, state) => {
         const { snapshot } = run.asked
-        if (run.lineage === undefined) return // it begins anew
-        // what was fetched is installed first, and then kept
+        if (run.lineage === undefined) return // the member is restarting as a new incarnation
+        // A fetched state is installed first, and saved afterwards.
         if (snapshot === undefined || problemOf(lastApplied(run.oracle, snapshot.lineage.id, snapshot.index), state) !== undefined)
           installed.set(run, state)
       },
@@ -46,7 +46,9 @@ function lastApplied(oracle: GroupOracle, lineage: LineageId, index: number): Ap
   return [...oracle.changesOf(lineage, index)].at(-1)
 }
 
-/** Those who took it had applied everything before. */
+/**
+ * Describes how a snapshot's state differs from the state after the change `last`, or returns undefined if they match.
+ */
 function problemOf(last: Applied | undefined, state: RegistersState): string | undefined {
   if (last === undefined) return state.index === 0 ? undefined : 'it has changes, where there had been none'
   if (last.entry.index === state.index && last.offset === state.offset && last.chain === state.chain) return undefined

@@ -1,9 +1,12 @@
 import type { MemberInvariant, MemberRun } from '../world/members-sim.ts'
 
-/** Only broken machines and rotten disks are a reason for these. */
+/**
+ * A member fails only if its state machine is broken or its disk is corrupt. It never diverges, or drops its log
+ * silently.
+ */
 export const surprises: MemberInvariant = {
   name: 'nobody-fails',
-  rule: 'groups end on a node, members differ, and logs are dropped without a word only where a store or a machine is at fault (docs/consistency.md, promises 5 and 8)',
+  rule: 'a group fails, a member diverges or a log is dropped silently only if a store or a state machine is faulty (docs/consistency.md, promises 5 and 8)',
   watch: (_sim, fail) => {
     const gaveWay = new WeakSet<MemberRun>()
     return {
@@ -16,7 +19,7 @@ export const surprises: MemberInvariant = {
       onReset: (run, dropped) => {
         const isExpected = gaveWay.delete(run)
         if (!isExpected && dropped.length > 0)
-          fail(`${run.name} comes back as a new member, drops ${dropped.length} entries, and tells nobody`)
+          fail(`${run.name} restarted as a new incarnation and dropped ${dropped.length} entries without an event`)
       },
     }
   },

@@ -1,9 +1,9 @@
 import type { MemberInvariant } from '../world/members-sim.ts'
 
-/** Two leaders that each decide by their own view of the counts can yield to each other. */
+/** Without the binding, two leaders with different views of the command counts could yield to each other. */
 export const yielding: MemberInvariant = {
   name: 'yields-to-a-bound-lineage',
-  rule: 'a lineage yields only to one that has bound itself to take it in, by a meet entry (docs/protocol/groups.md, two histories)',
+  rule: 'a lineage yields only to one that has bound itself to absorb it, with a meet entry (docs/protocol/groups.md, merging lineages)',
   watch: (_sim, fail) => ({
     onAppend: (run, { data, index, lineage }) => {
       if (data.kind !== 'yield') return

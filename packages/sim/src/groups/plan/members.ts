@@ -3,11 +3,14 @@ import type { Draw } from '../../draw.ts'
 import type { FaultName, MembershipPlan, MembersPlan, MemberNodePlan } from './types.ts'
 
 export interface PlanLimits {
-  /** Exactly so many nodes, observers included. */
+  /** The exact number of nodes, observers included. */
   readonly nodes?: number
 }
 
-/** What worlds of members differ in. Numbers are choices: who is written twice is drawn twice as often. */
+/**
+ * The parameters in which the `groups` and `collections` worlds differ. Each list holds choices; repeating a value
+ * makes it more likely.
+ */
 export interface PlanShape<Group extends MembershipPlan> {
   readonly members: readonly number[]
   readonly observers: readonly number[]
@@ -16,7 +19,7 @@ export interface PlanShape<Group extends MembershipPlan> {
   readonly groups: (draw: Draw) => readonly Group[]
 }
 
-/** `name`: of the world. */
+/** Draws the plan for one seed of the world called `name`. */
 export function drawMembersPlan<Group extends MembershipPlan>(
   name: string,
   seed: string,

@@ -1,4 +1,4 @@
-/** Everything that a seed decides before the first event. What depends on how things go is drawn on the way. */
+/** Everything that a seed decides before the run starts. Choices that depend on the run's course are drawn later. */
 export interface MembersPlan {
   readonly seed: string
   readonly world: {
@@ -10,20 +10,23 @@ export interface MembersPlan {
   readonly announceInterval: number
   readonly nodes: readonly MemberNodePlan[]
   readonly groups: readonly MembershipPlan[]
-  /** `memory`: nobody has a disk; `durable`: everyone; `mixed`: some. */
+  /** Which nodes have a disk: none (`memory`), all (`durable`) or some (`mixed`). */
   readonly storage: 'memory' | 'durable' | 'mixed'
-  /** How long a call of a disk takes at most, ms. */
+  /** Maximum latency of a disk operation, in ms. */
   readonly diskMs: number
   readonly clients: number
   /** The mean time between two calls of a client, ms. */
   readonly thinkMs: number
-  /** Members also make many calls in one event-loop iteration. */
+  /** Whether members also make bursts of calls within one event-loop iteration. */
   readonly hasBursts: boolean
-  /** How long faults are made, ms. */
+  /** Duration of the phase in which faults are injected, in ms. */
   readonly safetyMs: number
   /** The mean time between two faults, ms. */
   readonly faultEveryMs: number
-  /** Only these are made in this run: a run that does a little of everything finds less than runs that are one-sided. */
+  /**
+   * The kinds of fault that this run injects. Runs that focus on a few kinds find more bugs than runs that mix all of
+   * them.
+   */
   readonly faults: readonly FaultName[]
 }
 
@@ -31,26 +34,26 @@ export interface MemberNodePlan {
   readonly index: number
   readonly label: string
   readonly skewMs: number
-  /** How fast its clocks run; 1 is right. */
+  /** Speed of the node's clocks, where 1 is accurate. */
   readonly clockRate: number
   readonly durable: boolean
   readonly preference: 'normal' | 'observer' | { readonly reluctant: number }
-  /** 0: there from the beginning. */
+  /** When the node first starts, in ms from the start of the run. */
   readonly joinAtMs: number
 }
 
-/** What every member of a group has in common. */
+/** The settings that all members of one group share. */
 export interface MembershipPlan {
   readonly index: number
   readonly maxVoters: number
   readonly minMembers: number
-  /** Entries that the log keeps behind a snapshot. */
+  /** Number of entries that the log retains after a snapshot. */
   readonly retention: number
-  /** ms; as a preset or store has it where it is undefined. */
+  /** This option and the next two are in ms. Undefined means the default. */
   readonly memberGrace: number | undefined
   readonly recoveryTimeout: number | undefined
   readonly bootstrapDelay: number | undefined
-  /** Commands of a history that has ended are proposed to the one that goes on. */
+  /** Whether the commands of an ended lineage are resubmitted to the surviving one. */
   readonly resubmit: boolean
 }
 

@@ -6,7 +6,7 @@ import { pollFor, writeRegister } from './stale-leader.ts'
 
 const POLL_MS = 2
 const PAUSE_MS = 700
-/** One way; the round trip spans several heartbeats. */
+/** One-way latency of a slow path. Its round trip spans several heartbeats. */
 const SLOW_MS = 150
 
 type Disturbance = (sim: GroupsSim, leader: RegisterRun, draw: Draw) => Promise<void>
@@ -22,7 +22,7 @@ export async function disturbElections(sim: GroupsSim): Promise<void> {
   }
 }
 
-/** Hands leadership to two members at once, so that both stand in the same term. */
+/** Transfers leadership to two members at once, so that both campaign in the same term. */
 const startRivals: Disturbance = async (sim, leader, draw) => {
   for (const { proc } of draw.some(others(sim, leader), 2)) {
     sim.log(`transfer leadership from ${leader.name} to the rival ${proc.name}`)
@@ -49,7 +49,10 @@ const cutNextLeader: Disturbance = async (sim, present, draw) => {
   }
 }
 
-/** Figure 8 of the Raft paper: two leaders each keep an entry of their own at one index, and the first one is elected again. */
+/**
+ * Reproduces figure 8 of the Raft paper: two leaders each append a different entry at the same index, and the first one
+ * is re-elected.
+ */
 const returnOldLeader: Disturbance = async (sim, old, draw) => {
   const { term } = old.group
   const rejoin = cut(sim, old, 1_500)
@@ -59,7 +62,7 @@ const returnOldLeader: Disturbance = async (sim, old, draw) => {
   const candidate = await pollFor(sim, () => inNextTerm()[0])
   const isAsking = await pollFor(sim, () => inNextTerm()[1])
   if (candidate !== undefined && isAsking !== undefined && isOn(sim)) {
-    sim.log(`cut the way from the candidate ${candidate.name}, and let ${old.name} return`)
+    sim.log(`cut the outgoing traffic of the candidate ${candidate.name}, and let ${old.name} return`)
     void elapse(sim, draw.int(1_000, 1_500)).then(sim.world.partition(candidate.proc.endpoint, undefined, { oneWay: true }))
     await pollFor(sim, () => candidate.group.isLeader || undefined)
   }

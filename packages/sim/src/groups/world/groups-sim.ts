@@ -12,9 +12,9 @@ import { consensusOf } from './consensus.ts'
 import { diskLog, followGroup } from './lifecycle.ts'
 import { type MemberCall, type MemberProcess, type MemberProbe, MemberRun, MembersSim } from './members-sim.ts'
 
-/** What an invariant is told of members whose machines are registers. */
+/** The callbacks through which an invariant observes members that hold registers. */
 export interface RegisterProbe extends MemberProbe {
-  /** The machine was asked for its state. */
+  /** A state machine has captured its state for a snapshot. */
   onTaken?(run: RegisterRun, state: RegistersState): void
   onInstall?(run: RegisterRun, state: RegistersState): void
   onRead?(reading: RegisterReading): void
@@ -28,7 +28,7 @@ export interface RegisterCall extends MemberCall {
   reply: RegisterReply | undefined
 }
 
-/** One answered query. */
+/** The record of one completed query. */
 export interface RegisterReading {
   readonly run: RegisterRun
   readonly key: number
@@ -41,7 +41,7 @@ export interface RegisterReading {
   readonly member: string
 }
 
-/** A member whose machine is registers. */
+/** A member whose state machine is a `RegisterMachine`. */
 export class RegisterRun extends MemberRun {
   declare readonly plan: GroupPlan
   declare group: Group<RegisterChange, number, RegisterQueryResult, RegisterReply>
@@ -67,7 +67,7 @@ export class RegisterRun extends MemberRun {
   }
 }
 
-/** Members that hold registers. */
+/** The simulated world of members that hold registers. */
 export class GroupsSim extends MembersSim<RegisterRun, RegisterProbe> {
   readonly plan: GroupsPlan
   readonly calls: RegisterCall[] = []

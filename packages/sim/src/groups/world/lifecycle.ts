@@ -30,7 +30,7 @@ export async function startMember(sim: MembersSim, machine: MemberMachine): Prom
   proc.top = sim.enter(proc)
 }
 
-/** Tells what its group tells, from now on. */
+/** Logs the events and commits of a member's group, and passes them to the invariants. */
 export function followGroup(sim: MembersSim, run: MemberRun): void {
   const events = run.group.events()
   const work = async (): Promise<void> => {
@@ -56,9 +56,9 @@ function inWords(sim: MembersSim, event: GroupEvent): string {
     case 'membership':
       return `members ${event.members.map(({ peerId, standing, incarnation }) => `${sim.nameOf(peerId)}/${incarnation.slice(0, 4)} ${standing}`).join(', ')}`
     case 'lineage':
-      return `history ${event.lineage.slice(0, 8)}${event.parent === undefined ? '' : ` from ${event.parent.slice(0, 8)} after ${event.fork}`}`
+      return `lineage ${event.lineage.slice(0, 8)}${event.parent === undefined ? '' : ` from ${event.parent.slice(0, 8)} after ${event.fork}`}`
     case 'superseded':
-      return `history ${event.lineage.slice(0, 8)} has lost against ${event.by.slice(0, 8)}, with ${event.entries.length} commands`
+      return `lineage ${event.lineage.slice(0, 8)} has yielded to ${event.by.slice(0, 8)}, with ${event.entries.length} commands`
     case 'failed':
       return `failed: ${event.error.stack ?? event.error.message}`
     default:
@@ -70,18 +70,18 @@ function diskOf(machine: MemberMachine, group: number): string {
   return `${machine.plan.label}-${group}-${machine.wiped}`
 }
 
-/** Its log on its machine's disk, if that has one. */
+/** Returns a log store on the machine's disk, or undefined if the machine has no disk. */
 export function diskLog(sim: MembersSim, { machine, endpoint }: MemberProcess, group: number): LogStore | undefined {
   if (!machine.plan.durable) return undefined
   const disk = sim.world.disk(diskOf(machine, group)).mount({ clock: endpoint.clock, latency: { min: 0, max: sim.plan.diskMs } })
   return fileLog('/log', { disk, segmentBytes: SEGMENT_BYTES })
 }
 
-/** A process is killed, or its machine loses power: then what was not synced is torn or lost. */
+/** Kills a process. With `power`, its machine loses power too, so unsynced data is torn or lost. */
 export function crashMember(sim: MembersSim, proc: MemberProcess, power: boolean): void {
   sim.log(`${power ? 'power cut at' : 'crash of'} ${proc.name}`)
   proc.end('crashed', sim.now)
-  // The kernel closes what a process had open; without power nobody does.
+  // The kernel closes the connections of a killed process. After a power cut, peers get no such signal.
   if (!power) for (const other of sim.open) sim.world.breakConnection(proc.endpoint, other.endpoint)
   sim.world.crash(proc.endpoint)
   if (proc.machine.plan.durable) {
@@ -94,7 +94,7 @@ export function crashMember(sim: MembersSim, proc: MemberProcess, power: boolean
   sim.notify((probe) => probe.onCrash?.(proc))
 }
 
-/** Its disks are replaced by empty ones. */
+/** Replaces a machine's disks with empty ones. */
 export function wipe(sim: MembersSim, machine: MemberMachine): void {
   sim.log(`wipe ${machine.plan.label}`)
   machine.isCorrupt = false
@@ -102,7 +102,9 @@ export function wipe(sim: MembersSim, machine: MemberMachine): void {
   machine.before.clear()
 }
 
-/** A group has ended on a node: its process is ended, a rotten disk replaced, and another process started. */
+/**
+ * Acts as an operator after a group has failed on a node: kills the process, replaces a corrupt disk and restarts it.
+ */
 async function repair(sim: MembersSim, proc: MemberProcess): Promise<void> {
   await elapse(sim, REPAIR_MS)
   const { machine } = proc
@@ -112,7 +114,7 @@ async function repair(sim: MembersSim, proc: MemberProcess): Promise<void> {
   await startMember(sim, machine)
 }
 
-/** A bit of a file changes while nobody uses the disk. False if there is none. */
+/** Flips one bit of a file on a stopped machine's disk. Returns false if there was no data to corrupt. */
 export function rot(sim: MembersSim, machine: MemberMachine, draw: Draw): boolean {
   const disk = sim.world.disk(diskOf(machine, draw.pick(sim.plan.groups).index))
   const path = draw.some(disk.paths(), 1)[0]
@@ -126,10 +128,13 @@ export function rot(sim: MembersSim, machine: MemberMachine, draw: Draw): boolea
   return true
 }
 
-/** Two election timeouts and a second for leaving; then links close, those to who does not answer within 2 s, of the group and of its node. */
+/**
+ * Time allowed for a graceful leave: two election timeouts and one second, plus 2 s each for closing the group's and
+ * the node's links to unresponsive peers.
+ */
 export const LEAVE_MS = 6_000
 
-/** A graceful leave. Resolves when it is over. */
+/** Makes a process leave gracefully, and resolves when it has left. */
 export async function leaveMember(sim: MembersSim, proc: MemberProcess): Promise<void> {
   sim.log(`leave ${proc.name}`)
   proc.state = 'leaving'

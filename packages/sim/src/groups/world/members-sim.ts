@@ -22,39 +22,39 @@ import { type Boundary, LogMirror } from './mirror.ts'
 import { observed } from './observed-log.ts'
 import { type Applied, type Numbered, type SeenEntry, GroupOracle } from './oracle.ts'
 
-/** A place for one process of one key, with its disk. */
+/** A simulated machine with a fixed key and optionally a disk. It runs one process at a time. */
 export interface MemberMachine {
   readonly plan: MemberNodePlan
   skewMs: number
-  /** The process that runs here, or ran here last. */
+  /** The current or most recent process of this machine. */
   proc: MemberProcess | undefined
-  /** Bits of its disk have changed, and nobody has replaced it since. */
+  /** Whether the disk has been corrupted and not replaced since. */
   isCorrupt: boolean
-  /** How often its disk was replaced by an empty one. */
+  /** How often the disk has been replaced with an empty one. */
   wiped: number
-  /** The newest run that has opened the store of each group, by the group's number. */
+  /** For each group number, the latest run that opened that group's store. */
   readonly before: Map<number, MemberRun>
 }
 
 export type MemberProcessState = 'running' | 'paused' | 'crashed' | 'leaving' | 'left'
 
-/** One process: from a start to a crash or a goodbye. */
+/** One simulated process, from its start until it crashes or leaves. */
 export class MemberProcess {
   readonly machine: MemberMachine
   readonly endpoint: Endpoint
   readonly number: number
   readonly bornAt: number
   discovery!: Discovery
-  /** What is closed first when it leaves: its groups, or what stands on them. */
+  /** The top layer, which is closed first when the process leaves: its groups, or the collections built on them. */
   top!: { close(): Promise<void> }
   state: MemberProcessState = 'running'
-  /** Virtual ms; Infinity while it lasts. */
+  /** When the process ended, in virtual ms, or `Infinity` while it exists. */
   endedAt: number = Number.POSITIVE_INFINITY
-  /** When it last began to run. */
+  /** When the process last started or resumed. */
   runsSince: number
-  /** How long it has stood still, ms. */
+  /** Total time for which the process has been paused, in ms. */
   pausedMs = 0
-  /** Resolves when the process is gone. */
+  /** Resolves when the process has ended. */
   readonly over: Promise<void>
   #end!: () => void
 
@@ -86,30 +86,33 @@ export class MemberProcess {
   }
 }
 
-/** `lost`: nothing was sent, so it must never be applied. `unknown`: it may have been. */
+/**
+ * The outcome of a call. A `lost` call was never sent and must never be applied; an `unknown` one may have been
+ * applied.
+ */
 export type CallState = 'pending' | 'done' | 'lost' | 'unknown'
 
-/** One change that was asked of a group; a batch is several with the same times. */
+/** The record of one change submitted to a group. A batch has one record per command, all with the same times. */
 export interface MemberCall {
   readonly run: MemberRun
   readonly client: number
   readonly change: Numbered
   readonly kind: 'execute' | 'batch' | 'feed'
-  /** Where in its batch. */
+  /** Position of the change within its batch. */
   readonly offset: number
-  /** Moments, in the order of everything that happens. */
+  /** Start of the call, on the logical clock of `MembersSim.moment`. */
   readonly calledAt: number
   endedAt: number
   state: CallState
-  /** Where it stands, once it is done, and in which history its member was then. */
+  /** The log index that the call returned, once it is done. `lineage` is the member's lineage at that time. */
   index: number
   lineage: LineageId | undefined
-  /** Its member's term, if that and the lineage were the same throughout the call. */
+  /** The member's term, if neither the term nor the lineage changed during the call. */
   term?: number | undefined
   reply: unknown
 }
 
-/** One answered strong query, whatever the machine. */
+/** The record of one completed strong query, for any state machine. */
 export interface StrongRead {
   readonly run: MemberRun
   readonly calledAt: number
@@ -117,70 +120,77 @@ export interface StrongRead {
   readonly lineage: LineageId | undefined
 }
 
-/** What an invariant is told, whatever the machines are. Every call comes in the step in which the thing happens. */
+/**
+ * The callbacks through which an invariant observes members, for any state machine. Each is called synchronously when
+ * its event happens.
+ */
 export interface MemberProbe {
-  /** A store was opened; `before` is whoever had it last. */
+  /** A store was opened. `before` is the previous run that used it. */
   onOpened?(run: MemberRun, before: MemberRun | undefined): void
-  /** A store was asked to keep an entry. */
+  /** A store was asked to append an entry. */
   onAppend?(run: MemberRun, entry: SeenEntry): void
-  /** An entry of this position and term was seen before; `raw` is what it is here. */
+  /** A store was asked to append `raw`, and an entry with the same index and term has been seen before. */
   onSame?(run: MemberRun, entry: SeenEntry, raw: LogEntry, previousTerm: Term | undefined): void
   onTruncate?(run: MemberRun, dropped: readonly SeenEntry[]): void
   /** A store was asked to drop its entries up to this index. */
   onPrune?(run: MemberRun, upTo: number): void
   onState?(run: MemberRun, before: StoredState | undefined, after: StoredState): void
-  /** It comes back as another member, without what its log had. */
+  /** The member restarts as a new incarnation, and has dropped these log entries. */
   onReset?(run: MemberRun, dropped: readonly SeenEntry[]): void
-  /** A store was asked to keep a snapshot. */
+  /** A store was asked to save a snapshot. */
   onSnapshot?(run: MemberRun, snapshot: SnapshotMeta): void
-  /** This member holds it for committed in its history; `known`: what others hold for committed there, unless it is the first. */
+  /**
+   * The member considers the entry committed. `known` is the entry that others have committed at that index, if any.
+   */
   onCommit?(run: MemberRun, entry: SeenEntry, known: SeenEntry | undefined): void
-  /** `first`: how it was when it was applied for the first time, unless this is that. */
+  /** A change was applied. `first` is its first application on any member, or undefined if this is the first. */
   onApply?(run: MemberRun, applied: Applied, first: Applied | undefined): void
-  /** What a handle says to be committed has changed. */
+  /** The commit index that a handle reports has changed. */
   onCommitted?(run: MemberRun, index: number): void
   onEvent?(run: MemberRun, event: GroupEvent): void
-  /** A call has been answered, one way or another. */
+  /** A call has ended, successfully or not. */
   onCalled?(call: MemberCall): void
   onStrongRead?(read: StrongRead): void
   onCrash?(proc: MemberProcess): void
-  /** What was acknowledged and has not arrived yet, once everything has healed. */
+  /** Describes an acknowledged change that is still missing after healing, if there is one. */
   lacking?(): string | undefined
-  /** Everything has healed, and everyone has the same. */
+  /** The run is over: all faults have healed, and all members have the same state. */
   end?(): void
 }
 
 export type MemberInvariant = InvariantSpec<MembersSim, MemberProbe>
 
-/** What a store holds, or will once everything that was asked has been done. */
+/** The log, hard state and snapshot of a store. */
 export interface StoreContents {
   readonly log: LogMirror
   state: StoredState | undefined
   snapshot: SnapshotMeta | undefined
 }
 
-/** What a store was asked and has not confirmed. */
+/** An operation that a store has been given but has not confirmed. */
 export interface Pending {
-  /** Writes take effect in their order; saving and pruning take their time. */
+  /**
+   * Whether the operation is a write. Writes complete in order, whereas saving and pruning may complete at any time.
+   */
   readonly isWrite: boolean
   readonly change: (holding: StoreContents) => void
 }
 
-/** One process's part in one group: its store, its machine and its handle, seen from outside. */
+/** One process's membership in one group. It observes that member's store, state machine and handle from outside. */
 export abstract class MemberRun {
   readonly proc: MemberProcess
   readonly plan: MembershipPlan
   readonly oracle: GroupOracle
   readonly store: LogStore
   group!: Group<unknown, unknown, unknown, unknown>
-  /** What it has been told to keep, and what has been confirmed. */
+  /** The store's contents once all requested operations complete. `durable` holds only the confirmed ones. */
   readonly asked: StoreContents = { log: new LogMirror(), state: undefined, snapshot: undefined }
   durable: StoreContents = { log: new LogMirror(), state: undefined, snapshot: undefined }
   readonly pending = new Set<Pending>()
-  /** Its machine throws at the next change. */
+  /** Whether the state machine will throw on the next change. */
   isBroken = false
   #hasThrown = false
-  /** Position of the newest change that it has applied. */
+  /** Position of the last change that the member has applied. */
   applied: { index: Index; offset: number } = { index: 0, offset: 0 }
   readonly #sim: MembersSim
   #marked = 0
@@ -210,7 +220,7 @@ export abstract class MemberRun {
     return this.asked.state?.lineage?.id
   }
 
-  /** The member that it is now: peer and incarnation. */
+  /** The member's current identity: peer id and incarnation. */
   get memberId(): string {
     return `${this.proc.peerId}/${this.asked.state?.incarnation ?? '?'}`
   }
@@ -219,17 +229,17 @@ export abstract class MemberRun {
     return this.proc.isOpen
   }
 
-  /** Whether its handle has methods that write. */
+  /** Whether the member's handle can write. */
   get mayWrite(): boolean {
     return true
   }
 
-  /** Whether its group has a reason to end on this node. */
+  /** Whether an injected fault gives the group a legitimate reason to fail on this node. */
   get mayFail(): boolean {
     return this.#hasThrown || this.proc.machine.isCorrupt
   }
 
-  /** Of what its machine holds now: equal states have equal ones. */
+  /** A digest of the state machine's current state. Equal states have equal digests. */
   abstract get digest(): string | number
 
   #onOpened(store: LogStore, raw: readonly LogEntry[]): void {
@@ -307,7 +317,7 @@ export abstract class MemberRun {
     const { oracle } = this
     oracle.learn(snapshot.lineage)
     const lineage = oracle.ownerOf(snapshot.lineage.id, snapshot.index)
-    // With another hard state it goes on in another history, as a new member.
+    // A snapshot that is saved with a hard state moves the member to another lineage, as a new incarnation.
     const state = also?.hardState === undefined ? undefined : readStoredState(also.hardState)
     if (state !== undefined) this.#moveOn(state)
     this.#sim.notify((probe) => probe.onSnapshot?.(this, snapshot))
@@ -326,7 +336,7 @@ export abstract class MemberRun {
     this.#sim.notify((probe) => probe.onState?.(this, before, state))
   }
 
-  /** Does it to what has been asked now, and to what is durable when the answer is called. */
+  /** Applies a change to `asked` now. Returns a function that applies it to `durable` when the store confirms it. */
   #change(change: Pending['change']): () => void {
     change(this.asked)
     return this.#pend(false, change)
@@ -342,7 +352,7 @@ export abstract class MemberRun {
     }
   }
 
-  /** Its machine has applied something. */
+  /** Records that the state machine has applied a change, and checks it against the member's log. */
   protected onApplied(what: Pick<Applied, 'change' | 'reply' | 'chain'>, { index, offset, term }: ApplyContext): void {
     if (!this.isOpen && this.proc.state !== 'leaving') return
     if (this.isBroken) this.#hasThrown = true
@@ -350,7 +360,7 @@ export abstract class MemberRun {
     const entry = this.asked.log.at(index)
     if (entry === undefined || entry.term !== term) {
       const problem = `${this.name} applied change ${what.change.id} at ${index} of term ${term}, where its log has ${entry === undefined ? 'nothing' : `term ${entry.term}`}`
-      return this.#sim.fail('one-order', 'every member applies what is in its log (docs/consistency.md, promise 1)', problem)
+      return this.#sim.fail('one-order', 'every member applies the entries of its own log (docs/consistency.md, promise 1)', problem)
     }
     this.markCommitted(index)
     const applied = { ...what, entry, offset }
@@ -360,7 +370,10 @@ export abstract class MemberRun {
     this.applied = { index, offset }
   }
 
-  /** Whoever applies an entry, or says that it is committed, says so of everything before it. */
+  /**
+   * Marks the entries up to `upTo` as committed. A member that applies or commits an entry implies this for all earlier
+   * ones.
+   */
   protected markCommitted(upTo: Index): void {
     const { log } = this.asked
     for (let index = Math.max(this.#marked, log.boundary.index) + 1; index <= upTo; index++) {
@@ -380,10 +393,13 @@ export abstract class MemberRun {
   }
 }
 
-/** Where a reopened log begins: as it was left, or, when it was pruned in the last moment, as its history says. */
+/**
+ * Returns the position before the first entry of a reopened log. The term is taken from the previous run's log, or is 0
+ * if unknown.
+ */
 function boundaryOf(oracle: GroupOracle, left: LogMirror | undefined, state: StoredState | undefined, index: Index): Boundary {
   const lineage = state?.lineage === undefined ? undefined : oracle.ownerOf(state.lineage.id, index)
-  // Unless it went to another history in the last moment.
+  // The previous log's term does not apply if the member switched lineages just before it stopped.
   const last = left?.boundary.index === index ? left.boundary : left?.at(index)
   return { index, term: last?.lineage === lineage ? (last?.term ?? 0) : 0, lineage }
 }
@@ -391,23 +407,25 @@ function boundaryOf(oracle: GroupOracle, left: LogMirror | undefined, state: Sto
 const STORY_LINES = 60
 const TRACE_LINES = 25
 
-/** One run of one seed: the world, who is in it, and who watches. It knows more than any node could. */
+/**
+ * One run of one seed: the simulated world, its members and the invariants. It has a global view that no real node has.
+ */
 export abstract class MembersSim<Run extends MemberRun = MemberRun, Probe extends MemberProbe = MemberProbe> extends WatchedRun<Probe> {
   abstract readonly plan: MembersPlan
   readonly world: SimWorld
   readonly draw: Draw
   readonly machines: readonly MemberMachine[]
   readonly oracles: readonly GroupOracle[]
-  /** Every process's part in every group, also of those that are over. */
+  /** Every process's membership in every group, including those of ended processes. */
   readonly runs: Run[] = []
   abstract readonly calls: MemberCall[]
-  /** How often things happened that are worth having in a campaign. */
+  /** Counts of situations that a campaign should reach. */
   readonly seen = { superseded: 0, fetched: 0, bursts: 0 }
   phase: 'safety' | 'healing' | 'farewell' = 'safety'
   readonly #callsById = new Map<number, MemberCall>()
   #moment = 0
 
-  /** `name`: of the seed in its world. */
+  /** `name` identifies the world and the seed, and determines all random choices. */
   constructor(name: string, plan: MembersPlan, onLine?: (line: string) => void) {
     super(STORY_LINES, onLine)
     this.draw = createDraw(`${name} run`)
@@ -423,7 +441,7 @@ export abstract class MembersSim<Run extends MemberRun = MemberRun, Probe extend
     this.oracles = plan.groups.map(() => new GroupOracle())
   }
 
-  /** A process begins to take part in the groups of the plan. Answers what is to be closed when it leaves. */
+  /** Makes a process join the groups of the plan. Returns the object to close when the process leaves. */
   abstract enter(proc: MemberProcess): { close(): Promise<void> }
 
   record(call: this['calls'][number]): void {
@@ -431,17 +449,17 @@ export abstract class MembersSim<Run extends MemberRun = MemberRun, Probe extend
     this.#callsById.set(call.change.id, call)
   }
 
-  /** The call that made the change with this id. */
+  /** Returns the call that submitted the change with this id. */
   callOf(id: number): this['calls'][number] | undefined {
     return this.#callsById.get(id)
   }
 
-  /** Later than all moments before. */
+  /** Advances the logical clock and returns its value, which is greater than all earlier ones. */
   moment(): number {
     return ++this.#moment
   }
 
-  /** Processes that run or are paused. */
+  /** The processes that are running or paused. */
   get open(): MemberProcess[] {
     return this.machines.flatMap(({ proc }) => (proc?.isOpen === true ? [proc] : []))
   }
@@ -450,23 +468,23 @@ export abstract class MembersSim<Run extends MemberRun = MemberRun, Probe extend
     return this.open.filter(({ state }) => state === 'running')
   }
 
-  /** A process's parts in its groups. */
+  /** Returns a process's memberships, one per group. */
   runsIn(proc: MemberProcess): Run[] {
     return this.runs.filter((run) => run.proc === proc)
   }
 
-  /** The members of a group that are there. */
+  /** Returns the members of a group whose processes are running or paused. */
   runsOf(group: number): Run[] {
     return this.open.flatMap((proc) => this.runsIn(proc).filter(({ plan }) => plan.index === group))
   }
 
-  /** For messages. */
+  /** Returns a peer's process name, for messages. */
   nameOf(peer: PeerId | undefined): string {
     return this.machines.find(({ proc }) => proc?.peerId === peer)?.proc?.name ?? peer ?? 'nobody'
   }
 }
 
-/** Virtual ms. When the world is closed, nobody comes back from here. */
+/** Waits for `ms` of virtual time. Never resolves once the world is closed. */
 export function elapse(sim: MembersSim, ms: number): Promise<void> {
   return new Promise((resolve) => void sim.world.clock.after(ms, resolve))
 }

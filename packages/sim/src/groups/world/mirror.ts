@@ -1,14 +1,14 @@
 import type { Cursor, Index, LineageId } from '@mosaik/raft'
 import type { SeenEntry } from './oracle.ts'
 
-/** Where a log begins that has been cut short from behind. */
+/** The position just before the first entry of a log, which may have been pruned. */
 export interface Boundary extends Cursor {
   readonly lineage: LineageId | undefined
 }
 
 export const START: Boundary = { term: 0, index: 0, lineage: undefined }
 
-/** What a store has been told to hold. */
+/** The simulator's copy of the entries in a store. */
 export class LogMirror {
   boundary: Boundary = START
   entries: SeenEntry[] = []
@@ -25,7 +25,7 @@ export class LogMirror {
     this.entries.push(entry)
   }
 
-  /** Answers what was dropped. */
+  /** Deletes the entries from index `from` on, and returns them. */
   cut(from: Index): SeenEntry[] {
     return this.entries.splice(Math.max(0, from - this.boundary.index - 1))
   }

@@ -4,10 +4,10 @@ import type { FaultName } from '../plan/types.ts'
 import { crashMember, leaveMember, rot, startMember, wipe } from './lifecycle.ts'
 import { type MemberProcess, type MemberMachine, type MemberRun, type MembersSim, elapse } from './members-sim.ts'
 
-/** Keeps the old leader out of what comes next: `cut` cuts it off for so many ms. */
+/** Injects the fault that makes `old` a stale leader. `cut` isolates a member for the given time in ms. */
 export type StaleLeader<Run> = (old: Run, draw: Draw, cut: (run: Run, ms: number) => void) => Promise<void>
 
-/** Makes faults until the first phase is over, and undoes them all then. */
+/** Injects random faults during the safety phase, and undoes them all afterwards. */
 export class Nemesis<Run extends MemberRun> {
   readonly #sim: MembersSim<Run>
   readonly #makeStale: StaleLeader<Run> | undefined
@@ -15,7 +15,7 @@ export class Nemesis<Run extends MemberRun> {
   readonly #faults: ActiveFaults
   readonly #churning = new Set<MemberMachine>()
 
-  /** `makeStale` makes a leader stale; without it that fault is none. */
+  /** Without `makeStale`, the `stale-leader` fault does nothing. */
   constructor(sim: MembersSim<Run>, makeStale?: StaleLeader<Run>) {
     this.#sim = sim
     this.#makeStale = makeStale
@@ -23,7 +23,7 @@ export class Nemesis<Run extends MemberRun> {
     this.#faults = new ActiveFaults((ms) => elapse(sim, ms))
   }
 
-  /** `onPlanned` receives the ms until each fault. */
+  /** Injects faults until the virtual time `until`. `onPlanned` receives the delay in ms before each fault. */
   async injectUntil(until: number, onPlanned: (ms: number) => void): Promise<void> {
     const sim = this.#sim
     for (;;) {
@@ -35,7 +35,7 @@ export class Nemesis<Run extends MemberRun> {
     }
   }
 
-  /** Ways open, nothing is lost any more, processes run, and whoever holds data is there. */
+  /** Ends all partitions, pauses and packet loss, and restarts the processes that the group needs. */
   async heal(): Promise<void> {
     const sim = this.#sim
     sim.log('heal everything')
@@ -54,7 +54,7 @@ export class Nemesis<Run extends MemberRun> {
     this.#calm()
   }
 
-  /** Observers alone wait for ever. */
+  /** Starts a process that can lead if only observers are left, since they would wait forever. */
   async #somebodyWhoMayLead(): Promise<void> {
     const { open, machines } = this.#sim
     if (open.some(({ machine }) => machine.plan.preference !== 'observer')) return
@@ -121,7 +121,7 @@ export class Nemesis<Run extends MemberRun> {
     }
   }
 
-  /** Whoever leads, as somebody says who may be wrong. */
+  /** Returns a random process that considers itself a leader. It may be a stale one. */
   #leader(): MemberProcess | undefined {
     return this.#draw.some(
       this.#sim.running.filter((proc) => this.#sim.runsIn(proc).some(({ group }) => group.isLeader)),
@@ -136,7 +136,7 @@ export class Nemesis<Run extends MemberRun> {
     const others = sim.open.filter((proc) => !group.includes(proc))
     if (others.length === 0) return
     sim.log(
-      `cut ${oneWay ? `the way ${isOutwards ? 'from' : 'to'} ` : ''}${group.map(({ name }) => name).join(' ')} for ${Math.round(ms)} ms`,
+      `cut ${oneWay ? `traffic ${isOutwards ? 'from' : 'to'} ` : ''}${group.map(({ name }) => name).join(' ')} for ${Math.round(ms)} ms`,
     )
     const here = group.map(({ endpoint }) => endpoint)
     const there = others.map(({ endpoint }) => endpoint)
@@ -161,7 +161,10 @@ export class Nemesis<Run extends MemberRun> {
     })
   }
 
-  /** Processes end without a goodbye; mostly they come back. In memory somebody always stays: else nothing would be left to look at. */
+  /**
+   * Crashes processes, and usually restarts them later. The last process is spared unless its disk survives, so that
+   * some state remains to check.
+   */
   #end(victims: readonly MemberProcess[], isWiped: boolean): void {
     const sim = this.#sim
     const draw = this.#draw
@@ -197,7 +200,7 @@ export class Nemesis<Run extends MemberRun> {
     })
   }
 
-  /** Until the first phase is over it comes and goes. */
+  /** Makes a machine join and leave repeatedly until the safety phase ends. */
   async #churn(machine: MemberMachine): Promise<void> {
     const sim = this.#sim
     if (this.#churning.has(machine)) return
@@ -210,7 +213,10 @@ export class Nemesis<Run extends MemberRun> {
     }
   }
 
-  /** Only of a minority: what is on no disk any more nobody can bring back. */
+  /**
+   * Crashes a process and corrupts its disk. Only one disk is corrupt at a time, since data lost from every disk cannot
+   * be recovered.
+   */
   #rot(proc: MemberProcess): void {
     const sim = this.#sim
     const { machine, number } = proc
@@ -226,7 +232,7 @@ export class Nemesis<Run extends MemberRun> {
     run.isBroken = true
   }
 
-  /** Starts it again after a while, unless somebody else has, or everything is being healed. */
+  /** Restarts a machine after `ms`, unless it has been restarted already or the safety phase has ended. */
   #again(machine: MemberMachine, number: number, ms: number): void {
     const sim = this.#sim
     void elapse(sim, ms).then(async () => {

@@ -13,17 +13,17 @@ import type {
   Term,
 } from '@mosaik/raft'
 
-/** Told of everything that is asked of a store, when it is asked and when it has been done. */
+/** Observes every operation on a log store, both when it is requested and when it completes. */
 export interface LogObserver {
-  /** It is open; `entries` are all that it holds. */
+  /** The store has been opened, and contains exactly `entries`. */
   opened(store: LogStore, entries: readonly LogEntry[]): void
-  /** Answers what to call when it is durable. */
+  /** A write was requested. Like the next two methods, it returns a function to call once the operation is durable. */
   writing(write: LogWrite): () => void
   saving(snapshot: NewSnapshot, also: LogWrite | undefined): () => void
   pruning(upTo: Index): () => void
 }
 
-/** A log store as it is, in full view of a witness. */
+/** Wraps a log store so that `observer` sees all of its operations. */
 export function observed(inner: LogStore, observer: LogObserver): LogStore {
   return inner.succeed === undefined ? new ObservedLog(inner, observer) : new ArchivingLog(inner as ArchivingStore, observer)
 }
@@ -108,7 +108,7 @@ class ObservedLog implements LogStore {
 
 type ArchivingStore = LogStore & Required<Pick<LogStore, 'succeed' | 'ended'>>
 
-/** It keeps ended histories. */
+/** The wrapper for a store that archives the logs of ended lineages. */
 class ArchivingLog extends ObservedLog {
   readonly #inner: ArchivingStore
   readonly #observer: LogObserver
@@ -121,7 +121,7 @@ class ArchivingLog extends ObservedLog {
 
   async succeed(snapshot: NewSnapshot, next: NextHistory): Promise<{ readonly directory: string }> {
     const write = { reset: snapshot.at, hardState: next.hardState }
-    // Of nothing: the member begins anew.
+    // A snapshot at index 0 is empty: the member restarts without any state.
     const done = snapshot.at.index === 0 ? this.#observer.writing(write) : this.#observer.saving(snapshot, write)
     const kept = await this.#inner.succeed(snapshot, next)
     done()

@@ -2,23 +2,23 @@ import type { Index, LineageId, LogEntry, Term } from '@mosaik/raft'
 import { readStoredEntry } from '@mosaik/raft/testing'
 import type { Configuration, EntryData, Lineage } from '@mosaik/raft/testing'
 
-/** A command with the number of the call that it is of. */
+/** A command that carries the id of its call. */
 export interface Numbered {
   readonly id: number
 }
 
-/** A call, and which history and index it was answered with. */
+/** A completed call, with the index and lineage that it returned. */
 interface Answered {
   readonly change: Numbered
   readonly index: Index
   readonly lineage: LineageId | undefined
 }
 
-/** One change as it was first applied, wherever that was. */
+/** The first application of a change on any member. */
 export interface Applied {
   readonly change: Numbered
   readonly reply: unknown
-  /** Of the state that it made. */
+  /** Digest of the state after the change. */
   readonly chain: string | number
   readonly entry: SeenEntry
   readonly offset: number
@@ -26,7 +26,7 @@ export interface Applied {
 
 /** A merge of another lineage's state, as it was first applied. */
 export interface Merge {
-  /** The state that it made. */
+  /** Digest of the state after the merge. */
   readonly chain: string
   /** The changes that the other state included. */
   readonly changes: ReadonlySet<number>
@@ -34,34 +34,34 @@ export interface Merge {
   readonly values: ReadonlyMap<unknown, unknown>
 }
 
-/** An entry that was in somebody's log: the same object for everyone who has it. */
+/** An entry that has appeared in some member's log. All members that have it share this object. */
 export interface SeenEntry {
   readonly lineage: LineageId
   readonly index: Index
   readonly term: Term
   readonly bytes: Uint8Array
   readonly data: EntryData
-  /** Of the entry before it, in the log in which it was first seen; undefined behind a snapshot. */
+  /** Term of the preceding entry in the log where this one was first seen, or undefined if it followed a snapshot. */
   readonly previousTerm: Term | undefined
-  /** Members in whose stores it is, or was when they were lost. */
+  /** The members whose stores have confirmed the entry, including stores that have since been lost. */
   readonly holders: Set<string>
-  /** Members that were told to keep it. */
+  /** The peers whose stores were asked to append the entry. */
   readonly askedOf: Set<string>
   readonly applied: (Applied | undefined)[]
 }
 
-/** One history, as an all-knowing observer sees it. */
+/** Everything that the simulator knows about one lineage. */
 export interface LineageRecord extends Lineage {
-  /** What was ever in somebody's log, and is of this history, by index. */
+  /** Every entry of this lineage that has appeared in any log, by index. */
   readonly entries: Map<Index, SeenEntry[]>
-  /** What its followers hold for committed, by index; what it has taken over from its parent included. */
+  /** The entries that its members consider committed, by index, including those inherited from its parent. */
   readonly committed: Map<Index, SeenEntry>
 }
 
-/** What is known of a group by looking at all stores and machines at once. */
+/** The global view of one group, assembled from all of its stores and state machines. */
 export class GroupOracle {
   readonly lineages = new Map<LineageId, LineageRecord>()
-  /** Where each change was applied. */
+  /** All applications of each change, by the change's id. */
   readonly places = new Map<number, Applied[]>()
   /** Merges of states, by the entry of their last piece. */
   readonly merges = new Map<SeenEntry, Merge>()
@@ -82,26 +82,34 @@ export class GroupOracle {
     return history
   }
 
-  /** To which history an index of this one belongs: up to the fork it is its parent's. */
+  /**
+   * Returns the lineage that wrote the entry at `index`: an ancestor up to the fork, and otherwise `lineage` itself.
+   */
   ownerOf(lineage: LineageId, index: Index): LineageId {
     const history = this.lineages.get(lineage)
     if (history?.parent === undefined || history.fork === undefined || index > history.fork.index) return lineage
     return this.ownerOf(history.parent, index)
   }
 
-  /** Where a call took effect that was answered so: another history may have the same command, even at the same index. */
+  /**
+   * Returns the application that matches a call's result. The lineage matters, because another one may have the same
+   * command at the same index.
+   */
   placeOf({ change, index, lineage }: Answered): Applied | undefined {
     return this.places
       .get(change.id)
       ?.find(({ entry }) => entry.index === index && lineage !== undefined && this.isCommittedIn(lineage, entry))
   }
 
-  /** Whether this is what followers of `lineage` have at its index. */
+  /** Whether `entry` is the committed entry at its index in `lineage`. */
   isCommittedIn(lineage: LineageId, entry: SeenEntry): boolean {
     return this.lineages.get(lineage)?.committed.get(entry.index) === entry
   }
 
-  /** `before`: the history of the entry before it, and its term. */
+  /**
+   * Records an entry that a store was given, and returns its shared object. `before` and `previousTerm` are the lineage
+   * and term of the preceding entry.
+   */
   see(
     raw: LogEntry,
     before: LineageId | undefined,
@@ -112,7 +120,7 @@ export class GroupOracle {
     if (data?.kind === 'founding')
       this.learn({ id: data.lineage, ...(data.parent && { parent: data.parent }), ...(data.fork && { fork: data.fork }) })
     const lineage = data?.kind === 'founding' ? data.lineage : before
-    if (lineage === undefined) throw new Error(`the entry ${raw.index} belongs to no history`)
+    if (lineage === undefined) throw new Error(`the entry ${raw.index} belongs to no lineage`)
     const history = this.learn({ id: lineage })
     const there = history.entries.get(raw.index)
     const known = there?.find(({ term }) => term === raw.term)
@@ -133,15 +141,15 @@ export class GroupOracle {
     return { entry, isNew: true }
   }
 
-  /** Who was told to keep it has lost it before it could tell anybody: it never was. */
+  /** Forgets an entry that every store lost before it could be replicated, as if it had never existed. */
   forget(entry: SeenEntry): void {
     const { entries, committed } = this.lineages.get(entry.lineage) as LineageRecord
-    // What was confirmed, or has counted, may still be on its way to somebody.
+    // An entry that was confirmed or committed may still be in flight to some member.
     if (entry.holders.size > 0 || committed.get(entry.index) === entry) return
     entries.set(entry.index, entries.get(entry.index)?.filter((one) => one !== entry) ?? [])
   }
 
-  /** A child begins with what its founder has: `log` is what that holds, as far back as it goes. */
+  /** If the entry creates a child lineage, marks the founder's `log` up to the fork as committed in that child. */
   inherit({ data }: SeenEntry, log: { at(index: Index): SeenEntry | undefined }): void {
     if (data.kind !== 'founding' || data.parent === undefined || data.fork === undefined) return
     const child = this.learn({ id: data.lineage })
@@ -152,7 +160,7 @@ export class GroupOracle {
     }
   }
 
-  /** The first application anywhere. */
+  /** Records the first application of a change on any member. */
   apply(applied: Applied): void {
     const { entry, offset, change } = applied
     entry.applied[offset] = applied
@@ -161,7 +169,7 @@ export class GroupOracle {
     else places.push(applied)
   }
 
-  /** The changes of a history, and of what it goes on from, as its members have applied them. */
+  /** Yields the applied changes of a lineage, including those inherited from its ancestors. */
   *changesOf(lineage: LineageId, upTo: Index = Number.POSITIVE_INFINITY): Generator<Applied> {
     for (const entry of this.lineages.get(lineage)?.committed.values() ?? [])
       if (entry.index <= upTo) for (const applied of entry.applied) if (applied !== undefined) yield applied

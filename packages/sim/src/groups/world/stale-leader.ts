@@ -6,12 +6,12 @@ import { elapse } from './members-sim.ts'
 const POLL_MS = 1
 const WAIT_MS = 600
 const CALL_MS = 2_000
-/** For the records: these are nobody's of the clients that are always there. */
+/** The client number for this fault's calls, which no regular client uses. */
 const CLIENT = -1_000
 
 /**
- * The hardest moment for reads: there is a new leader, and the old one cannot know. It is cut off as soon as another leads; then somebody
- * writes, and is answered, and somebody reads at both.
+ * Creates the hardest case for reads: a new leader exists, and the old one cannot know it. The old leader is isolated
+ * just as its successor takes over. A client then writes to the new leader, and clients read from both.
  */
 export async function makeStaleLeader(
   sim: GroupsSim,
@@ -27,14 +27,14 @@ export async function makeStaleLeader(
   cut(old, draw.int(300, 1_200))
   const leader = await pollFor(sim, () => others().find(({ group }) => group.isLeader))
   if (leader === undefined) return
-  sim.log(`${leader.name} leads after ${old.name}, which was cut off before it heard of it`)
+  sim.log(`${leader.name} leads after ${old.name}, which was isolated before it could notice`)
   const key = draw.int(0, leader.plan.keys - 1)
   const fresh = ask(sim, leader, draw, key)
   await writeRegister(sim, leader, key)
   await Promise.race([Promise.all([fresh, ask(sim, old, draw, key)]), elapse(sim, CALL_MS)])
 }
 
-/** As soon as there is one. */
+/** Polls `find` until it returns a value, for at most `WAIT_MS`. */
 export async function pollFor<T>(sim: GroupsSim, find: () => T | undefined): Promise<T | undefined> {
   for (const until = sim.now + WAIT_MS; sim.now < until; await elapse(sim, POLL_MS)) {
     const found = find()

@@ -6,15 +6,15 @@ import type { NodeProcess } from '../world/records.ts'
 import type { NetworkSim } from '../world/network-sim.ts'
 
 const RENEWED_FOR_MS = 12_000
-/** Dialling, and every wait of the exchange at its longest. */
+/** Upper bound for `syncWith`: dialling, plus every timeout of the sync protocol. */
 const SYNC_MS = 90_000
-/** A clock that has moved by more during a call was set. */
+/** A clock offset that changes by more than this during a call means that the clock was stepped. */
 const LEAP_MS = 500
 export const RENEW_EVERY_MS = 4_000
-/** Before the first phase is over, even where clocks are slow. */
+/** Lifetime of a ticket that lapses. It expires within the safety phase, even on a slow clock. */
 const LAPSES_AFTER_MS = 3_000
 
-/** Keeps a node's ticket as its plan says. */
+/** Adds a node's ticket, and renews it if the plan says so. */
 export async function runPass(proc: NodeProcess): Promise<void> {
   const { discovery } = proc.network
   const { pass: kind } = proc.machine.plan
@@ -28,7 +28,7 @@ export async function runPass(proc: NodeProcess): Promise<void> {
   }
 }
 
-/** Changes what a node says of itself, and what it believes of others. */
+/** Randomly changes a node's own entry and edits its catalog, until the safety phase ends. */
 export async function injectCatalogFaults(sim: NetworkSim, proc: NodeProcess, draw: Draw): Promise<void> {
   const carried: { readonly from: NodeProcess; readonly bytes: Uint8Array }[] = []
   for (;;) {
@@ -46,7 +46,7 @@ export async function injectCatalogFaults(sim: NetworkSim, proc: NodeProcess, dr
   }
 }
 
-/** What was put in by hand would stay for ever. */
+/** Removes the manually inserted entries, which would otherwise stay forever. */
 export function undoCatalogFaults(proc: NodeProcess): void {
   proc.network.discovery.clearUnsigned()
   proc.inserted.clear()
@@ -58,7 +58,7 @@ function toggle(proc: NodeProcess, tag: string): void {
   else discovery.addTags(tag)
 }
 
-/** Somebody who does not exist, or somebody who does. */
+/** Inserts an unsigned entry, for either an invented or an existing peer. */
 function insert(sim: NetworkSim, proc: NodeProcess, draw: Draw, other: NodeProcess): void {
   const { discovery } = proc.network
   const invented = draw.chance(0.6) || other.machine.plan.network !== proc.machine.plan.network
@@ -78,7 +78,7 @@ function feed(sim: NetworkSim, proc: NodeProcess, { from, bytes }: { readonly fr
   )
 }
 
-/** A comparison by hand may fail for many reasons; when it succeeds, it was of use. */
+/** Calls `syncWith`. The call may fail for many reasons, but if it succeeds, the invariants check its result. */
 async function sync(sim: NetworkSim, proc: NodeProcess, other: NodeProcess): Promise<void> {
   const known = [...other.network.discovery.catalog.value, other.network.discovery.me]
   const began = proc.clock.now()
@@ -90,7 +90,8 @@ async function sync(sim: NetworkSim, proc: NodeProcess, other: NodeProcess): Pro
     if (MosaikError.is(error)) return
     throw error
   }
-  // The call may take seconds. A peer forgets entries when it restarts or a clock leaps, and may replace one by a version that is dated too late.
+  // The call may take seconds. Meanwhile a peer may lose entries through a restart or a clock step, or replace one with
+  // a version dated too far ahead.
   if (!other.isOpen || offsets().some((offset, i) => Math.abs(offset - (before[i] ?? 0)) > LEAP_MS)) return
   const { catalog, me } = other.network.discovery
   const latest = began + sim.plan.discovery.maxTimeDrift

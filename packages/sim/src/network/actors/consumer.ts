@@ -8,10 +8,10 @@ import type { ConsumerRun, NodeProcess } from '../world/records.ts'
 import { FILTERS } from './filters.ts'
 import { type StreamItem, observingCodec } from './item.ts'
 
-/** Producers get 2 s to hang up. */
+/** Time allowed for closing a consumer, which gives its producers 2 s to disconnect. */
 const CLOSE_CONSUMER_MS = 2_100
 
-/** Runs one consumer of a node for as long as the node runs: opens it, reads in its manner, closes it now and then. */
+/** Runs one consumer while its node runs: opens it, reads from it, and occasionally closes and reopens it. */
 export async function runConsumer(sim: NetworkSim, proc: NodeProcess, plan: ConsumerPlan, draw: Draw): Promise<void> {
   await proc.sleep(draw.int(0, 500))
   while (proc.isOpen) {
@@ -54,7 +54,7 @@ function open(sim: NetworkSim, proc: NodeProcess, plan: ConsumerPlan): ConsumerR
   return run
 }
 
-/** Until the consumer is closed. */
+/** Reads with randomly chosen methods until the consumer is closed. */
 async function read(sim: NetworkSim, run: ConsumerRun, draw: Draw): Promise<void> {
   try {
     while (run.closingAt === undefined && run.proc.isOpen) {
@@ -98,7 +98,10 @@ async function poll(sim: NetworkSim, run: ConsumerRun, draw: Draw): Promise<void
   }
 }
 
-/** Slow readers are slow with every item, moody ones stop reading for a while; in the second phase everyone keeps up. */
+/**
+ * Delays a reader during the safety phase. A `slow` reader pauses after every item, and a `moody` one occasionally
+ * stops for seconds.
+ */
 async function hesitate(sim: NetworkSim, run: ConsumerRun, draw: Draw): Promise<void> {
   if (sim.phase !== 'safety' || run.plan.reader === 'fast') return
   if (run.plan.reader === 'slow') return run.proc.sleep(draw.int(1, 250))

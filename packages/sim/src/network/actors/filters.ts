@@ -3,7 +3,7 @@ import type { StreamItem } from './item.ts'
 
 interface Filter {
   readonly criteria: Criteria<StreamItem> | undefined
-  /** The same said by hand, so that criteria are not checked by what evaluates them. */
+  /** A hand-written equivalent of `criteria`, so that the check does not depend on the code under test. */
   readonly holds: (item: Pick<StreamItem, 'kind' | 'price'>) => boolean
 }
 

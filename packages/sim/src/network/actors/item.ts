@@ -1,17 +1,20 @@
 import { cbor } from '@mosaik/core'
 import type { Codec } from '@mosaik/core'
 
-/** What flows. `run` and `seq` say which opening of which producer it came from, and where it stands in what that one sent. */
+/**
+ * The item type of the simulated streams. `run` is the id of the `ProducerRun` that sent it, and `seq` its position in
+ * that run.
+ */
 export interface StreamItem {
   readonly run: number
   readonly seq: number
   readonly kind: 'a' | 'b' | 'c'
-  /** 0 to 99. */
+  /** An integer from 0 to 99. */
   readonly price: number
   readonly pad: Uint8Array
 }
 
-/** A codec that tells when it is used: a datum is decoded in the step in which it reaches its consumer. */
+/** Returns a codec that reports each use. Decoding marks the exact moment at which an item reaches its consumer. */
 export function observingCodec(notify: {
   readonly onEncode?: (item: StreamItem) => void
   readonly onDecode?: (item: StreamItem) => void

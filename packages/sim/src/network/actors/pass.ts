@@ -3,7 +3,7 @@ import type { Ticket, TicketValidator } from '@mosaik/core'
 
 const CLASS = 'sim.pass'
 
-/** A ticket without secrets: its content is the moment at which it expires. */
+/** Creates a pass: an unsigned ticket that contains only its expiry time. */
 export function createPass(expiresAt: number | 'never'): Ticket {
   return createTicket(CLASS, String(expiresAt))
 }

@@ -9,15 +9,15 @@ import { FILTERS } from './filters.ts'
 import { type StreamItem, observingCodec } from './item.ts'
 import { passValidator } from './pass.ts'
 
-/** Sends that may wait at a time in one opening. */
+/** Maximum number of pending `send` calls per producer. */
 const MAX_WAITING = 6
 const KINDS = ['a', 'b', 'c'] as const
-/** Queues get 2 s to run empty, then consumers 1.5 s to hang up. */
+/** Time allowed for closing a producer: 2 s to drain its queues, then 1.5 s for consumers to disconnect. */
 const CLOSE_PRODUCER_MS = 3_600
-/** In the second phase nobody shall be too slow. */
+/** Interval between sends after the safety phase, long enough for every consumer to keep up. */
 const CALM_GAP_MS = 700
 
-/** Runs one producer of a node for as long as the node runs: opens it, sends, closes it now and then. */
+/** Runs one producer while its node runs: opens it, sends items, and occasionally closes and reopens it. */
 export async function runProducer(sim: NetworkSim, proc: NodeProcess, plan: ProducerPlan, draw: Draw): Promise<void> {
   await proc.sleep(draw.int(0, 500))
   while (proc.isOpen) {
@@ -115,7 +115,10 @@ function took(sim: NetworkSim, run: ProducerRun, sending: SendRecord): void {
   sim.notify((probe) => probe.onTaken?.(run, sending))
 }
 
-/** Consumers anywhere that show a connection to this opening now. Whose connection may belong to an earlier one is left out. */
+/**
+ * Returns the consumer channels that are connected to this producer now. Channels that might belong to an earlier
+ * producer on the same machine are left out.
+ */
 function entitledChannels(sim: NetworkSim, run: ProducerRun): ConsumerChannel[] {
   const { proc, plan } = run
   const earlier = sim.producerRuns.findLast(

@@ -4,7 +4,10 @@ import { passValidator } from './pass.ts'
 
 export type Ruled = Pick<ProducerPlan, 'requireTag'> & { readonly needsPass?: boolean }
 
-/** Would an end with this plan accept a peer of this entry at this time? The dumb twin of `require` and `requireTicket`. */
+/**
+ * Whether a producer or consumer with this plan accepts the peer at time `now`. It is a reference model of `require`
+ * and `requireTicket`.
+ */
 export function accepts(plan: Ruled, entry: PeerEntry, now: number): boolean {
   if (plan.requireTag !== undefined && !entry.hasTag(plan.requireTag)) return false
   return plan.needsPass !== true || entry.tickets.some((ticket) => ticket.class === passValidator.class && isValid(ticket.data, entry, now))
@@ -19,7 +22,7 @@ function isValid(data: Uint8Array, { peerId, networkId }: PeerEntry, now: number
   }
 }
 
-/** A consumer's plan and a producer's, and the entries that the two nodes show of themselves: do they belong together? */
+/** Whether a producer and a consumer accept each other, given their plans and their nodes' own entries. */
 export function belong(producer: ProducerPlan, ofProducer: PeerEntry, consumer: ConsumerPlan, ofConsumer: PeerEntry, now: number): boolean {
   return accepts(producer, ofConsumer, now) && accepts(consumer, ofProducer, now)
 }

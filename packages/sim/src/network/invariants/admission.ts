@@ -6,26 +6,26 @@ import type { NetworkInvariant } from '../world/network-sim.ts'
 import type { NodeProcess } from '../world/records.ts'
 
 interface View {
-  /** Undefined: not in the catalog. */
+  /** The peer's entry, or undefined if the peer is not in the catalog. */
   readonly entry: PeerEntry | undefined
   readonly since: number
 }
 
-/** An expired ticket is noticed within so many ms. */
+/** Time within which an expired ticket must be noticed, in ms. */
 const NOTICED_MS = 200
 
 export const admission: NetworkInvariant = {
   name: 'rules-hold',
-  rule: 'nothing flows from or to a peer whose newest known entry does not satisfy `require`, or whose tickets have expired, or who is not in the catalog (`require` and `requireTicket` of both ends)',
+  rule: 'nothing flows from or to a peer whose newest known entry does not satisfy `require`, or whose tickets have expired, or that is not in the catalog (`require` and `requireTicket` of both ends)',
   watch: (sim, fail) => {
     const views = new WeakMap<NodeProcess, Map<PeerId, View>>()
-    /** Whose clock was moved: a timer may be late by as much. */
+    /** Processes whose clock was stepped. Their ticket timers may be late by the size of the step. */
     const stepped = new WeakSet<NodeProcess>()
-    /** The entry by which a peer should have been judged: the one that is known since before this moment. */
+    /** Whether the rules exclude a peer, according to a catalog entry that was already known before this moment. */
     const forbidden = (proc: NodeProcess, peer: PeerId, { requireTag, needsPass = false }: Ruled): boolean => {
       const view = views.get(proc)?.get(peer)
       if (view === undefined || view.since >= sim.now || proc.runsSince >= sim.now || peer === proc.peerId) return false
-      if (proc.network.discovery.catalog.value.get(peer) !== view.entry) return false // news of this very moment
+      if (proc.network.discovery.catalog.value.get(peer) !== view.entry) return false // the entry changed at this very moment
       return (
         view.entry === undefined ||
         !accepts({ requireTag, needsPass: needsPass && !stepped.has(proc) }, view.entry, proc.clock.now() - NOTICED_MS)

@@ -1,10 +1,10 @@
 import { uniqueId } from '@mosaik/core'
 import type { NetworkInvariant } from '../world/network-sim.ts'
 
-/** An entry names what its node offers, and no more. */
+/** A node's entry lists exactly the streams that it produces. */
 export const advertised: NetworkInvariant = {
   name: 'offers-are-advertised',
-  rule: 'the own entry names a stream from `produce` on until its producer closes (PeerEntry.streams, Streams.produce)',
+  rule: 'the entry of a node lists a stream from `produce` until its producer closes (PeerEntry.streams, Streams.produce)',
   watch: (sim, fail) => ({
     tick: () => {
       for (const proc of sim.running) {

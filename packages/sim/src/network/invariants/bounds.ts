@@ -3,14 +3,14 @@ import { connectedConsumers } from '../world/channels.ts'
 import type { NetworkInvariant, NetworkSim } from '../world/network-sim.ts'
 import type { ConsumerRun } from '../world/records.ts'
 
-/** Queues keep their sizes. */
+/** Queues and the number of consumers stay within their configured limits. */
 export const bounds: NetworkInvariant = {
   name: 'queues-are-bounded',
   rule: 'at most `bufferSize` items of a producer wait at a consumer, `maxConsumers` are served, and nobody twice (ConsumerOptions.bufferSize, ProducerOptions.maxConsumers)',
   watch: (sim, fail) => ({
     onArrival: ({ run, arrived }, { item }, { plan }) => {
       const waiting = run.waiting.reduce((sum, one) => sum + (one.run === item.run ? 1 : 0), 1)
-      // one more may be in the hands of a `receive` whose caller comes next
+      // One extra item may belong to a `receive` call that has resolved, but whose caller has not run yet.
       const allowed = 1 + (plan.lagging === 'wait' ? sharedLimit(run, Math.max(0, waiting - 1 - arrived)) : run.plan.bufferSize)
       if (waiting > allowed)
         fail(
@@ -36,13 +36,16 @@ export const bounds: NetworkInvariant = {
   }),
 }
 
-/** In how many ways the consumers of a node select from a stream. */
+/** Returns the number of distinct `where` filters among a node's consumers of a stream. */
 function criteriaOf(sim: NetworkSim, peer: PeerId, stream: number): number {
   const consumers = sim.machineOf(peer)?.plan.consumers.filter((consumer) => consumer.stream === stream)
   return new Set(consumers?.map(({ where }) => where)).size
 }
 
-/** Credit that others of a shared subscription had given before this one joined is not taken back. `left`: items of its earlier channels. */
+/**
+ * Returns the queue limit for a consumer that may share its subscription. Credit that the other consumers granted
+ * before it joined is not revoked. `left` counts items from its earlier channels.
+ */
 function sharedLimit(run: ConsumerRun, left: number): number {
   const sharing = run.proc.machine.plan.consumers.filter(({ stream, where }) => stream === run.plan.stream && where === run.plan.where)
   return Math.max(...sharing.map(({ bufferSize }) => bufferSize)) + (sharing.length > 1 ? left : 0)

@@ -2,7 +2,7 @@ import type { NetworkInvariant } from '../world/network-sim.ts'
 
 export const catalogs: NetworkInvariant = {
   name: 'catalogs-are-consistent',
-  rule: '`size` is what iteration yields, `get` and `has` agree with it, and the own node is `me` (Catalog)',
+  rule: '`size` is what iteration yields, `get` and `has` agree with it, and the local node is `me` (Catalog)',
   watch: (sim, fail) => ({
     onCatalog: (proc, catalog) => {
       const entries = [...catalog]
@@ -10,7 +10,8 @@ export const catalogs: NetworkInvariant = {
       if (new Set(entries.map(({ peerId }) => peerId)).size !== entries.length) fail(`${proc.name} shows a peer twice`)
       if (entries.some((entry) => catalog.get(entry.peerId) !== entry || !catalog.has(entry.peerId)))
         fail(`${proc.name}: get() and iteration disagree`)
-      if (catalog.me.peerId !== proc.peerId || catalog.has(proc.peerId)) fail(`${proc.name}: me is not me`)
+      if (catalog.me.peerId !== proc.peerId || catalog.has(proc.peerId))
+        fail(`${proc.name}: catalog.me is not the local node, or the catalog lists it`)
     },
     tick: () => {
       for (const proc of sim.running) {

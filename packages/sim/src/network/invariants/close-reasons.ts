@@ -1,10 +1,13 @@
 import type { NetworkInvariant } from '../world/network-sim.ts'
 import type { ConsumerChannel, ProducerChannel } from '../world/records.ts'
 
-/** So long after a fault an end may not have learned what the other end said: a connection is given up after 3.7 s of silence. */
+/**
+ * For this long after a fault, one end may not have received the other's close reason. A connection is dropped after
+ * 3.7 s of silence.
+ */
 const AFTERMATH_MS = 5_000
 
-/** Ends that tell each other why must agree, unless a fault came in between. */
+/** Both ends of a channel report the same close reason, unless a fault intervened. */
 export const closeReasons: NetworkInvariant = {
   name: 'same-reason-at-both-ends',
   rule: '`closed` gives the same reason at both ends of a channel (ChannelInfo.closed)',
@@ -35,12 +38,18 @@ export const closeReasons: NetworkInvariant = {
   },
 }
 
-/** A subscription that consumers share goes on when one of them leaves. */
+/**
+ * Whether this is its node's only consumer of the stream. A shared subscription stays open when one of its consumers
+ * closes.
+ */
 function isAlone({ run }: ConsumerChannel): boolean {
   return run.proc.machine.plan.consumers.filter(({ stream }) => stream === run.plan.stream).length === 1
 }
 
-/** The newest subscription of this node that the producer had when the consumer learned that it was connected. */
+/**
+ * Returns the producer's end of a consumer channel: its latest channel to that node at the time when the consumer
+ * connected.
+ */
 function counterpart({ from, run, connectedAt }: ConsumerChannel): ProducerChannel | undefined {
   const own = [...(from?.channels.values() ?? [])].filter(
     ({ info, connectedAt: at }) => info.peerId === run.proc.peerId && at <= connectedAt,

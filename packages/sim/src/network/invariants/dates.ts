@@ -4,9 +4,12 @@ import type { NetworkInvariant } from '../world/network-sim.ts'
 
 export const dates: NetworkInvariant = {
   name: 'dates-are-checked',
-  rule: 'no entry is taken that is dated more than maxTimeDrift ahead of the own clock or purgeAfter behind it (DiscoveryOptions)',
+  rule: 'no entry is admitted that is dated more than maxTimeDrift ahead of the local clock or purgeAfter behind it (DiscoveryOptions)',
   watch: (sim, fail) => {
-    /** Dates of the entries that each life has: an event that a peer cannot be reached takes no entry. */
+    /**
+     * The `updatedAt` of each entry that a process has admitted. An event that only marks a peer as unreachable admits
+     * no new entry.
+     */
     const taken = new WeakMap<NodeProcess, Map<PeerId, number>>()
     return {
       onEvent: (proc, event) => {

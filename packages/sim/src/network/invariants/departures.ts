@@ -5,14 +5,14 @@ import type { NetworkInvariant } from '../world/network-sim.ts'
 
 interface Memory {
   readonly entries: Map<PeerId, PeerEntry>
-  /** `startedAt` of the runs whose goodbye was heard here. */
+  /** For each peer, the `startedAt` of the processes whose goodbye this node has received. */
   readonly gone: Map<PeerId, Set<number>>
 }
 
-/** Tells a goodbye from an entry that became too old: the entry was still good. */
+/** A `departed` event counts as a goodbye, and not as an expiry, if the peer's entry was still fresh. */
 export const departures: NetworkInvariant = {
   name: 'departed-stay-away',
-  rule: 'after a goodbye no entry of that run comes back, from whomever (Discovery, departures)',
+  rule: 'after a goodbye no entry of that process is admitted again, from any source (Discovery, departures)',
   watch: (sim, fail) => {
     const memories = new WeakMap<NodeProcess, Memory>()
     const goodbyes = new Map<PeerId, Set<number>>()
@@ -33,7 +33,9 @@ export const departures: NetworkInvariant = {
         const { entry } = event
         memory.entries.set(entry.peerId, entry)
         if (!entry.signed || memory.gone.get(entry.peerId)?.has(entry.startedAt) !== true) return
-        fail(`${proc.name} has heard ${sim.nameOf(entry.peerId)} say goodbye, and shows version ${entry.updatedAt} of that run again`)
+        fail(
+          `${proc.name} has received the goodbye of ${sim.nameOf(entry.peerId)}, but shows version ${entry.updatedAt} of that process again`,
+        )
       },
     }
   },

@@ -3,7 +3,7 @@ import type { PeerEntry } from '@mosaik/discovery'
 import type { NodeProcess } from '../world/records.ts'
 import type { NetworkInvariant } from '../world/network-sim.ts'
 
-/** Whoever follows the events from the first moment knows the catalog. */
+/** Replaying a node's events from its start reproduces its catalog. */
 export const events: NetworkInvariant = {
   name: 'events-tell-the-catalog',
   rule: 'every change of the catalog is an event, whatever made it: discovered, then updated, then departed (Discovery.events)',
@@ -15,19 +15,21 @@ export const events: NetworkInvariant = {
       if (known === undefined) return
       for (const entry of catalog) {
         const other = known.get(entry.peerId)
-        if (other === undefined) return fail(`${proc.name} shows ${sim.nameOf(entry.peerId)} and has told nobody`)
+        if (other === undefined) return fail(`${proc.name} shows ${sim.nameOf(entry.peerId)} but emitted no event for that`)
         if (other.updatedAt !== entry.updatedAt)
-          return fail(`${proc.name} shows version ${entry.updatedAt} of ${sim.nameOf(entry.peerId)}, and told ${other.updatedAt}`)
+          return fail(
+            `${proc.name} shows version ${entry.updatedAt} of ${sim.nameOf(entry.peerId)}, but its last event had ${other.updatedAt}`,
+          )
       }
       for (const peer of known.keys())
-        if (!catalog.has(peer)) return fail(`${proc.name} does not show ${sim.nameOf(peer)}, and has told nobody`)
+        if (!catalog.has(peer)) return fail(`${proc.name} does not show ${sim.nameOf(peer)}, but emitted no event for that`)
     }
     return {
       onStart: (proc) => void told.set(proc, new Map()),
       onEvent: (proc, event) => {
         const known = told.get(proc)
         if (known === undefined) return
-        if (event.type === 'lagged') return fail(`${proc.name} called a prompt reader slow`)
+        if (event.type === 'lagged') return fail(`${proc.name} reported lag to a reader that kept up`)
         const peer = event.type === 'departed' ? event.peerId : event.entry.peerId
         if (known.has(peer) === (event.type === 'discovered'))
           fail(`${proc.name}: ${event.type} ${sim.nameOf(peer)}, which it had ${known.has(peer) ? '' : 'not '}shown`)

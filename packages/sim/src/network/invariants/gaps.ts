@@ -1,7 +1,7 @@
 import type { NetworkInvariant } from '../world/network-sim.ts'
 import type { ConsumerChannel, SendRecord } from '../world/records.ts'
 
-/** What a channel missed is what it counts as dropped, and only a producer that drops makes it miss anything. */
+/** A channel misses exactly the items that it counts as dropped, and only under the `drop` policy. */
 export const gaps: NetworkInvariant = {
   name: 'gaps-are-counted',
   rule: 'an unbroken channel misses nothing under `disconnect` and `wait`, and exactly what it counts under `drop` (ProducerOptions.lagging)',
@@ -23,7 +23,7 @@ export const gaps: NetworkInvariant = {
   }),
 }
 
-/** Sends whose fate is not known yet could be in the gap or not. */
+/** Whether a recent send is still pending, in which case it is unknown whether its item belongs to the gap. */
 function hasPending(sendings: readonly SendRecord[], before: number): boolean {
   for (let at = before - 1; at >= 0 && at > before - 64; at--) if (sendings[at]?.state === 'pending') return true
   return false

@@ -3,7 +3,7 @@ import { connectedProducers } from '../world/channels.ts'
 import type { NetworkInvariant, NetworkSim } from '../world/network-sim.ts'
 import type { NodeProcess } from '../world/records.ts'
 
-/** Numbers mean what they say, when nothing happens. */
+/** Metrics and statistics are exact once the network is quiet. */
 export const gauges: NetworkInvariant = {
   name: 'gauges-tell-the-truth',
   rule: 'gauges count what is open; stats count every item once (Stats, and docs/reference/metrics.md)',
@@ -29,7 +29,7 @@ export const gauges: NetworkInvariant = {
   }),
 }
 
-/** Series of the metrics with the values that they should have. */
+/** Returns the expected value of each metric series. */
 function reality(sim: NetworkSim, proc: NodeProcess): Map<string, number> {
   const network = `network="${shortId(proc.network.id)}"`
   const expected = new Map([

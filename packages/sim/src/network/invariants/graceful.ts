@@ -2,13 +2,15 @@ import { CloseReasons } from '@mosaik/core'
 import type { NetworkInvariant } from '../world/network-sim.ts'
 import type { ConsumerChannel, ProducerRun } from '../world/records.ts'
 
-/** A close that took less waited for everybody: neither of its deadlines (2 s and 1.5 s) has passed. */
+/**
+ * A close that is faster than this has hit neither of its deadlines (2 s and 1.5 s), so it waited for all consumers.
+ */
 const UNHURRIED_MS = 1_450
 
 interface Farewell {
   readonly channel: ConsumerChannel
   readonly producer: ProducerRun
-  /** Owed and not delivered. */
+  /** Number of items that the consumer should have received but did not. */
   readonly missing: number
 }
 

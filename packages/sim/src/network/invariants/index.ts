@@ -21,7 +21,7 @@ import { syncing } from './syncing.ts'
 import { truth } from './truth.ts'
 import { versions } from './versions.ts'
 
-/** Everything that must hold at every moment. What must come to hold is in `liveness.ts`. */
+/** The safety invariants, which must hold at every moment. The liveness goals are in `liveness.ts`. */
 export const NETWORK_INVARIANTS: readonly NetworkInvariant[] = [
   order, gaps, reading, criteria, admission, closeReasons, graceful, bounds, online,
   versions, departures, dates, networks, truth, events, catalogs, syncing, advertised,

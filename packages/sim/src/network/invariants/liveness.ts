@@ -5,17 +5,20 @@ import { connectedConsumers, connectedProducers } from '../world/channels.ts'
 import type { NetworkSim } from '../world/network-sim.ts'
 import type { ConsumerRun, NodeProcess, ProducerRun } from '../world/records.ts'
 
-/** Something that must come true once everything has healed, within a stated time, and then stay. */
+/**
+ * A liveness goal: a condition that must become true within a time limit after all faults have healed, and then stay
+ * true.
+ */
 export interface NetworkGoal {
   readonly name: string
   readonly rule: string
-  /** What is still missing, if anything. */
+  /** Describes why the goal does not hold yet, or returns undefined if it does. */
   missing(sim: NetworkSim): string | undefined
 }
 
 export const catalogsConverge: NetworkGoal = {
   name: 'catalogs-converge',
-  rule: 'every catalog is the set of living nodes of its network with their newest entries; who crashed is purged (Discovery.catalog)',
+  rule: 'every catalog is the set of living nodes of its network with their newest entries; crashed nodes are purged (Discovery.catalog)',
   missing: (sim) => {
     for (const proc of sim.open) {
       const catalog = proc.network.discovery.catalog.value
@@ -35,7 +38,10 @@ export const catalogsConverge: NetworkGoal = {
   },
 }
 
-/** A renewal may be on its way; what the entry says and which run it is of may not be old. */
+/**
+ * Describes how a catalog entry differs from the node's own. An older renewal is acceptable, but outdated content or an
+ * earlier process is not.
+ */
 function differs(shown: PeerEntry | undefined, { network, clock }: NodeProcess): string | undefined {
   const { me } = network.discovery
   if (shown === undefined) return 'not at all'
@@ -44,13 +50,16 @@ function differs(shown: PeerEntry | undefined, { network, clock }: NodeProcess):
   const sets = [shown.tags, shown.streams, new Set(shown.tickets.map(({ id }) => id)), new Set(shown.addresses)] as readonly Set<string>[]
   const own = [me.tags, me.streams, new Set(me.tickets.map(({ id }) => id)), new Set(me.addresses)] as readonly Set<string>[]
   const isOld = sets.some((set, i) => set.symmetricDifference(own[i] as Set<string>).size > 0)
-  // A change of the last moments is under way; the renewal of a pass before it is not.
+  // A change from the last three seconds may still be in flight, but the ticket renewal before it must have arrived.
   const lately = clock.now() - 3_000
   const isUnderWay = me.updatedAt >= lately && shown.updatedAt >= lately - RENEW_EVERY_MS
   return isOld && !isUnderWay ? `as of ${shown.updatedAt}, which differs from its ${me.updatedAt}` : undefined
 }
 
-/** A clock that was set forward leaves an entry behind that may become stale before its next renewal. */
+/**
+ * The goal that every node has renewed its entry. After a clock has been set forward, the old entry may expire before
+ * its next renewal.
+ */
 export function entriesRenewed(sim: NetworkSim): NetworkGoal {
   const since = sim.open.map((proc) => ({ proc, at: proc.clock.now() }))
   return {
@@ -90,7 +99,7 @@ export function shouldConnect(sim: NetworkSim, producer: ProducerRun, consumer: 
   return belong(producer.plan, from.network.discovery.me, consumer.plan, to.network.discovery.me, sim.world.clock.now())
 }
 
-/** Consumers of one node with one `where` share a subscription. */
+/** Returns the number of subscriptions. Consumers on one node with the same `where` share one. */
 function subscriptions(consumers: readonly ConsumerRun[]): number {
   return new Set(consumers.map(({ proc, plan }) => `${proc.peerId} ${plan.where}`)).size
 }
@@ -99,7 +108,7 @@ function isFull({ plan }: ProducerRun, consumers: readonly ConsumerRun[]): boole
   return plan.maxConsumers !== undefined && subscriptions(consumers) > plan.maxConsumers
 }
 
-/** More want it than it serves: it serves as many as it may. */
+/** Checks that a producer with more candidates than `maxConsumers` serves exactly that many. */
 function crowded(sim: NetworkSim, producer: ProducerRun): string | undefined {
   const served = connectedConsumers(sim, producer).length
   return served === producer.plan.maxConsumers ? undefined : `serves ${served} of at most ${producer.plan.maxConsumers}`
@@ -118,7 +127,7 @@ function complete(sim: NetworkSim, producer: ProducerRun, mine: readonly Consume
   return undefined
 }
 
-/** Items that were sent after `since` have come through every connection that is there. */
+/** The goal that every connected consumer has received an item that was sent after `since`. */
 export function itemsFlow(since: ReadonlyMap<ProducerRun, number>): NetworkGoal {
   return {
     name: 'items-flow',
@@ -131,7 +140,7 @@ export function itemsFlow(since: ReadonlyMap<ProducerRun, number>): NetworkGoal 
             .find((run) => run.proc.peerId === channel.info.peerId && run.plan.stream === consumer.plan.stream)
           if (producer === undefined || !producer.producer.isOnline) continue
           if ((channel.last ?? -1) >= (since.get(producer) ?? 0)) continue
-          return `consumer ${consumer.id} on ${consumer.proc.name} has got nothing new of producer ${producer.id} on ${producer.proc.name}`
+          return `consumer ${consumer.id} on ${consumer.proc.name} has received nothing new from producer ${producer.id} on ${producer.proc.name}`
         }
       }
       return undefined
@@ -139,7 +148,7 @@ export function itemsFlow(since: ReadonlyMap<ProducerRun, number>): NetworkGoal 
   }
 }
 
-/** Its items may have come late, and its goodbye with them. */
+/** The goal that no channel to a closed peer remains. A close message may be delayed behind the items before it. */
 export const partingsEnd: NetworkGoal = {
   name: 'partings-end',
   rule: 'a channel ends with its producer, after what was sent before (Producer.close)',
@@ -153,7 +162,8 @@ export const partingsEnd: NetworkGoal = {
       if (left !== undefined)
         return `consumer ${consumer.id} on ${consumer.proc.name} is still connected to ${sim.nameOf(left.info.peerId)}, which has closed its producer`
     }
-    // Under `wait` a producer keeps the place of a consumer that is away, also of one that has closed meanwhile.
+    // Under the `wait` policy, a producer reserves a slot for a disconnected consumer, even one that has closed
+    // meanwhile.
     for (const { id, proc, channels } of sim.open.flatMap(({ producers }) => [...producers])) {
       const away = [...channels.values()].find(({ info }) => info.state === 'connecting')
       if (away !== undefined) return `producer ${id} on ${proc.name} still keeps a place for ${sim.nameOf(away.info.peerId)}`

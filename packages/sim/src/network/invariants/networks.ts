@@ -2,7 +2,7 @@ import type { NetworkInvariant } from '../world/network-sim.ts'
 
 export const networks: NetworkInvariant = {
   name: 'networks-apart',
-  rule: 'a catalog holds peers of its own network only, and what was inserted by hand stays where it was inserted (Discovery.insert, feed)',
+  rule: 'a catalog holds peers of its own network only, and manually inserted entries do not spread (Discovery.insert, feed)',
   watch: (sim, fail) => ({
     onEvent: (proc, event) => {
       if (event.type !== 'discovered' && event.type !== 'updated') return
@@ -12,7 +12,7 @@ export const networks: NetworkInvariant = {
       const network = sim.machineOf(entry.peerId)?.plan.network
       if (entry.signed && network !== proc.machine.plan.network)
         fail(`${proc.name} of ${proc.machine.plan.network} shows ${sim.nameOf(entry.peerId)} of ${network}`)
-      // insert() says so before its caller can
+      // The event fires before `insert()` returns, so `tick` is the place to compare with `inserted`.
       if (!entry.signed && sim.machineOf(entry.peerId) !== undefined && network !== proc.machine.plan.network)
         fail(`${proc.name} took an unsigned entry of another network`)
     },

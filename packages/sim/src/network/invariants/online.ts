@@ -1,7 +1,7 @@
 import { connectedConsumers } from '../world/channels.ts'
 import type { NetworkInvariant } from '../world/network-sim.ts'
 
-/** Online is what `onlineWhen` says, and only then anything is taken. */
+/** A producer is online exactly while `onlineWhen` holds, and accepts items only then. */
 export const online: NetworkInvariant = {
   name: 'online-means-online',
   rule: 'a producer is online while `onlineWhen` holds, and takes nothing while it is not (ProducerOptions.onlineWhen, Producer.trySend)',

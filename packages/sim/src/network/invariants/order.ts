@@ -3,7 +3,7 @@ import type { ConsumerRun } from '../world/records.ts'
 
 export const order: NetworkInvariant = {
   name: 'in-order-once',
-  rule: 'a consumer gets what a producer sends in the order of sending, nothing twice, nothing that was handed back (Producer.send)',
+  rule: 'a consumer receives items in sending order, none twice, and none that the producer refused or reported as undelivered (Producer.send)',
   watch: (_sim, fail) => {
     const newest = new WeakMap<ConsumerRun, Map<number, number>>()
     return {
@@ -18,7 +18,8 @@ export const order: NetworkInvariant = {
         ofRun.set(item.run, item.seq)
       },
       onTaken: (run, sending) => {
-        // in call order; the answer to a `send` comes a microtask later than that to a `trySend`
+        // Items are accepted in call order. Only `send` is checked, because its result arrives a microtask later than
+        // that of `trySend`.
         const before = run.sendings[sending.item.seq - 1]
         if (sending.waits && before?.state === 'pending') fail(`producer ${run.id} took #${sending.item.seq} before #${before.item.seq}`)
       },

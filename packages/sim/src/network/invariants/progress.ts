@@ -2,9 +2,9 @@ import { channelTo, connectedConsumers } from '../world/channels.ts'
 import type { NetworkInvariant, NetworkSim } from '../world/network-sim.ts'
 import type { ConsumerRun, ProducerRun } from '../world/records.ts'
 
-/** Whatever is under way has arrived by then, and credit has come back, where nothing disturbs. */
+/** Without faults, all items in flight arrive and their credit returns within this time. */
 const UNDER_WAY_MS = 1_400
-/** A connection may have been lost without anybody knowing yet. */
+/** For this long after a fault, a connection may be lost without either end having noticed. */
 const AFTERMATH_MS = 6_000
 
 interface Standstill {
@@ -12,7 +12,7 @@ interface Standstill {
   readonly since: number
 }
 
-/** A send that waits while everything before it has been taken waits for nothing. */
+/** A `send` must not keep waiting once the consumers have read all earlier items. */
 export const progress: NetworkInvariant = {
   name: 'sends-wait-for-room-only',
   rule: '`send` waits until the producer is online and there is room, no longer (Producer.send)',
@@ -27,7 +27,7 @@ export const progress: NetworkInvariant = {
           if (!waits || before?.sent !== sent) standstills.set(run, { sent, since: sim.now })
           else if (sim.now - before.since > UNDER_WAY_MS) {
             fail(
-              `${run.unsettled} sends of producer ${run.id} on ${run.proc.name} wait since ${Math.round(before.since)} ms for consumers that wait for items`,
+              `${run.unsettled} sends of producer ${run.id} on ${run.proc.name} have been blocked since ${Math.round(before.since)} ms, although all consumers have read everything`,
             )
           }
         }
@@ -36,7 +36,7 @@ export const progress: NetworkInvariant = {
   },
 }
 
-/** Nobody has anything of this producer that its application has not taken, and nothing is or was lately between them. */
+/** Whether every consumer has read all of this producer's items, and no recent fault has separated them. */
 function everythingWasRead(sim: NetworkSim, run: ProducerRun): boolean {
   return connectedConsumers(sim, run).every(({ info }) => {
     const machine = sim.machineOf(info.peerId)
@@ -46,7 +46,10 @@ function everythingWasRead(sim: NetworkSim, run: ProducerRun): boolean {
   })
 }
 
-/** A reader's room is for a peer: items of an earlier producer of that peer take it, too. */
+/**
+ * Whether a consumer has read all items from the producer's node. Buffer space is per peer, so items of an earlier
+ * producer there count too.
+ */
 function hasRead(sim: NetworkSim, run: ProducerRun, reader: ConsumerRun): boolean {
   const { peerId } = run.proc
   const ofPeer = new Set(sim.producerRuns.filter(({ proc }) => proc.peerId === peerId).map(({ id }) => id))

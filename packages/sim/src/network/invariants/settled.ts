@@ -1,7 +1,7 @@
 import type { NodeProcess } from '../world/records.ts'
 import type { NetworkInvariant } from '../world/network-sim.ts'
 
-/** Nothing hangs. */
+/** No promise of the library hangs. */
 export const settled: NetworkInvariant = {
   name: 'everything-settles',
   rule: 'every send settles, at the latest when its producer closes, and every close keeps its bound (Producer.send, Network.close)',

@@ -1,12 +1,12 @@
 import type { PeerId } from '@mosaik/core'
 import type { NetworkInvariant } from '../world/network-sim.ts'
 
-/** A comparison of catalogs leaves neither side behind. */
+/** After a successful `syncWith`, the caller has every entry that the other node had. */
 export const syncing: NetworkInvariant = {
   name: 'syncs-bring-everything',
-  rule: 'after `syncWith` a node knows what the other one knew when it was called, or something newer (Discovery.syncWith)',
+  rule: 'after `syncWith` a node has every entry that the other node had at the call, or a newer version (Discovery.syncWith)',
   watch: (sim, fail) => {
-    /** Of these a goodbye may be known that is later than what they say now. */
+    /** Peers that have left at some point. A node may hold their goodbye instead of an entry. */
     const left = new Set<PeerId>()
     return {
       onLeaving: ({ peerId }) => void left.add(peerId),
@@ -17,7 +17,7 @@ export const syncing: NetworkInvariant = {
         const now = proc.clock.now()
         for (const entry of known) {
           const isAdmissible = entry.updatedAt <= now + maxTimeDrift && entry.updatedAt >= now - purgeAfter
-          // who has gone meanwhile is not missed
+          // The entry of a peer that has stopped meanwhile need not be present.
           if (!entry.signed || !isAdmissible || entry.peerId === proc.peerId || sim.machineOf(entry.peerId)?.proc?.isOpen !== true) continue
           const mine = catalog.value.get(entry.peerId)
           if (mine === undefined ? left.has(entry.peerId) : mine.updatedAt >= entry.updatedAt) continue

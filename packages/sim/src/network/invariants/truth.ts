@@ -1,10 +1,10 @@
 import type { PeerEntry } from '@mosaik/discovery'
 import type { NetworkInvariant } from '../world/network-sim.ts'
 
-/** Every entry that anyone shows says what its peer said at that version. */
+/** Every signed entry in any catalog equals what its peer published for that version. */
 export const truth: NetworkInvariant = {
   name: 'entries-are-genuine',
-  rule: 'a signed entry is what its peer said of itself at that version (PeerEntry)',
+  rule: 'a signed entry equals what its peer published at that version (PeerEntry)',
   watch: (sim, fail) => {
     const said = new Map<string, PeerEntry>()
     const version = ({ peerId, startedAt, updatedAt }: PeerEntry): string => `${peerId} ${startedAt} ${updatedAt}`
@@ -15,7 +15,7 @@ export const truth: NetworkInvariant = {
         const { entry } = event
         const original = said.get(version(entry))
         if (original === undefined || content(original) === content(entry)) return
-        fail(`${proc.name} shows ${content(entry)} for ${sim.nameOf(entry.peerId)}, who said ${content(original)}`)
+        fail(`${proc.name} shows ${content(entry)} for ${sim.nameOf(entry.peerId)}, which published ${content(original)}`)
       },
     }
   },

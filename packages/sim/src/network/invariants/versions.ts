@@ -5,12 +5,12 @@ import type { NetworkInvariant } from '../world/network-sim.ts'
 
 export const versions: NetworkInvariant = {
   name: 'versions-go-forward',
-  rule: 'of what a peer says the later `updatedAt` wins, also between two runs of one key, unless it now lies in the future (PeerEntry.updatedAt)',
+  rule: 'of two entries of a peer the later `updatedAt` wins, even across restarts, unless it now lies in the future (PeerEntry.updatedAt)',
   watch: (sim, fail) => {
     const newest = new WeakMap<NodeProcess, Map<PeerId, PeerEntry>>()
     return {
       onStart: (proc) => void newest.set(proc, new Map()),
-      // what was forgotten as too old may be admissible again
+      // After the clock is set back, an entry that was purged as too old may be admitted again.
       onStep: (proc, ms) => void (ms < 0 && newest.get(proc)?.clear()),
       onEvent: (proc, event) => {
         if ((event.type !== 'discovered' && event.type !== 'updated') || !event.entry.signed) return

@@ -1,7 +1,7 @@
 import type { Lagging } from '@mosaik/streams'
 import type { WhereName } from '../actors/filters.ts'
 
-/** Everything that a seed decides before the first event. What depends on how things go is drawn on the way. */
+/** Everything that a seed decides before the run starts. Choices that depend on the run's course are drawn later. */
 export interface NetworkPlan {
   readonly seed: string
   readonly world: {
@@ -14,11 +14,14 @@ export interface NetworkPlan {
   readonly backoff: { readonly initial: number; readonly max: number }
   readonly streams: readonly string[]
   readonly nodes: readonly NodePlan[]
-  /** How long faults are made, ms. */
+  /** Duration of the phase in which faults are injected, in ms. */
   readonly safetyMs: number
   /** The mean time between two faults, ms. */
   readonly faultEveryMs: number
-  /** Only these are made in this run: a run that does a little of everything finds less than runs that are one-sided. */
+  /**
+   * The kinds of fault that this run injects. Runs that focus on a few kinds find more bugs than runs that mix all of
+   * them.
+   */
   readonly faults: readonly NetworkFaultName[]
 }
 
@@ -27,7 +30,10 @@ export type NetworkFaultName = (typeof NETWORK_FAULT_NAMES)[number]
 
 export type NetworkName = 'main' | 'other'
 
-/** Has a node the ticket that some producers ask for? `renewed`: a short one, replaced in time; `lapses`: once, and never again. */
+/**
+ * Which ticket a node has for the producers that require one. A `renewed` ticket is short-lived and replaced in time;
+ * one that `lapses` is never replaced.
+ */
 export type PassKind = 'none' | 'forever' | 'renewed' | 'lapses'
 
 export interface NodePlan {
@@ -37,12 +43,12 @@ export interface NodePlan {
   readonly skewMs: number
   readonly tags: readonly string[]
   readonly pass: PassKind
-  /** Machines it is told of. The first of its network is always among them. */
+  /** Indexes of the node's bootstrap machines. They always include the first machine of its network. */
   readonly bootstrap: readonly number[]
   readonly joinAtMs: number
   readonly producers: readonly ProducerPlan[]
   readonly consumers: readonly ConsumerPlan[]
-  /** Toggles its tags now and then. */
+  /** Whether the node toggles its tags from time to time. */
   readonly fickle: boolean
 }
 
@@ -58,7 +64,7 @@ export interface ProducerPlan {
   readonly everyMs: number
   readonly burst: number
   readonly padMax: number
-  /** Mean time between reopenings, ms. */
+  /** Mean time until the producer is closed and reopened, in ms. Undefined means never. */
   readonly churnMs: number | undefined
 }
 

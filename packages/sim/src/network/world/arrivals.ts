@@ -4,9 +4,12 @@ import { channelTo } from './channels.ts'
 import type { ConsumerChannel, ConsumerRun, ProducerRun } from './records.ts'
 import type { NetworkSim } from './network-sim.ts'
 
-const RULE = 'an item that arrives was sent by somebody to whom the consumer shows a connection (ChannelInfo)'
+const RULE = 'an item arrives only from a producer to which the consumer shows a connection (ChannelInfo)'
 
-/** An item is being decoded for a consumer: finds the channel, says what was missed before it, and tells everyone. */
+/**
+ * Records the arrival of an item that a consumer is decoding: finds its channel, counts the items missed before it, and
+ * notifies the invariants.
+ */
 export function arrive(sim: NetworkSim, run: ConsumerRun, item: StreamItem): void {
   if (sim.violation !== undefined) return
   const producer = sim.producerRuns[item.run]
@@ -15,7 +18,7 @@ export function arrive(sim: NetworkSim, run: ConsumerRun, item: StreamItem): voi
     return sim.fail('known-items', RULE, `consumer ${run.id} got an item that nobody has sent`)
   const channel = channelTo(sim, run, producer.proc.peerId)
   const name = `consumer ${run.id} on ${run.proc.name} got #${item.seq} of producer ${producer.id} on ${producer.proc.name}`
-  if (channel === undefined) return sim.fail('known-items', RULE, `${name}, to whom it has no connected channel`)
+  if (channel === undefined) return sim.fail('known-items', RULE, `${name}, to which it has no connected channel`)
   channel.from ??= producer
   if (channel.from !== producer) return sim.fail('known-items', RULE, `${name} through a channel to producer ${channel.from.id}`)
   channel.missed += missedBefore(channel, producer, item)
@@ -26,7 +29,10 @@ export function arrive(sim: NetworkSim, run: ConsumerRun, item: StreamItem): voi
   run.waiting.push(item)
 }
 
-/** Between two items everything counts that was taken and asked for; before the first, what the channel was owed. */
+/**
+ * Returns the number of items that a channel missed before this one. Between two arrivals, that is every accepted item
+ * that matches the filter. Before the first arrival, it is the items that the channel was owed.
+ */
 function missedBefore(channel: ConsumerChannel, producer: ProducerRun, { seq }: StreamItem): number {
   const { holds } = FILTERS[channel.run.plan.where]
   let owed = 0

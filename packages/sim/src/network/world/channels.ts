@@ -3,7 +3,7 @@ import type { ChannelInfo } from '@mosaik/streams'
 import type { ConsumerChannel, ConsumerRun, ProducerChannel, ProducerRun } from './records.ts'
 import type { NetworkSim } from './network-sim.ts'
 
-/** The record of a connected channel, made when it is seen for the first time. */
+/** Returns the simulator's record of a connected channel, creating it on first sight. */
 export function consumerChannel(sim: NetworkSim, run: ConsumerRun, info: ChannelInfo): ConsumerChannel {
   const known = run.channels.get(info)
   if (known !== undefined) return known
@@ -32,7 +32,7 @@ export function producerChannel(sim: NetworkSim, run: ProducerRun, info: Channel
   return channel
 }
 
-/** The connected channels of a consumer as it shows them, with their records. */
+/** Returns the records of the channels that a consumer reports as connected. */
 export function connectedProducers(sim: NetworkSim, run: ConsumerRun): ConsumerChannel[] {
   return run.consumer.producers.filter(isConnected).map((info) => consumerChannel(sim, run, info))
 }
@@ -41,13 +41,16 @@ export function connectedConsumers(sim: NetworkSim, run: ProducerRun): ProducerC
   return run.producer.consumers.filter(isConnected).map((info) => producerChannel(sim, run, info))
 }
 
-/** The channel by which this consumer is connected to that peer. */
+/** Returns the channel that connects this consumer to `peer`, if any. */
 export function channelTo(sim: NetworkSim, run: ConsumerRun, peer: PeerId): ConsumerChannel | undefined {
   const info = run.consumer.producers.find((one) => one.peerId === peer && isConnected(one))
   return info === undefined ? undefined : consumerChannel(sim, run, info)
 }
 
-/** Looks at everything that processes show, so that short channels are known too, and what is due when someone looks is done. */
+/**
+ * Reads every process's catalog and channels. This records short-lived channels, and triggers work that the library
+ * does lazily on access.
+ */
 export function seeAll(sim: NetworkSim): void {
   for (const proc of sim.running) {
     void proc.network.discovery.catalog.value

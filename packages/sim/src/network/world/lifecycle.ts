@@ -6,7 +6,7 @@ import type { NodePlan } from '../plan/types.ts'
 import type { NetworkSim } from './network-sim.ts'
 import { NodeProcess, type NodeMachine } from './records.ts'
 
-/** `Network.close` promises to take no longer. */
+/** The timeout for `Network.close`, which must finish within it. */
 export const CLOSE_MS = 5_000
 
 /** Starts a process on a machine, for the first time or again. */
@@ -30,7 +30,7 @@ export function crashNode(sim: NetworkSim, proc: NodeProcess): void {
   sim.world.crash(proc.network)
 }
 
-/** A graceful leave. Resolves when it is over. */
+/** Makes a process leave gracefully, and resolves when it has left. */
 export async function leaveNode(sim: NetworkSim, proc: NodeProcess): Promise<void> {
   sim.log(`leave ${proc.name}`)
   sim.notify((probe) => probe.onLeaving?.(proc))
@@ -55,7 +55,7 @@ function bootstrapOf(sim: NetworkSim, plan: NodePlan): string[] {
   return plan.bootstrap.flatMap((index) => sim.machines[index]?.proc?.network.local.addresses.slice(0, 1) ?? [])
 }
 
-/** Follows what the node shows, from its first moment on. */
+/** Passes a node's discovery events and catalog changes to the invariants. */
 function observe(sim: NetworkSim, proc: NodeProcess): void {
   const { discovery } = proc.network
   const events = discovery.events()
@@ -76,7 +76,7 @@ function setToWork(sim: NetworkSim, proc: NodeProcess): void {
   guard(sim, proc, () => injectCatalogFaults(sim, proc, draw.under('mischief')))
 }
 
-/** Whatever an application would not expect is a violation. */
+/** Runs a background task of a process. An error that an application would not expect is a violation. */
 function guard(sim: NetworkSim, proc: NodeProcess, work: () => Promise<void>): void {
   work().catch((error: unknown) => {
     if (proc.isOpen || !isEnding(error))

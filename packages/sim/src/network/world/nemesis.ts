@@ -5,17 +5,20 @@ import { crashNode, leaveNode, startNode } from './lifecycle.ts'
 import { type Disturbance, elapseNetwork, type NetworkSim } from './network-sim.ts'
 import type { NodeProcess, NodeMachine } from './records.ts'
 
-/** Machines that are always there in the end: others have nobody else to begin with. */
+/**
+ * Whether this is the first machine of its network. It is always restarted, because other nodes may have no other
+ * bootstrap address.
+ */
 function isAnchor({ machine }: NodeProcess, sim: NetworkSim): boolean {
   return sim.plan.nodes.findIndex(({ network }) => network === machine.plan.network) === machine.plan.index
 }
 
-/** Makes faults until the first phase is over, and undoes them all then. */
+/** Injects random faults during the safety phase, and undoes them all afterwards. */
 export class NetworkNemesis {
   readonly #sim: NetworkSim
   readonly #draw: Draw
   readonly #faults: ActiveFaults
-  /** The longest leap of a clock that was made: entries dated so far ahead are still about. */
+  /** The furthest that any clock was set ahead, in ms. Entries dated that far ahead may still circulate. */
   leapMs = 0
 
   constructor(sim: NetworkSim) {
@@ -33,7 +36,7 @@ export class NetworkNemesis {
     }
   }
 
-  /** Ways open, processes run, clocks are right again, and whoever must be there is. */
+  /** Ends all partitions and pauses, restores the clocks, and restarts the processes that each network needs. */
   async heal(): Promise<void> {
     const sim = this.#sim
     sim.log('heal everything')
@@ -83,7 +86,7 @@ export class NetworkNemesis {
   #cut(group: readonly NodeProcess[], oneWay: boolean): void {
     const sim = this.#sim
     const ms = this.#draw.around(6_000)
-    sim.log(`cut ${oneWay ? 'the way from ' : ''}${group.map(({ name }) => name).join(' ')} for ${Math.round(ms)} ms`)
+    sim.log(`cut ${oneWay ? 'traffic from ' : ''}${group.map(({ name }) => name).join(' ')} for ${Math.round(ms)} ms`)
     const machines = new Set(group.map(({ machine }) => machine))
     const calm = this.#disturb((x, y) => machines.has(x) && !machines.has(y))
     const rejoin = sim.world.partition(
@@ -114,7 +117,7 @@ export class NetworkNemesis {
     })
   }
 
-  /** Ends a process; mostly it comes back. Enough of them always stay. */
+  /** Ends a process, and usually restarts it later. Does nothing if half of the machines are down already. */
   #end(proc: NodeProcess, end: () => void): void {
     const sim = this.#sim
     const gone = sim.machines.filter(({ proc: there }) => there?.isOpen === false).length
@@ -126,7 +129,7 @@ export class NetworkNemesis {
     void elapseNetwork(sim, this.#draw.around(5_000)).then(() => sim.phase === 'safety' && proc.machine.proc === proc && again())
   }
 
-  /** Makes a wall clock show so much too much. */
+  /** Sets a machine's wall clock to be `skewMs` ahead. */
   #step(machine: NodeMachine, skewMs: number): void {
     const sim = this.#sim
     const { proc, plan } = machine
@@ -139,7 +142,7 @@ export class NetworkNemesis {
     sim.notify((probe) => probe.onStep?.(proc, ms))
   }
 
-  /** Beyond what is allowed, for a while. */
+  /** Temporarily moves a machine's clock by more than `maxTimeDrift`. */
   #leap({ machine }: NodeProcess): void {
     const { maxTimeDrift, purgeAfter } = this.#sim.plan.discovery
     const far = Math.round(maxTimeDrift * 1.5 + this.#draw.float(0, purgeAfter))
@@ -161,7 +164,7 @@ export class NetworkNemesis {
     })
   }
 
-  /** Puts on record who cannot hear whom. Returns what ends it. */
+  /** Records that some machines cannot reach each other. Returns a function that ends the disturbance. */
   #disturb(between: Disturbance['between'], until: number = Number.POSITIVE_INFINITY): () => void {
     const disturbance: Disturbance = { from: this.#sim.now, until, between }
     this.#sim.disturbances.push(disturbance)

@@ -7,31 +7,33 @@ import type { StreamItem } from '../actors/item.ts'
 import type { NetworkName, NetworkPlan } from '../plan/types.ts'
 import type { ConsumerChannel, ConsumerRun, NodeProcess, NodeMachine, ProducerChannel, ProducerRun, SendRecord } from './records.ts'
 
-/** What an invariant is told. Every call comes in the step in which the thing happens. */
+/**
+ * The callbacks through which an invariant observes the network. Each is called synchronously when its event happens.
+ */
 export interface NetworkProbe {
   onStart?(proc: NodeProcess): void
-  /** A clock was moved, by so much. */
+  /** A process's clock was stepped by `ms`. */
   onStep?(proc: NodeProcess, ms: number): void
   onEvent?(proc: NodeProcess, event: DiscoveryEvent): void
   onCatalog?(proc: NodeProcess, catalog: Catalog): void
   /** `syncWith` has resolved; `known` are the entries that the other node showed when it was called, its own included. */
   onSynced?(proc: NodeProcess, other: NodeProcess, known: readonly PeerEntry[]): void
-  /** A process is about to say goodbye. */
+  /** A process is about to leave gracefully. */
   onLeaving?(proc: NodeProcess): void
-  /** Something was given to a producer; whether it takes it is not known yet. */
+  /** An item was passed to a producer, which has not accepted or refused it yet. */
   onSend?(run: ProducerRun, sending: SendRecord): void
   onTaken?(run: ProducerRun, sending: SendRecord): void
-  /** An item has reached a consumer; its application may take it from now on. */
+  /** An item has reached a consumer, and the application can now receive it. */
   onArrival?(channel: ConsumerChannel, sending: SendRecord, producer: ProducerRun): void
-  /** Its application took an item; `oldest` is the one that had waited longest. */
+  /** The application has received an item. `oldest` is the item that had been waiting longest. */
   onReceived?(run: ConsumerRun, item: StreamItem, oldest: StreamItem | undefined): void
   onConsumerChannelEnd?(channel: ConsumerChannel): void
   onProducerChannelEnd?(channel: ProducerChannel): void
-  /** Twice a second. */
+  /** Called twice per virtual second. */
   tick?(): void
-  /** Everything has healed, everyone is connected, and nothing has happened for a while. */
+  /** All faults have healed, all peers are connected, and the network has been stable for a while. */
   quiet?(): void
-  /** Everyone has left. */
+  /** All nodes have left. */
   end?(): void
 }
 
@@ -42,15 +44,17 @@ const TRACE_LINES = 25
 
 export type Phase = 'safety' | 'healing' | 'farewell'
 
-/** A time in which some machines could not hear some others. */
+/** A period in which some machines could not reach some others. */
 export interface Disturbance {
   readonly from: number
-  /** Infinity while it lasts. */
+  /** End of the period, or `Infinity` while it lasts. */
   until: number
   readonly between: (a: NodeMachine, b: NodeMachine) => boolean
 }
 
-/** One run of one seed: the world, who is in it, and who watches. It knows more than any node could. */
+/**
+ * One run of one seed: the simulated world, its nodes and the invariants. It has a global view that no real node has.
+ */
 export class NetworkSim extends WatchedRun<NetworkProbe> {
   readonly plan: NetworkPlan
   readonly world: SimWorld
@@ -69,17 +73,17 @@ export class NetworkSim extends WatchedRun<NetworkProbe> {
     this.machines = plan.nodes.map((node) => ({ plan: node, peerId: undefined, skewMs: node.skewMs, proc: undefined }))
   }
 
-  /** Was there anything between these two from then until now? */
+  /** Whether a fault has affected the path between two machines at any time from `since` on. */
   wasDisturbed(a: NodeMachine, b: NodeMachine, since: number): boolean {
     return this.disturbances.some(({ until, between }) => until >= since && (between(a, b) || between(b, a)))
   }
 
-  /** Processes that run or are paused. */
+  /** The processes that are running or paused. */
   get open(): NodeProcess[] {
     return this.machines.flatMap(({ proc }) => (proc?.isOpen === true ? [proc] : []))
   }
 
-  /** Processes that run: whoever is paused answers nothing. */
+  /** The processes that are running and not paused. */
   get running(): NodeProcess[] {
     return this.open.filter(({ state }) => state === 'running')
   }
@@ -92,13 +96,13 @@ export class NetworkSim extends WatchedRun<NetworkProbe> {
     return this.machines.find(({ peerId }) => peerId === peer)
   }
 
-  /** For messages. */
+  /** Returns a peer's process name, for messages. */
   nameOf(peer: PeerId): string {
     return this.machineOf(peer)?.proc?.name ?? peer
   }
 }
 
-/** Virtual ms, whoever is paused. When the world is closed, nobody comes back from here. */
+/** Waits for `ms` of virtual time, unaffected by paused processes. Never resolves once the world is closed. */
 export function elapseNetwork(sim: NetworkSim, ms: number): Promise<void> {
   return sim.world.run(ms).catch(() => new Promise<never>(() => undefined))
 }

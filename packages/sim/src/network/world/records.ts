@@ -4,41 +4,41 @@ import type { ChannelInfo, Consumer, Producer } from '@mosaik/streams'
 import type { StreamItem } from '../actors/item.ts'
 import type { ConsumerPlan, NodePlan, ProducerPlan } from '../plan/types.ts'
 
-/** A place for one process of one key, whatever happens to it. */
+/** A simulated machine with a fixed key. It runs one process at a time. */
 export interface NodeMachine {
   readonly plan: NodePlan
   peerId: PeerId | undefined
-  /** What its wall clock shows too much, ms. */
+  /** How far the machine's wall clock is ahead, in ms. */
   skewMs: number
-  /** The process that runs here, or ran here last. */
+  /** The current or most recent process of this machine. */
   proc: NodeProcess | undefined
 }
 
 export interface Awaited {
   readonly what: string
   readonly since: number
-  /** It must settle within so many ms. */
+  /** Time within which the promise must settle, in ms. */
   readonly within: number
 }
 
 export type NodeProcessState = 'running' | 'paused' | 'crashed' | 'leaving' | 'left'
 
-/** One process: from a start to a crash or a goodbye. */
+/** One simulated process, from its start until it crashes or leaves. */
 export class NodeProcess {
   readonly machine: NodeMachine
   readonly network: Network
-  /** Which process of its machine, from 1. */
+  /** Sequence number of this process on its machine, starting at 1. */
   readonly number: number
   readonly bornAt: number
   state: NodeProcessState = 'running'
   endedAt: number | undefined
-  /** When it last began to run: nothing of it went on while it was paused. */
+  /** When the process last started or resumed. */
   runsSince: number
   readonly producers = new Set<ProducerRun>()
   readonly consumers = new Set<ConsumerRun>()
-  /** Peers that were inserted by hand and not taken out. */
+  /** The peers that were inserted into the catalog manually, and not removed since. */
   readonly inserted = new Set<PeerId>()
-  /** Promises of the library that this process waits for. */
+  /** The library promises that this process is waiting for. */
   readonly awaited = new Map<Promise<unknown>, Awaited>()
 
   constructor(machine: NodeMachine, network: Network, number: number, bornAt: number) {
@@ -53,7 +53,7 @@ export class NodeProcess {
     return this.network.local.id
   }
 
-  /** Its own idea of time. */
+  /** The process's own clock, which may be skewed. */
   get clock(): Clock {
     return this.network.discovery.endpoint.clock
   }
@@ -66,7 +66,7 @@ export class NodeProcess {
     return this.number === 1 ? this.machine.plan.label : `${this.machine.plan.label}.${this.number}`
   }
 
-  /** Waits for a promise of the library, on the record. */
+  /** Awaits a library promise, and registers it so that an invariant can detect a hang. */
   async expect<T>(promise: Promise<T>, what: string, now: number, within: number = Number.POSITIVE_INFINITY): Promise<T> {
     this.awaited.set(promise, { what, since: now, within })
     try {
@@ -81,22 +81,22 @@ export class NodeProcess {
   }
 }
 
-/** One datum given to a producer. */
+/** The record of one item passed to a producer. */
 export interface SendRecord {
   readonly item: StreamItem
-  /** By `send`, not by `trySend`. */
+  /** Whether the item was passed to `send` rather than `trySend`. */
   readonly waits: boolean
-  /** The producer called itself online when it was sent. */
+  /** Whether the producer reported being online at the time. */
   readonly wasOnline: boolean
-  /** `refused`: the producer said that it did not take it. */
+  /** Whether the producer has accepted (`taken`) or refused the item. */
   state: 'pending' | 'taken' | 'refused'
-  /** It was handed back as matching nobody. */
+  /** Whether the producer reported that the item matched no consumer. */
   undelivered: boolean
-  /** Consumer channels that were connected when it was sent: they must get it. */
+  /** The consumer channels that were connected when the item was sent, and must therefore receive it. */
   readonly owedTo: readonly ConsumerChannel[]
 }
 
-/** One opening of one producer. */
+/** The record of one producer, from opening to closing. */
 export interface ProducerRun {
   readonly id: number
   readonly proc: NodeProcess
@@ -105,20 +105,20 @@ export interface ProducerRun {
   readonly openedAt: number
   readonly sendings: SendRecord[]
   readonly channels: Map<ChannelInfo, ProducerChannel>
-  /** Promises of `send` that have not settled. */
+  /** Number of `send` calls that have not settled. */
   unsettled: number
   closingAt: number | undefined
   closedAt: number | undefined
 }
 
-/** One opening of one consumer. */
+/** The record of one consumer, from opening to closing. */
 export interface ConsumerRun {
   readonly id: number
   readonly proc: NodeProcess
   readonly plan: ConsumerPlan
   readonly consumer: Consumer<StreamItem>
   readonly openedAt: number
-  /** Arrived and not yet taken by the application. */
+  /** The items that have arrived, but that the application has not received yet. */
   readonly waiting: StreamItem[]
   readonly channels: Map<ChannelInfo, ConsumerChannel>
   taken: number
@@ -128,7 +128,7 @@ export interface ConsumerRun {
 
 interface ChannelRecord {
   readonly info: ChannelInfo
-  /** Virtual ms. */
+  /** When the channel connected, in virtual ms. */
   readonly connectedAt: number
   ended: { readonly at: number; readonly reason: CloseReason } | undefined
 }
@@ -139,15 +139,15 @@ export interface ProducerChannel extends ChannelRecord {
 
 export interface ConsumerChannel extends ChannelRecord {
   readonly run: ConsumerRun
-  /** Whose items came through it: known from the first on. */
+  /** The producer whose items arrive on this channel, known from the first item on. */
   from: ProducerRun | undefined
-  /** The newest that came. */
+  /** The highest `seq` that has arrived. */
   last: number | undefined
   arrived: number
-  /** What should have come through and did not, by what others know. */
+  /** Number of items that should have arrived but did not, according to the simulator's records. */
   missed: number
-  /** Its `dropped` when the first item came, and `missed` then. */
+  /** The channel's `dropped` statistic and `missed` count when its first item arrived. */
   first: { readonly dropped: number; readonly missed: number } | undefined
-  /** Sent while it was connected, taken, and not here yet; by `seq`. */
+  /** The accepted items that were sent while the channel was connected and have not arrived yet, by `seq`. */
   readonly owed: Map<number, SendRecord>
 }

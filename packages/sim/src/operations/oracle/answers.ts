@@ -16,7 +16,7 @@ interface Outcome {
 export class CallResults {
   readonly #reporter: RunReporter
   readonly #name: string
-  /** The answered calls of each lineage, in the order in which they were made. */
+  /** The completed calls of each lineage, in the order in which they were made. */
   readonly #answered = new Map<string, (Outcome & { readonly number: number })[]>()
   /** Versions that only a call has returned so far, and those that only `changes()` has reported. */
   readonly #returned = new Map<string, Outcome>()
@@ -27,7 +27,7 @@ export class CallResults {
     this.#name = name
   }
 
-  /** `number` grows with each call of the replica. */
+  /** Records the outcome of a call. `number` is its position among this replica's calls. */
   returned(number: number, outcome: Outcome): void {
     const calls = ensure(this.#answered, outcome.version.lineage, () => [])
     const at = calls.findLastIndex((call) => call.number < number) + 1

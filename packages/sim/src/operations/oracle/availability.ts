@@ -5,10 +5,16 @@ import { ensure } from './ensure.ts'
 
 const GRACEFUL_PAUSE_MS = 1_000
 const KILL_PAUSE_MS = 3_000
-/** Writes of one lineage before and after a write of another, within this time, count as simultaneous. */
+/**
+ * If a lineage accepts writes both before and after another lineage does, within this time, the two count as
+ * simultaneous.
+ */
 const SIMULTANEOUS_MS = 2_000
 
-/** What an operation may cause until the system has settled: writes may wait; a lineage may also begin; lineages may also take turns. */
+/**
+ * The disruption that an operation may cause until the system has settled. Each level includes the previous one: writes
+ * may wait (`pause`), a new lineage may start (`lineage`), or several lineages may accept writes (`fork`).
+ */
 export type AllowedDisruption = 'pause' | 'lineage' | 'fork'
 const RANKS = { none: 0, pause: 1, lineage: 2, fork: 3 } as const
 
@@ -46,14 +52,14 @@ export class Availability {
     this.#reporter.log(`  (a ${allowance} is allowed: ${reason})`)
   }
 
-  /** All replicas are online in one lineage, which has just taken a write. */
+  /** Records that all replicas are online in one lineage, which has just accepted a write. */
   settled(): void {
     if (this.isCalm) return
     this.#allowed = 'none'
     this.#settledAt = this.#reporter.now
   }
 
-  /** A lineage has taken a write, or a replica has entered it as the child of another. */
+  /** Records a lineage that has accepted a write, or that a replica has entered as the child of another. */
   sawLineage(collection: string, lineage: string): void {
     const known = ensure(this.#lineages, collection, () => new Set())
     if (known.has(lineage)) return
@@ -83,7 +89,7 @@ export class Availability {
     turn.lastEndedAt = call.endedAt
     turn.lastCalledAt = Math.max(turn.lastCalledAt, call.at)
     const [before, other] = [turns.at(-3), turns.at(-2)]
-    // An answer may be late, so only calls that began after the other lineage's answer prove an order.
+    // A result may arrive late, so only calls that began after the other lineage's result prove an order.
     if (before?.lineage !== lineage || other === undefined) return
     if (other.lastCalledAt <= before.firstEndedAt || call.at <= other.firstEndedAt) return
     const pair = `${collection}: the lineages ${[lineage, other.lineage]

@@ -59,8 +59,9 @@ export class CallLog {
   }
 
   /**
-   * Returns how many of these entries remain unexplained by calls that no replica has reported. A closing process has no `changes()`, so a
-   * call that began before `blindUntil` may have run there alone and reached the others in a snapshot.
+   * Returns how many of the `missing` entries cannot be explained by calls that no replica has reported. A closing
+   * process has no `changes()`, so a call that began before `blindUntil` may have run only there and reached the other
+   * replicas in a snapshot.
    */
   unexplained(missing: readonly { readonly key: number; readonly at: number }[], blindUntil: number, isBounded: boolean): number {
     let rest = [...missing]
@@ -79,7 +80,10 @@ export class CallLog {
     return Math.max(0, rest.length - removalsOfAny)
   }
 
-  /** Checks that each execution is the one that a caller was told of, or has an excuse. */
+  /**
+   * Checks that each execution was reported to its caller, or belongs to a call that may legitimately have run
+   * unreported.
+   */
   checkRuns(): void {
     for (const [text, { calls, runs }] of this.#alike) {
       const told = new Set(calls.map(({ version }) => version?.index))

@@ -17,10 +17,10 @@ export interface Content {
   apply(method: string, args: readonly unknown[]): WriteEffect
 }
 
-/** The number of a value, which may be padded to a large text. */
+/** Returns the number that identifies a value. A large value is that number as a string with padding. */
 export const valueNumberOf = (value: unknown): number => (typeof value === 'number' ? value : Number.parseInt(value as string, 10))
 
-/** Reads what a handle's `snapshot()` returned. */
+/** Creates a `Content` from the result of a handle's `snapshot()`. */
 export function snapshotContentOf(kind: OperationsKind, capacity: number | undefined, snapshot: unknown): Content {
   if (kind === 'vec') return new List(Array.from(snapshot as Iterable<unknown>, valueNumberOf))
   const table = new Table(kind, kind === 'queue' ? capacity : undefined)
@@ -72,7 +72,10 @@ class List implements Content {
   }
 }
 
-/** Every kind but Vec. A Set's key is its element; a Cell and a Once have the single key 0. */
+/**
+ * The content of every kind of collection except Vec. A Set's key is its element; a Cell and a Once have the single key
+ * 0.
+ */
 class Table implements Content {
   readonly #kind: OperationsKind
   readonly #capacity: number

@@ -10,7 +10,7 @@ import { ensure } from './ensure.ts'
 /** `v` says that the value v was stored; `-v` says that it was removed, overwritten or displaced. */
 type Fact = number
 
-/** The memory of one process, or one disk, for one collection. */
+/** One copy of a collection's data: in the memory of a process, or on a disk. */
 export class DataCopy {
   /** The causal history of all states that this copy has had, as far as it was observed, with the virtual ms at which each fact arrived. */
   readonly facts = new Map<Fact, number>()
@@ -18,29 +18,30 @@ export class DataCopy {
 }
 
 interface Value {
-  /** More than one only if a Set's element is inserted again. */
+  /** The calls that wrote this value. There are several only if a Set's element is inserted again. */
   readonly calls: RecordedCall[]
   key: number | undefined
-  /** When any replica last removed it, or reported it as displaced. */
+  /** When any replica last removed the value, or reported it as displaced. */
   droppedAt: number | undefined
   wasShown: boolean
-  /** It was swapped, or its priority was updated. */
+  /** Whether the value was swapped, or its priority was updated. */
   wasTouched: boolean
-  /** Values of the same key that it replaced in some lineage. */
+  /** The values of the same key that this one replaced in some lineage. */
   readonly successorOf: Set<number>
 }
 
-/** A disk may lack what its process applied this recently before a kill. */
+/** After a kill, a disk may lack the writes that its process applied within this many ms. */
 const UNSYNCED_MS = 100
 
 /**
- * Checks the values of one collection by their causal history. It sees calls, changes and states, and no stamps. A replica that is online
- * has merged all that it ever had, so at that moment its copy and its lineage share their facts.
+ * Checks the values of one collection against their causal history. It sees only calls, changes and states, never the
+ * internal stamps. An online replica has merged everything that it ever held, so at that moment its copy and its
+ * lineage have the same facts.
  */
 export class Oracle {
   readonly kind: OperationsKind
   readonly calls: CallLog
-  /** Until when some process applied writes without reporting them, in virtual ms. */
+  /** Virtual time until which some process may have applied writes without reporting them. */
   blindUntil = -1
   readonly #reporter: RunReporter
   readonly #isBounded: boolean
@@ -49,7 +50,7 @@ export class Oracle {
   readonly #copies: DataCopy[] = []
   /** For each lineage, an index from which its state includes each fact. */
   readonly #lineages = new Map<string, Map<Fact, number>>()
-  /** Facts that some copy has had, and those of them that went with their last copy. */
+  /** All facts that any copy has had. `#forfeited` holds those that were lost with their last copy. */
   readonly #facts = new Set<Fact>()
   readonly #forfeited = new Set<Fact>()
   readonly #excused = new Set<Fact>()
@@ -77,7 +78,10 @@ export class Oracle {
     for (const value of call.values) this.#learn(copy, value)
   }
 
-  /** A replica has applied a write. `isCurrent`: it is online, and its facts are those of its lineage. */
+  /**
+   * Records that a replica has applied a write. `isCurrent` is true if the replica is online, so that its facts are
+   * those of its lineage.
+   */
   applied(copy: DataCopy, write: Pick<DrawnWrite, 'method' | 'args'>, version: Version, effect: WriteEffect, isCurrent: boolean): void {
     const { added, removed, touched } = effect
     if (this.calls.ran(write, version, removed)) {
@@ -92,7 +96,7 @@ export class Oracle {
     }
   }
 
-  /** A replica shows another state: a snapshot, or the result of a merge. */
+  /** Records that a replica's state was replaced by a snapshot or by the result of a merge. */
   replaced(copy: DataCopy, version: Version, content: Content, displaced: readonly (readonly [loser: number, kept?: number])[]): void {
     for (const [loser, kept] of displaced) {
       if (!this.#facts.has(-loser)) this.#reporter.count('displaced values')
@@ -117,12 +121,14 @@ export class Oracle {
     this.#check(new Set(copy.facts.keys()), content, `${name} at ${versionText(version)}`)
   }
 
-  /** The process of a disk was killed. */
+  /** Drops the most recent facts from a disk's copy, because its process was killed. */
   dropUnsynced(copy: DataCopy): void {
     for (const [fact, at] of copy.facts) if (at > this.#reporter.now - UNSYNCED_MS) copy.facts.delete(fact)
   }
 
-  /** A copy has ended without a majority or a handover to rely on: whatever no other copy has may be gone. */
+  /**
+   * Excuses the loss of all facts that no surviving copy has. Called when a copy ends without a majority or a handover.
+   */
   forfeitOrphans(): void {
     const alive = this.#copies.filter(({ isAlive }) => isAlive)
     for (const fact of this.#facts) if (!alive.some(({ facts }) => facts.has(fact))) this.#forfeited.add(fact)
@@ -132,7 +138,7 @@ export class Oracle {
   /** Checks the state on which all replicas have converged against all that has happened anywhere. */
   checkEnd(content: Content): void {
     const present = new Set(content.entries().map(([, value]) => value))
-    // The removal of a value is certain to have reached a surviving copy only if it was committed, which a copy that is alive shows.
+    // A removal is certain to have survived only if it was committed, which is proven by a surviving copy that has it.
     const alive = this.#copies.filter(({ isAlive }) => isAlive)
     const owed = [...this.#facts].filter((fact) => !this.#forfeited.has(fact) || alive.some(({ facts }) => facts.has(fact)))
     this.#check(new Set(owed), content, 'the final state')
