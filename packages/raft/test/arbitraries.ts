@@ -33,7 +33,7 @@ const commands = fc.record(
   },
   { requiredKeys: ['kind', 'session', 'number', 'lowWater', 'payloads'] },
 )
-/** What entries say. */
+/** Generates the content of log entries. */
 export const data: fc.Arbitrary<EntryData> = fc.oneof<fc.Arbitrary<EntryData>[]>(
   commands,
   fc.record(
@@ -121,7 +121,7 @@ const content = fc.oneof(
   fc.record({ type: fc.constant('meet' as const), other: ids, facts }),
 ) as fc.Arbitrary<MessageBody>
 const envelope = { lineage: ids, term: counts, incarnation: lives }
-/** Messages of all types but `fetched`. */
+/** Generates messages of every type except `fetched`. */
 export const messages: fc.Arbitrary<Message> = fc.oneof(
   fc.record({ ...envelope, lineage: maybe(ids) }).chain((e) => content.map((c): Message => ({ ...e, ...c }))),
   fc
@@ -132,7 +132,7 @@ export const messages: fc.Arbitrary<Message> = fc.oneof(
     }),
 )
 
-/** Without the bytes that entries keep of themselves. */
+/** Returns a value without the `encoded` bytes that entries cache. */
 export const bare = (value: unknown): unknown =>
   Array.isArray(value)
     ? value.map(bare)

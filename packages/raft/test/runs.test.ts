@@ -16,7 +16,7 @@ import { released } from './releases/mixed.ts'
 const envelope = { lineage: uniqueId('runs'), term: 9, incarnation: '0123456789abcdef' }
 const rarely = fc.nat(11).map((n) => (n === 0 ? 1 : 0))
 
-/** Entries of which most continue the one before. Each field that ends a run changes now and then. */
+/** Generates logs in which most entries continue the previous one. Each field that ends a run changes occasionally. */
 const logs: fc.Arbitrary<Entry[]> = fc
   .array(fc.tuple(fc.uint8Array({ maxLength: 11 }), rarely, rarely, rarely, rarely, rarely), { minLength: 1, maxLength: 40, size: 'max' })
   .map((steps) => {

@@ -52,13 +52,13 @@ describe('the largest that a member may propose', () => {
     }
   })
 
-  it('is as much as a leader takes: more might not fit into what it sends', () => {
+  it('is the most that a leader accepts, since more might not fit into an append', () => {
     const frame = encodeMessage(forwarded(new Uint8Array(MAX_COMMAND_BYTES + 1)))
     expect(frame.length).toBeLessThan(MAX_BULK_BYTES)
     expect(() => decodeMessage(frame)).toThrow(expect.objectContaining({ code: 'ERR_PROTOCOL' }))
   })
 
-  it('is so many commands', () => {
+  it('has a limited number of commands', () => {
     const batch = (count: number): EntryData => {
       const payloads = new Array<Uint8Array>(count).fill(new Uint8Array())
       return { kind: 'commands', session, number: 1, lowWater: 1, payloads }
@@ -145,7 +145,7 @@ it.each(['session-open', 'session-expire'] as const)('%s names a session that a 
   expect(() => decodeEntryData(named('é'.repeat(33)))).toThrow(expect.objectContaining({ code: 'ERR_PROTOCOL' }))
 })
 
-describe('what a later version may say', () => {
+describe('input from a later version', () => {
   const extras = fc.dictionary(
     fc.string({ maxLength: 8 }).map((name) => `later ${name}`),
     fc.oneof(fc.nat(), fc.string(), fc.constant([{ a: null }])),
@@ -155,7 +155,7 @@ describe('what a later version may say', () => {
     },
   )
 
-  /** The same with more fields in each map. */
+  /** Returns a value with extra fields added to each of its maps. */
   function extended(value: CanonicalValue, extra: Record<string, CanonicalValue>): CanonicalValue {
     if (Array.isArray(value)) return value.map((item) => extended(item as CanonicalValue, extra))
     if (typeof value !== 'object' || value === null || value instanceof Uint8Array) return value
@@ -195,7 +195,7 @@ describe('what a later version may say', () => {
     )
   })
 
-  it('another message is told from a malformed one', () => {
+  it('an unknown message is distinguished from a malformed one', () => {
     const message = { type: 'departure', lineage: undefined, term: 1, incarnation: '0123456789abcdef', isLeaving: true } as const
     expect(readMessage(encodeMessage(message))).toEqual(message)
     expect(readMessage(encodeMessage({ ...message, type: 'later' } as unknown as Message))).toBeUndefined()

@@ -6,47 +6,47 @@ import { type MachineState, textsOf } from './disk.ts'
 import { type Input, Member, type Remains } from './member.ts'
 import type { MemberSetup } from './setup.ts'
 
-/** Cores that are kept for the states they are in; a core of another state is made again by playing its inputs. */
+/** Maximum number of cached cores. A core for any other state is rebuilt by replaying its inputs. */
 const MAX_LIVE = 20_000
 
-/** What the world may know of a member's state. */
+/** The part of a member's state that the world can inspect. */
 export interface View {
   readonly isUp: boolean
   readonly incarnation: string
-  /** Of the messages that it knows. */
+  /** The protocol version that the member speaks. */
   readonly version: number
   readonly peers: readonly string[]
   readonly lineage: string | undefined
-  /** Histories that this one continues. */
+  /** The ancestors of the member's lineage. */
   readonly ancestors: readonly string[]
-  /** The history to which the log says that this one yields. */
+  /** The lineage to which the log yields, if it has a `yield` entry. */
   readonly yieldsTo: string | undefined
   readonly role: Role
   readonly term: number
   readonly leader: string | undefined
   readonly commit: number
-  /** From `base` on: term and running hash of each entry. */
+  /** The index from which the term and running hash of each entry are listed. */
   readonly base: number
   readonly terms: readonly number[]
   readonly hashes: readonly number[]
   readonly applied: readonly string[]
   /** Every command that this member or its store still has in any form. */
   readonly held: ReadonlySet<string>
-  /** The state that it asks for, and of which history a peer must be to have it. */
+  /** The snapshot that the member is fetching, and the lineage that a peer must be in to serve it. */
   readonly wanted: { readonly name: string; readonly lineage: string | undefined } | undefined
   readonly toldOf: Member['toldOf']
-  /** Names of the states that it can serve. */
+  /** Names of the snapshots that the member can serve. */
   readonly serves: readonly string[]
   readonly isWaiting: boolean
 }
 
-/** An input with the number that stands for it. */
+/** An input together with its unique number. */
 export interface Known {
   readonly number: number
   readonly input: Input
 }
 
-/** A message or a change of a bond on its way: to which place, and which input it is there. */
+/** A message or bond change in flight: its destination, and the input that it becomes there. */
 export interface Output {
   readonly to: number
   readonly input: Known
@@ -55,7 +55,7 @@ export interface Output {
 export interface Step {
   readonly next: Local
   readonly outputs: readonly Output[]
-  /** The rule that this step breaks. */
+  /** The invariant that this step violates, if any. */
   readonly violation: string | undefined
 }
 
@@ -65,9 +65,9 @@ export class Local {
   readonly place: number
   readonly view: View
   readonly steps = new Map<number, Step>()
-  /** How it was first reached. */
+  /** The previous state and input through which this state was first reached. */
   readonly from: { readonly local: Local; readonly input: Input } | undefined
-  /** Of a member that does not run: all that there is of it. */
+  /** Everything that remains of a member that is not running. */
   readonly remains: Remains | undefined
   member: Member | undefined
 
@@ -81,8 +81,8 @@ export class Local {
 }
 
 /**
- * The members of a world as automata whose steps are remembered: members do not share anything, so a step of one is the same whatever the
- * others do meanwhile. Only a step that was never taken runs a core.
+ * Models the members of a world as automata with memoised steps. Members share no state, so a step has the same result
+ * whatever the others do. Only a step that has never been taken runs a core.
  */
 export class Automata {
   readonly setups: readonly MemberSetup[]
@@ -91,9 +91,9 @@ export class Automata {
   readonly #inputs = new Map<string, Known>()
   readonly #live: Local[] = []
   #nextLive = 0
-  /** States of machines by what made them. */
+  /** The states of the state machines, keyed by the log that produced them. */
   readonly states = new Map<string, MachineState>()
-  /** Steps that ran a core, and those that ran it only to get to a state again. */
+  /** Number of steps that ran a core, and of those that only replayed inputs to rebuild a state. */
   readonly counts = { steps: 0, replayed: 0 }
 
   constructor(setups: readonly MemberSetup[]) {
@@ -145,7 +145,7 @@ export class Automata {
     return { next: this.#intern(local.place, member, { local, input }), outputs, violation }
   }
 
-  /** A member in this state, which the caller may change. */
+  /** Returns a member in this state, which the caller may change. */
   #awaken(local: Local): Member {
     const { member } = local
     if (member !== undefined) {
@@ -180,7 +180,7 @@ export class Automata {
   }
 }
 
-/** Names the state at a snapshot: the log's running hash stands for all that made it. */
+/** Returns a name for the state in a snapshot. The log's running hash identifies the entries that produced it. */
 export function nameOf({ index, hash }: SnapshotMeta): string {
   return `${index}/${hash}`
 }

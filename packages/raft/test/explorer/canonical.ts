@@ -6,14 +6,14 @@ import type { State } from '../../src/logic/state.ts'
 import type { Member } from './member.ts'
 import { TICK } from './setup.ts'
 
-/** Moments further away than this count as equally far: no timeout that begins there is longer, in ticks. */
+/** Times more than this many ticks away count as equally distant, because no timeout is longer. */
 const FAR = 12
 const FARTHER: Readonly<Record<string, number>> = { since: 20, at: 20, leaderlessSince: 34, bridgedAt: 130 }
 
-/** The core names moments so. */
+/** Matches the names of the core's fields that hold a point in time. */
 const IS_MOMENT = /(^a|A)t$|(^s|S)ince$|^until$|^closing$/
 
-/** Fields that decide nothing, or are covered by others. */
+/** Fields that do not affect behaviour, or are covered by other fields. */
 const SKIPPED = new Set([
   'options',
   'prng',
@@ -28,13 +28,14 @@ const SKIPPED = new Set([
   'halted',
 ])
 
-/** Objects that are never changed in place, with their text. */
+/** Caches the text of immutable objects. */
 const known = new WeakMap<object, string>()
 const FROZEN = new Set(['introduction', 'lineage', 'snapshot', 'configuration', 'installing', 'id'])
 
 /**
- * A text that two members share exactly if they behave alike from now on. Moments are relative, writes are numbered from the last one.
- * Two private fields of `Progress` (when a probe was sent, and how patient it is) are not visible, so a found trace is played again.
+ * Returns a text that two members share exactly if they behave the same from now on. Times are relative, and writes are
+ * numbered from the latest. Two private fields of `Progress` (the time and backoff of a probe) are not visible, so a
+ * trace that is found is replayed to confirm it.
  */
 export function textOfMember(member: Member): string {
   const {
@@ -71,7 +72,7 @@ export function textOfMember(member: Member): string {
   ].join('|') // prettier-ignore
 }
 
-/** With a store that is up to date, all but these follows from the core. */
+/** Returns the facts about a store that do not follow from the core's state. */
 function storeText({ disk, core }: Member): string {
   if (disk === undefined || core === undefined) return ''
   const { hardState, first, entries } = disk
@@ -97,7 +98,7 @@ function textOf(name: string, value: unknown, now: number): string {
   if (value instanceof EffectCollector) return ''
   if (value instanceof Map) {
     const parts = [...value].map(([key, each]) => `${key}=${textOf('', each, now)}`)
-    // The order of peers decides who is asked first; that of other tables nothing.
+    // The order of peers decides which is asked first. The order of other maps does not matter.
     return `{${(name === 'peers' ? parts : parts.sort()).join(',')}}`
   }
   if (value instanceof Set) return `{${[...value].map(String).sort().join(',')}}`
@@ -126,7 +127,10 @@ export function frozen(value: object): string {
   return text
 }
 
-/** 53 bits of a text: two running 32-bit hashes. Of a million texts two collide with a chance of 1 in 20 000. */
+/**
+ * Returns a 53-bit hash of a text, made of two 32-bit hashes. Among a million texts, the chance of a collision is 1 in
+ * 20 000.
+ */
 export function hashOf(text: string): number {
   let a = 0x811c9dc5
   let b = 0x9e3779b9

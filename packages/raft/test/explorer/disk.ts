@@ -3,7 +3,7 @@ import { type CommandsData, entriesOf, type Entry } from '../../src/logic/entry.
 import type { SnapshotMeta } from '../../src/logic/snapshot-meta.ts'
 import type { LineageId } from '../../src/logic/types.ts'
 
-/** Applied commands, each once: `keys` name them by session and number. */
+/** The commands that a state machine has applied. `keys` identifies them by session and number. */
 export interface MachineState {
   readonly texts: readonly string[]
   readonly keys: readonly string[]
@@ -21,10 +21,12 @@ export interface Disk {
   readonly hardState: HardState
   readonly incarnation: string
   readonly snapshot: StoredSnapshot | undefined
-  /** Also what the core has pruned: it may have to be handed over. */
+  /**
+   * The first index in the store. It includes entries that the core has pruned, since they may have to be resubmitted.
+   */
   readonly first: number
   readonly entries: readonly Entry[]
-  /** Histories that this store held before, until all their commands have been handed over. */
+  /** Ended lineages that the store keeps until all their commands have been resubmitted. */
   readonly ended: readonly EndedHistory[]
 }
 
@@ -41,7 +43,7 @@ export function emptyDisk(incarnation: string): Disk {
   return { hardState: BLANK, incarnation, snapshot: undefined, first: 1, entries: [], ended: [] }
 }
 
-/** What a core begins with. */
+/** Returns the state from which a core restarts. */
 export function restoredFrom({ hardState, snapshot, first, entries }: Disk): RestoredState {
   const index = snapshot?.meta.index ?? 0
   return { hardState, snapshot: snapshot?.meta, entries: entries.slice(Math.max(0, index + 1 - first)) }
@@ -53,7 +55,7 @@ export function written(disk: Disk, { truncateFrom, entries, hardState }: Persis
   return { ...disk, entries: kept, hardState: hardState ?? disk.hardState }
 }
 
-/** With a fetched snapshot, and of the log what follows it, if that belongs to it. */
+/** Returns the store after installing a snapshot. Later entries are kept if they follow on from it. */
 export function installed(disk: Disk, snapshot: StoredSnapshot): Disk {
   const { index, term } = snapshot.meta
   const keepsTail = disk.entries[index - disk.first]?.term === term

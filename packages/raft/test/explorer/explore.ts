@@ -5,17 +5,17 @@ import { shortOf } from './story.ts'
 import { Broken, Physics, textOf } from './world.ts'
 import type { Action, World } from './world.ts'
 
-/** Ticks after the last fault within which everything must be at rest. */
+/** Number of ticks after the last fault within which the world must become stable. */
 const PATIENCE = 400
-/** Messages that may follow from each other without any time. */
+/** Maximum number of messages that may trigger each other without a tick. */
 const MAX_MESSAGES = 2_000
-/** Branches that wait; of more, some are dropped at random. */
+/** Maximum number of unexplored branches. Beyond it, some are dropped at random. */
 const MAX_WAITING = 300_000
 
 export interface Scene {
   readonly name: string
   readonly members: readonly MemberSetup[]
-  /** What happens before the exploration, each followed by so many ticks in which nothing is disturbed; without a number by nothing at all. */
+  /** The actions before the exploration, each optionally followed by a number of undisturbed ticks. */
   readonly before: readonly (readonly [Action, number?])[]
   readonly faults: readonly (Action['type'] | 'gone')[]
   /** Commands that may be proposed on a path, besides those of `before`. */
@@ -23,7 +23,7 @@ export interface Scene {
 }
 
 export interface Limits {
-  /** Faults and changes of order on one path. */
+  /** Maximum number of faults and reorderings on one path. */
   readonly faults: number
   readonly states: number
   readonly seed: string
@@ -33,7 +33,7 @@ export interface Limits {
 
 export interface Finding {
   readonly problem: string
-  /** From the very beginning. */
+  /** All actions from the start of the scene. */
   readonly trace: readonly Action[]
 }
 
@@ -43,7 +43,7 @@ export interface Result {
   readonly locals: number
   readonly steps: number
   readonly replayed: number
-  /** Every path with so many faults was taken. */
+  /** All paths with up to this many faults were explored. */
   readonly complete: number
   readonly finding: Finding | undefined
 }
@@ -51,14 +51,14 @@ export interface Result {
 interface Branch {
   readonly world: World
   readonly parent: Branch | undefined
-  /** What happened since the parent's world. */
+  /** Number of steps since the parent branch's world. */
   readonly steps: number
   readonly action: Action | undefined
 }
 
 /**
- * Plays a scene with ever more faults. What happens without another fault is one line, which ends at rest or in a state that another line
- * has passed; from each state of it branch off the faults that may come there.
+ * Explores a scene with an increasing number of faults. Without further faults, a path continues until the world is
+ * stable or reaches a known state. At each state on it, a branch starts for every fault that is possible there.
  */
 export class Explorer {
   readonly physics: Physics
@@ -108,7 +108,7 @@ export class Explorer {
     return world
   }
 
-  /** Everything before the exploration, undisturbed steps included. */
+  /** Returns all actions before the exploration, including the undisturbed steps. */
   #prelude(): Action[] {
     const { physics } = this
     const actions: Action[] = []
@@ -188,7 +188,10 @@ export class Explorer {
     if (at < MAX_WAITING) this.#waiting[at] = branch
   }
 
-  /** What may disturb this state. Faults of a member come only right after something has happened to it: earlier they were tried before that. */
+  /**
+   * Returns the faults that are possible in this state. A member's faults are tried only right after something has
+   * happened to it, since otherwise an earlier state has covered them.
+   */
   #faults(world: World, touched: number): Action[] {
     const { size, automata } = this.physics
     const { faults, commands } = this.#scene
@@ -260,7 +263,7 @@ export class Explorer {
   }
 }
 
-/** Bits of the members to which, or to whose messages, something has happened. */
+/** Returns a bit set of the members that an action has affected, directly or through their messages. */
 function touchedBy(before: World, after: World, action: Action): number {
   if (action.type === 'tick') return -1
   let bits = 0
@@ -271,7 +274,7 @@ function touchedBy(before: World, after: World, action: Action): number {
   return bits
 }
 
-/** What is wrong with a world at rest. */
+/** Describes what is wrong with a stable world, if anything. */
 function problemOf(physics: Physics, world: World): string | undefined {
   const views = world.locals.map(({ view }) => view)
   const up = views.filter(({ isUp }) => isUp)

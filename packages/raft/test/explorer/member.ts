@@ -24,12 +24,12 @@ import {
 } from './disk.ts'
 import { type MemberSetup, optionsOf, TICK } from './setup.ts'
 
-/** Ticks between two tries of a call. */
+/** Number of ticks between two attempts of a call. */
 const RETRY = 2
 
 type Successor = Extract<Effect, { type: 'need-successor' }>
 
-/** What a member that does not run leaves behind. */
+/** The state that outlasts a member's process. */
 export interface Remains {
   readonly disk: Disk | undefined
   /** Processes started so far. */
@@ -38,16 +38,16 @@ export interface Remains {
   readonly births: number
 }
 
-/** Everything that can happen to a member. */
+/** An input to a member. */
 export type Input =
   | { readonly type: 'start' | 'crash' | 'wipe' | 'stall' | 'flush' | 'leave' }
-  /** `heard`: peers whose bond was alive just now. */
+  /** `heard` lists the peers whose bond was active just now. */
   | { readonly type: 'tick'; readonly heard: readonly string[] }
   | { readonly type: 'message'; readonly from: string; readonly message: Message }
   | { readonly type: 'up'; readonly member: MemberId; readonly version: number }
   | { readonly type: 'down'; readonly peer: string }
   | { readonly type: 'propose'; readonly text: string }
-  /** The state that `wanted` or `successor` names has arrived, or cannot be had. */
+  /** The snapshot in `wanted` or `successor` has arrived, or could not be fetched. */
   | { readonly type: 'fetched'; readonly state: MachineState | undefined }
 
 export interface Sent {
@@ -55,11 +55,13 @@ export interface Sent {
   readonly message: Message
 }
 
-/** Added to a number that is a member's own. */
+/** Offsets that make each member's random numbers different. */
 const SPREAD = [0, 0.5, 0.25, 0.75, 0.125, 0.625, 0.375, 0.875]
 const utf8 = new TextEncoder()
 
-/** A core with its store, its machine and its caller, as one automaton: the same inputs give the same state and the same messages. */
+/**
+ * A core with its store, state machine and client, as one automaton: the same inputs give the same state and messages.
+ */
 export class Member {
   readonly setup: MemberSetup
   core: Core | undefined
@@ -68,17 +70,17 @@ export class Member {
   births: number
   incarnation = ''
   machine: MachineState = NOTHING
-  /** Own snapshots and installed ones, by index. */
+  /** The snapshots that the member has taken or installed, by index. */
   readonly snapshots = new Map<number, StoredSnapshot>()
   /** Commands that this member's application waits for. */
   calls: readonly CommandsData[] = []
-  /** Commands of ended histories that have not been seen applied in this one. */
+  /** Commands of ended lineages that the member has not yet seen applied in its current one. */
   handing: readonly CommandsData[] = []
-  /** Commands that the application was told of in an event, or with the state of an ended history. */
+  /** Commands that were reported to the application in an event, or as part of an ended lineage's state. */
   toldOf: { readonly entries: readonly string[]; readonly state: readonly string[] } = { entries: [], state: [] }
   triedAt = 0
   called = 0
-  /** Random ids and numbers drawn; of the numbers, few suffice. */
+  /** Number of random ids drawn so far. `drawn` counts random numbers, of which a few distinct values suffice. */
   drawnIds = 0
   drawn = 0
   wanted: SnapshotMeta | undefined
@@ -87,10 +89,10 @@ export class Member {
   readonly writes: PersistEffect[] = []
   storedWrite = 0
   readonly held: SendEffect[] = []
-  /** What the last input made of it. */
+  /** The messages that the last input produced. */
   sent: Sent[] = []
   readonly #inbox: Event[] = []
-  /** It must come back as another member. */
+  /** Whether the member must restart as a new incarnation. */
   #isLost = false
   #hasLeft = false
 
@@ -105,7 +107,7 @@ export class Member {
     return { disk: this.disk, lives: this.lives, births: this.births }
   }
 
-  /** Messages that follow. Throws an error that names the broken rule. */
+  /** Handles an input and returns the resulting messages. Throws an error that names any violated invariant. */
   handle(input: Input): Sent[] {
     this.sent = []
     switch (input.type) {
@@ -157,7 +159,7 @@ export class Member {
     this.#resume()
   }
 
-  /** A new core: with what the store holds, or as a new member. */
+  /** Starts a new core, from the store's contents or as a new incarnation. */
   #begin(): void {
     const { disk } = this
     if (disk === undefined) this.births++
@@ -176,7 +178,7 @@ export class Member {
     this.#submit({ type: 'tick', elapsed: 0 })
   }
 
-  /** Numbers differ between members that draw as often; ids differ by all that was drawn before. */
+  /** Returns a deterministic generator. Its numbers differ between members, and its ids depend on all earlier draws. */
   #prng(place: number): Prng {
     return {
       uint32: () => place,
@@ -238,7 +240,7 @@ export class Member {
     this.#submit({ type: 'propose', proposals })
   }
 
-  /** Not before all that the history had before this term is applied here. */
+  /** Returns the commands to resubmit, but none until this member has applied all entries of earlier terms. */
   #toHandOver(): readonly CommandsData[] {
     const state = this.core?.state
     return state === undefined || state.log.termAt(state.applied) !== state.term ? [] : this.handing
@@ -261,7 +263,7 @@ export class Member {
     }
   }
 
-  /** All writes that were asked for become durable. */
+  /** Makes all pending writes durable. */
   #store(): void {
     if (this.writes.length > 0) {
       for (const write of this.writes.splice(0)) {
@@ -321,7 +323,7 @@ export class Member {
     }
   }
 
-  /** As another member, with nothing. */
+  /** Restarts the member as a new incarnation without any state. */
   #comeBack(): void {
     this.#isLost = false
     this.disk = undefined
@@ -349,7 +351,7 @@ export class Member {
     if (this.handing.length === 0) this.disk = { ...(this.disk as Disk), ended: [] }
   }
 
-  /** As the driver does it: the member stays in its ended history until the state of the other one is there. */
+  /** Moves the member to another lineage once that lineage's snapshot has arrived, as the driver does. */
   #move({ by, snapshot }: Successor, state: MachineState): void {
     const { log, ended, lineage } = (this.core as Core).state
     if (ended === undefined && !needsRecovery((this.core as Core).state)) return this.#submit({ type: 'successor-failed' })
@@ -374,7 +376,7 @@ export class Member {
     this.#begin()
   }
 
-  /** What a restart has kept this member from handing over. */
+  /** Resumes the resubmissions that a restart interrupted. */
   #resume(): void {
     const { log } = (this.core as Core).state
     const by = { line: log.binding.line, terms: log.termsUpTo(log.lastIndex) }

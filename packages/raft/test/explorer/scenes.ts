@@ -2,10 +2,13 @@ import type { Scene } from './explore.ts'
 import type { MemberSetup } from './setup.ts'
 
 const NAMES = 'abcde'
-/** Snapshots are taken all the time, and replace all but one entry. */
+/** Limits under which snapshots are very frequent, and replace all but one entry. */
 const SHORT = { snapshotEntries: 3, tailEntries: 1 }
 
-/** `D`: with a disk, `m`: in memory, `o`: an observer in memory, `V`: with a disk and version 1; each with a name and a place of its own. */
+/**
+ * Creates one member per letter: `D` is durable, `m` in memory, `o` an observer in memory, and `V` durable with
+ * protocol version 1.
+ */
 function members(kinds: string, limits: MemberSetup['limits'] = {}): MemberSetup[] {
   return kinds.split('').map((kind, place) => ({
     name: NAMES[place] as string,

@@ -21,11 +21,11 @@ const GROUP = uniqueId('the group')
 
 export interface MemberSetup {
   readonly name: string
-  /** Position among the members: the lower, the sooner it stands for election. */
+  /** The member's position. Members with lower positions campaign sooner. */
   readonly place: number
   readonly isDurable: boolean
   readonly isObserver: boolean
-  /** Its first process speaks version 1; those that follow are upgraded. */
+  /** Whether the member's first process speaks protocol version 1. Later processes are upgraded. */
   readonly isOld: boolean
   readonly limits: Partial<Limits>
 }

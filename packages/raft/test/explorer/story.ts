@@ -6,8 +6,8 @@ import { Broken, Physics } from './world.ts'
 import type { Action } from './world.ts'
 
 /**
- * Plays a trace again and tells it: what the adversary does, and what becomes of members. `full`: every message, too. Each line begins with the
- * tick; the last one says how it ended.
+ * Replays a trace and describes it: the adversary's actions and the members' states, and with `full` every message.
+ * Each line begins with the tick, and the last line gives the result.
  */
 export function storyOf(members: readonly MemberSetup[], trace: readonly Action[], full = false): string[] {
   const physics = new Physics(members)
@@ -37,7 +37,7 @@ export function storyOf(members: readonly MemberSetup[], trace: readonly Action[
   return lines
 }
 
-/** The state of a member in a line. */
+/** Returns a member's state as one line. */
 export function shortOf({ isUp, incarnation, lineage, role, term, leader, commit, base, terms, applied }: View): string {
   if (!isUp) return 'down'
   const place = role === 'leader' ? 'leads' : leader === undefined ? role : `follows ${leader} in`

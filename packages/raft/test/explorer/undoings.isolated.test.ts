@@ -6,7 +6,7 @@ afterEach(() => {
   vi.resetModules()
 })
 
-/** What a short exploration finds with the rules that are loaded now. */
+/** Returns the problem that a short exploration finds with the currently loaded rules, if any. */
 async function find(scene: string): Promise<string | undefined> {
   vi.resetModules()
   const { Explorer } = await import('./explore.ts')

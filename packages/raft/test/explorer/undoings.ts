@@ -10,11 +10,11 @@ import type * as Meeting from '../../src/logic/lineage/merge.ts'
 import type * as Election from '../../src/logic/election.ts'
 import type * as ClaimRules from '../../src/logic/lineage/summary.ts'
 
-/** A rule that was in force once, and lost or stranded acknowledged commands: put back in terms of the present ones. */
+/** A former rule that lost or stranded acknowledged commands, reintroduced on top of the current code. */
 export interface Undoing {
   readonly fault: string
   readonly scene: string
-  /** In `src/logic`. */
+  /** Path of the module to patch, relative to `src/logic`. */
   readonly module: string
   /** Exports that replace those of the module. */
   readonly rules: (present: object) => object
@@ -24,13 +24,13 @@ function undoing<M extends object>(fault: string, scene: string, module: string,
   return { fault, scene, module, rules: (present) => rules(present as M) }
 }
 
-/** The member gives up all that it has, and begins anew. */
+/** Makes the member discard its state and restart as a new incarnation. */
 function drop(s: State): void {
   s.halted = 'another history is better'
   s.out.emit({ type: 'breach', reason: s.halted })
 }
 
-/** A member without a majority for an election timeout joins whatever history has a leader. */
+/** A member that has had no majority for an election timeout joins any lineage that has a leader. */
 const joinWhoeverLeads = ({ tickRecovery }: typeof Recovery): Partial<typeof Recovery> => ({
   tickRecovery(s) {
     tickRecovery(s)
@@ -40,14 +40,14 @@ const joinWhoeverLeads = ({ tickRecovery }: typeof Recovery): Partial<typeof Rec
   },
 })
 
-/** An order with a circle: a parent before its child, otherwise more commands first. */
+/** An order that can be cyclic: a parent wins over its child, otherwise the lineage with more commands wins. */
 function wasBetter(a: LineageSummary, b: LineageSummary): boolean {
   if (b.ancestors.at(-1) === a.id) return true
   if (a.ancestors.at(-1) === b.id) return false
   return a.commands === b.commands ? a.id < b.id : a.commands > b.commands
 }
 
-/** Named after programs that showed the fault in whole groups. */
+/** The former bugs, named after the programs that exposed them. */
 export const UNDOINGS: readonly Undoing[] = [
   undoing('client-first-empties-the-server', 'clients start before their server', 'lineage/recovery', joinWhoeverLeads),
   undoing('newcomer-empties-three-disks', 'three servers restart beside a newcomer', 'lineage/recovery', joinWhoeverLeads),
@@ -69,7 +69,7 @@ export const UNDOINGS: readonly Undoing[] = [
         isRecoveryDue(s, turn) && !(s.options.durable && missingVoters(s).some((voter) => !isGoneForGood(s, voter))),
     }),
   ),
-  // The limit was 64 histories.
+  // The limit was 64 lineages.
   undoing('merge-65-never-happens', 'three histories meet', 'lineage/merge', ({ onMerge }: typeof Meeting) => ({
     onMerge: (s, peer, m) => (s.log.binding.took.length > 0 ? undefined : onMerge(s, peer, m)),
   })),
@@ -85,7 +85,7 @@ export const UNDOINGS: readonly Undoing[] = [
       },
     }),
   ),
-  // A history that had yielded went on telling the others what it was.
+  // A lineage that had yielded kept sending its summary to the others.
   undoing('three-histories-lose-to-each-other', 'a parent, its child and a stranger', 'lineage/merge', ({ onMerge }: typeof Meeting) => ({
     onMerge(s, peer, m) {
       if (s.leading === undefined || s.lineage === undefined || m.to !== s.lineage.id || m.stance === 'yields') return onMerge(s, peer, m)

@@ -4,60 +4,68 @@ import { hashOf } from './canonical.ts'
 import type { Input } from './member.ts'
 import type { MemberSetup } from './setup.ts'
 
-/** What the adversary may do, and what happens by itself. Durations are in ticks. */
+/** An action of the adversary, or a step that happens by itself. Durations are in ticks. */
 export type Action =
   /** The next message from one member to another arrives. */
   | { readonly type: 'deliver'; readonly from: number; readonly to: number }
-  /** The next but one arrives before the next. */
+  /** The second message in the queue arrives before the first. */
   | { readonly type: 'overtake'; readonly from: number; readonly to: number }
   /** Time passes for everybody. */
   | { readonly type: 'tick' }
-  /** Nothing from one member reaches the other for a while; it is not lost. */
+  /** Messages from one member to another are delayed, but not lost. */
   | { readonly type: 'hold'; readonly from: number; readonly to: number; readonly ticks: number }
-  /** Members of `group` lose their bonds with `others` (default: all others), and what is on its way. */
+  /** The members of `group` lose their bonds with `others` (default: all others), and all messages in flight. */
   | { readonly type: 'cut'; readonly group: readonly number[]; readonly others?: readonly number[]; readonly ticks: number }
-  /** A process ends without a goodbye, and is started again later (`Infinity`: never). `isLost`: what it has sent does not arrive. */
+  /**
+   * A process is killed, and restarts after `ticks` (`Infinity`: never). With `isLost`, its messages in flight are
+   * lost.
+   */
   | { readonly type: 'crash'; readonly place: number; readonly ticks: number; readonly isWiped: boolean; readonly isLost: boolean }
   | { readonly type: 'leave'; readonly place: number; readonly ticks: number }
-  /** The disk takes its time: nothing becomes durable. */
+  /** A member's disk stalls, so that no write becomes durable. */
   | { readonly type: 'stall'; readonly place: number; readonly ticks: number }
-  /** Time stands still for one member. */
+  /** One member is paused. */
   | { readonly type: 'sleep'; readonly place: number; readonly ticks: number }
   | { readonly type: 'propose'; readonly place: number }
 
-/** One state of everything. Never changed in place. */
+/** An immutable state of all members and the network. */
 export interface World {
   readonly locals: readonly Local[]
-  /** What is on its way from one to another, at `from * n + to`. */
+  /** The messages in flight for each pair of members, at index `from * n + to`. */
   readonly queues: readonly (readonly Known[])[]
-  /** Ticks until something ends: cuts and holds by pair (`from * n + to`), the others by place. */
+  /**
+   * Remaining ticks of each fault. Cuts and holds are indexed by pair (`from * n + to`), the other faults by member.
+   */
   readonly cuts: readonly number[]
   readonly holds: readonly number[]
   readonly downs: readonly number[]
   readonly stalls: readonly number[]
   readonly sleeps: readonly number[]
-  /** Commands by number, as bits: proposed so far, seen applied, and those that nobody can have any more. */
+  /** Bit sets of commands: those proposed so far, those seen applied, and those of which no copy is left. */
   readonly proposed: number
   readonly acknowledged: number
   readonly excused: number
-  /** Commands that an application was told of in an event, which must arrive all the same; and with the state of an ended history only. */
+  /**
+   * Bit sets of commands that were reported to an application: in an event, in which case they must still arrive, or
+   * only as part of an ended lineage's state.
+   */
   readonly owed: number
   readonly told: number
 }
 
-/** Messages that members of version 1 do not know: they end the bond. */
+/** Message types that version 1 does not know. A member of that version ends the bond when it receives one. */
 const SINCE_MERGES = new Set<string>(['merge', 'sighting', 'state-request', 'state-offer'])
 
-/** A rule is broken. */
+/** Thrown when an invariant is violated. */
 export class Broken extends Error {}
 
-/** A copy that is being changed. Of its lists only two are its own. */
+/** A mutable copy of a world. Only `locals` and `queues` are copied; the other arrays are shared. */
 type Draft = { -readonly [K in keyof Omit<World, 'locals' | 'queues'>]: World[K] } & {
   readonly locals: Local[]
   readonly queues: (readonly Known[])[]
 }
 
-/** What can happen to a world, step by step. */
+/** The rules by which a world advances, one action at a time. */
 export class Physics {
   readonly automata: Automata
   readonly size: number
@@ -76,7 +84,7 @@ export class Physics {
     } // prettier-ignore
   }
 
-  /** Nobody runs yet: all start with the first tick. */
+  /** The initial world. All members start with the first tick. */
   get nothing(): World {
     const { size } = this
     const pairs = new Array<number>(size * size).fill(0)
@@ -100,7 +108,10 @@ export class Physics {
     )
   }
 
-  /** What happens if the adversary does nothing: everything arrives, then time passes. */
+  /**
+   * Returns the action that happens if the adversary does nothing: a delivery if a message is in flight, otherwise a
+   * tick.
+   */
   next(world: World): Action {
     const { queues, holds } = world
     for (let pair = 0; pair < queues.length; pair++) {
@@ -110,7 +121,7 @@ export class Physics {
     return { type: 'tick' }
   }
 
-  /** Throws `Broken`. */
+  /** Returns the world after an action. Throws `Broken` if an invariant is violated. */
   act(world: World, action: Action): World {
     const draft: Draft = { ...world, locals: [...world.locals], queues: [...world.queues] }
     switch (action.type) {
@@ -167,7 +178,7 @@ export class Physics {
     const { input } = known
     const sender = this.#name(from)
     if (input.type !== 'up' && !view.peers.includes(sender)) return
-    // The answer is for the process that has asked, unless that has ended since.
+    // Deliver the snapshot only if the process that asked for it is still running.
     if (
       input.type === 'up' &&
       !rest.includes(this.#down[from] as Known) &&
@@ -200,7 +211,7 @@ export class Physics {
     }
   }
 
-  /** A bond is begun by the first of two who can reach each other; the other answers. */
+  /** Starts a bond between two members that can reach each other. The first one opens it, and the other responds. */
   #connect(draft: Draft, a: number, b: number): void {
     const { size } = this
     if (draft.cuts[a * size + b] !== 0) return
@@ -255,7 +266,7 @@ export class Physics {
     draft.queues[pair] = notices ? [...queue, this.#down[from] as Known] : []
   }
 
-  /** One member takes one input. */
+  /** Passes one input to one member. */
   #take(draft: Draft, place: number, input: Known): void {
     const before = draft.locals[place] as Local
     const { next, outputs, violation } = this.automata.step(before, input)
@@ -269,7 +280,7 @@ export class Physics {
         draft.queues[other * this.size + place] = []
         this.#hangUp(draft, place, other, false)
       }
-      // Whoever leaves takes along what only it has in memory.
+      // Commands that only this member held in memory are lost with it.
       if (!next.view.isUp) this.#excuse(draft)
     }
     if (next === before) return
@@ -283,7 +294,7 @@ export class Physics {
     this.#compare(draft, next)
   }
 
-  /** What a history must not yield to, whatever it knew. */
+  /** Checks that a lineage does not yield to one that it must outrank. */
   #judgeYield({ locals }: Draft, place: number, { lineage, yieldsTo, applied }: View): void {
     const preferred = locals.map(({ view }) => view).filter((view) => view.isUp && view.lineage === yieldsTo)
     if (preferred.some((successor) => successor.role === 'leader' && successor.yieldsTo !== undefined))
@@ -294,7 +305,9 @@ export class Physics {
       throw new Broken(`${this.#name(place)} yields, with commands, to an empty history`)
   }
 
-  /** What a member gives up when it comes back as another one somebody must still have, in some form. */
+  /**
+   * Checks that the commands that a member discards when it restarts as a new incarnation still exist on some member.
+   */
   #mourn(draft: Draft, place: number, before: View, after: View): void {
     for (const text of before.held) {
       const isAcknowledged = (draft.acknowledged & (1 << numberOf(text))) !== 0
@@ -307,14 +320,14 @@ export class Physics {
     const pair = from * this.size + to
     const [sender, receiver] = [from, to].map((place) => (draft.locals[place] as Local).view) as [View, View]
     if (message.input.type === 'message' && SINCE_MERGES.has(message.input.message.type)) {
-      if (sender.version < MERGE_VERSION) return // its program has no such messages
+      if (sender.version < MERGE_VERSION) return // the sender's version does not have these messages
       if (receiver.isUp && receiver.version < MERGE_VERSION)
         throw new Broken(`${this.#name(from)} sends ${message.input.message.type} to a member of version 1`)
     }
     if (draft.cuts[pair] === 0 && receiver.isUp) draft.queues[pair] = [...(draft.queues[pair] as readonly Known[]), message]
   }
 
-  /** What nobody has any more in any form cannot come back. */
+  /** Marks the commands of which no member has a copy as legitimately lost. */
   #excuse(draft: Draft): void {
     for (let number = 0; number < draft.proposed; number++) {
       const text = textOf(number)
@@ -335,7 +348,7 @@ export class Physics {
   }
 }
 
-/** What two members of one history must never be. */
+/** Describes how two members of one lineage are inconsistent, if they are. */
 function differenceOf(a: View, b: View): string | undefined {
   if (a.role === 'leader' && b.role === 'leader' && a.term === b.term) return `both lead term ${a.term}`
   const first = Math.max(a.base, b.base)

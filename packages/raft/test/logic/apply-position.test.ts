@@ -6,7 +6,7 @@ import { applyPositionOf } from '../../src/logic/apply-position.ts'
 import { optionsOf } from './cluster-parts.ts'
 import { TIMING } from './cluster.ts'
 
-test('a member is current only when its machine has applied an entry of the term, not when that is on its way', () => {
+test('a member is current only when its machine has applied an entry of the term, not while that entry is still being applied', () => {
   const core = createCore(optionsOf({ peerId: 'a' as PeerId, incarnation: '1' }, {}, TIMING), seededPrng('current'), undefined)
   for (let i = 0; i < 40; i++) {
     for (const effect of core.step({ type: 'tick', elapsed: 50 })) {

@@ -20,7 +20,7 @@ export interface NodeOptions {
   readonly quorum?: number
 }
 
-/** What survives a crash. */
+/** The state that survives a crash. */
 export interface Disk {
   hardState: HardState
   snapshot: SnapshotMeta | undefined
@@ -34,7 +34,7 @@ export interface Applied {
   readonly text: string
   /** Session and number, or the text of a command that was proposed by hand. */
   readonly origin: string
-  /** The same as its caller named it, of what an ended history has handed over. */
+  /** For a resubmitted command, its session and number in the original client's session. */
   readonly caller?: string | undefined
 }
 
@@ -63,7 +63,7 @@ interface Machine {
   readonly handing: Map<string, unknown>
 }
 
-/** Each command counts once: sessions see to that elsewhere. */
+/** Applies each command at most once. In the product, client sessions ensure that. */
 export function apply({ applied, handing }: Machine, { index, data }: Entry): void {
   if (data.kind !== 'commands') return
   const origin = originOf(data)
@@ -77,7 +77,7 @@ export function originOf(data: CommandsData): string {
   return hasMergeName(data) ? `${data.session} ${data.number}` : data.payloads.map(textOf).join(' ')
 }
 
-/** Equal commands are copies of one batch. */
+/** Returns the batch for a command. Equal texts give copies of the same batch. */
 export function commandOf(command: string): CommandsData {
   const payload = utf8.encode(command)
   const number = payload.reduce((sum, byte) => (sum * 31 + byte) % 1_000_003, 1)
@@ -96,7 +96,7 @@ interface Bondable {
   readonly options: Pick<CoreOptions, 'preference'>
 }
 
-/** Observers keep to non-observers. */
+/** Whether two members form a bond. Two observers never do. */
 export function mayBond(a: Bondable, b: Bondable): boolean {
   return a.options.preference !== 'observer' || b.options.preference !== 'observer'
 }

@@ -49,7 +49,7 @@ export class Node {
   readonly options: CoreOptions
   core: Core
   disk: Disk
-  /** Of the machine; a snapshot is a prefix of it. */
+  /** The commands that the state machine has applied. A snapshot is a prefix of this list. */
   applied: Applied[] = []
   isUp = true
   isLazy = false
@@ -63,9 +63,9 @@ export class Node {
 
   /** A snapshot that is being fetched, on a lazy node. */
   fetching: SnapshotMeta | undefined
-  /** The history that it moves on to. */
+  /** The lineage to which the node is moving. */
   successor: Successor | undefined
-  /** Commands of ended histories that it has not seen applied where it is now, by origin. */
+  /** Commands of ended lineages that the node has not yet seen applied in its current one, by origin. */
   readonly handing = new Map<string, CommandsData>()
 
   constructor(name: string, incarnation: string, options: NodeOptions, disk: Disk | undefined, prng: Prng) {
@@ -81,7 +81,7 @@ export class Node {
     return this.options.me
   }
 
-  /** Runs a write. */
+  /** Completes the node's pending write. */
   store(): void {
     const write = this.writes.shift()
     if (write === undefined) return
@@ -93,7 +93,7 @@ export class Node {
   }
 }
 
-/** Cores, and packets between them that move when the test says so. */
+/** A set of cores, whose packets are delivered only when the test says so. */
 export class Cluster {
   readonly nodes = new Map<string, Node>()
   readonly packets: Packet[] = []
@@ -101,11 +101,11 @@ export class Cluster {
   /** Pairs between which packets vanish. */
   readonly blocked = new Set<string>()
   readonly seed: string
-  /** What members announce, by name; 2 unless told otherwise. */
+  /** The protocol version that each member announces, by name. Default: 2. */
   versions = new Map<string, number>()
-  /** Bonds tell when their peer was alive, as long as nothing blocks them. */
+  /** Whether ticks report the activity of bonds that are not blocked, which allows quiescence. */
   tellsHeard = false
-  /** Bonds end because their connection breaks, as that to a process that is gone. */
+  /** Whether bonds end with a broken connection, as when the peer's process dies. */
   areBroken = false
   watch: (node: Node, effect: Effect) => void = () => undefined
   prngFor: (name: string, incarnation: string) => Prng = (name, incarnation) => seededPrng(`${this.seed}/${name}/${incarnation}`)
@@ -124,7 +124,7 @@ export class Cluster {
     return [...this.nodes.values()].filter((node) => node.isUp)
   }
 
-  /** Nodes that already share a lineage, and bonds between all. */
+  /** Adds nodes that already share a lineage and are all bonded. */
   found(names: readonly string[], options: NodeOptions = {}): void {
     const voters: Voter[] = names.map((name) => ({ peerId: name as PeerId, incarnation: '1', durable: true }))
     const founder = { peerId: names[0] as PeerId, incarnation: '1' }
@@ -135,7 +135,7 @@ export class Cluster {
     }
   }
 
-  /** A node, bonded with all that are there. */
+  /** Adds a node, and bonds it with all existing ones. */
   add(name: string, options: NodeOptions = {}, disk?: Disk, incarnation = '1'): Node {
     const node = new Node(name, incarnation, options, disk, this.prngFor(name, incarnation))
     this.nodes.set(name, node)
@@ -153,7 +153,7 @@ export class Cluster {
     this.step(this.node(b), { type: 'peer-version', peerId: a as PeerId, version: this.versions.get(a) ?? 2 })
   }
 
-  /** Ends a bond: what is on its way is lost, and both notice. */
+  /** Ends a bond. Packets in flight are lost, and both nodes notice. */
   unbond(a: string, b: string): void {
     if (!this.bonds.delete(key(a, b))) return
     this.discard((packet) => key(packet.from, packet.to) === key(a, b))
@@ -185,7 +185,7 @@ export class Cluster {
     for (const other of this.nodes.keys()) if (other !== name) this.unbond(name, other)
   }
 
-  /** Back with its disk, or as somebody else with nothing. */
+  /** Restarts a node with its disk, or as a new incarnation without any state. */
   restart(name: string, options: NodeOptions, keepDisk: boolean): Node {
     const old = this.node(name)
     if (old.isUp) this.crash(name)
@@ -202,7 +202,7 @@ export class Cluster {
     return this.add(name, options, undefined, String(Number(old.member.incarnation) + 1))
   }
 
-  /** One event, and everything that the node itself makes of it. */
+  /** Passes one event to a node, and executes all of its local effects. */
   step(node: Node, event: Event): void {
     node.inbox.push(event)
     if (node.isStepping) return
@@ -244,7 +244,8 @@ export class Cluster {
 
   transmit(packet: Packet): void {
     if (!this.bonds.has(key(packet.from, packet.to))) return
-    // A bond loses nothing but when it ends; what is dropped here is a harder test. Introductions are said once.
+    // A real bond loses messages only when it ends, so dropping them is a harder test. `hello` is exempt, because it is
+    // not repeated.
     if (this.blocked.has(`${packet.from}>${packet.to}`) && packet.message.type !== 'hello') return
     this.packets.push(packet)
   }
@@ -254,7 +255,7 @@ export class Cluster {
     if (node?.isUp === true) this.step(node, { type: 'message', from: packet.from as PeerId, message: packet.message })
   }
 
-  /** Until nothing is on its way. */
+  /** Delivers packets until none is in flight. */
   stabilize(limit = 100_000): void {
     for (let i = 0; i < limit; i++) {
       const packet = this.packets.shift()
@@ -272,7 +273,7 @@ export class Cluster {
     }
   }
 
-  /** Time for one node. */
+  /** Advances time for one node. */
   pass(node: Node, elapsed: number): void {
     if (!this.tellsHeard) return this.step(node, { type: 'tick', elapsed })
     const heard = new Map<PeerId, number>()
@@ -335,7 +336,10 @@ export class Cluster {
     }
   }
 
-  /** What a driver does for a member whose history has ended: it begins with the state of another one, and hands over what it had. */
+  /**
+   * Does what the driver does when a lineage has ended: restarts the member from another lineage's snapshot, and
+   * resubmits its commands.
+   */
   succeed(node: Node, { by, snapshot }: Successor): void {
     node.successor = undefined
     const found = this.#snapshotOf(snapshot)
@@ -364,12 +368,12 @@ export class Cluster {
       if (other !== next && mayBond(next, other) && this.isConnected(node.name, other.name)) this.bond(next.name, other.name)
   }
 
-  /** Which pairs are bonded again after a member has moved; default all. */
+  /** Decides which pairs are bonded again after a member has moved. Default: all. */
   isConnected: (a: string, b: string) => boolean = () => true
-  /** A node has moved to another history. */
+  /** Called when a node has moved to another lineage. */
   moved: (node: Node) => void = () => undefined
 
-  /** Proposes what has not been seen applied. */
+  /** Resubmits the commands that the node has not yet seen applied. */
   handOver(node: Node): void {
     const { leader, log, applying, term } = node.core.state
     if (node.handing.size === 0 || leader === undefined || log.termAt(applying) !== term) return

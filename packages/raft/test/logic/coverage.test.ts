@@ -18,7 +18,7 @@ function coverageOf(added: readonly Stamp[], limit?: number): CoverageSet {
 const covered = (coverage: CoverageSet): string[] => ALL.filter((stamp) => coverage.has(...stamp)).map(String)
 const among = (added: readonly Stamp[]): string[] => ALL.map(String).filter((stamp) => added.map(String).includes(stamp))
 
-/** Keeps single stamps with the time of their last use, and finds the ranges anew after each. */
+/** A reference model that stores single stamps with their last use, and recomputes the ranges after each addition. */
 function plainCoverage(added: readonly Stamp[], limit: number): string[] {
   const usedAt = new Map<string, number>()
   for (const [time, stamp] of added.entries()) {

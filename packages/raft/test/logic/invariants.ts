@@ -5,11 +5,11 @@ import { type Cluster, type Node, textOf } from './cluster.ts'
 interface Fact {
   readonly term: number
   readonly hash: number
-  /** The term in which it was first seen committed. */
+  /** The term in which the entry was first seen committed. */
   readonly by: number
 }
 
-/** What Raft promises, checked of a cluster while it runs. */
+/** Checks Raft's safety properties on a running cluster. */
 export class Invariants {
   readonly #leaders = new Map<string, string>()
   readonly #committed: Fact[] = []
@@ -27,7 +27,7 @@ export class Invariants {
     if (effect.type === 'role' && effect.role === 'leader') this.#leads(node)
     if (effect.type === 'committed') this.#commits(node, effect.index)
     if (effect.type === 'apply' && state.role === 'leader') this.#acknowledge(effect.entries.flatMap(entriesOf))
-    // A newcomer that never got anything may give up, and come back as another.
+    // A newcomer that has never committed anything may restart as a new incarnation.
     if (effect.type === 'breach' && state.commit === 0) return
     if (effect.type === 'breach' || effect.type === 'diverged' || effect.type === 'fatal') {
       throw new Error(`${node.name}: ${effect.type}: ${state.halted}`)
@@ -43,14 +43,17 @@ export class Invariants {
     this.#leaders.set(name, node.name)
     for (let index = state.log.base.index + 1; index < this.#committed.length; index++) {
       const fact = this.#committed[index]
-      // A leader of an earlier term, elected late by votes that were long on their way, need not have it.
+      // A leader of an earlier term, elected late by delayed votes, need not have the entry.
       if (fact !== undefined && fact.by < state.term && state.log.termAt(index) !== fact.term) {
         throw new Error(`leader ${node.name} of term ${state.term} lacks the committed entry ${index}`)
       }
     }
   }
 
-  /** State machine safety: what is committed at an index is the same everywhere, for ever. The hash covers all before it. */
+  /**
+   * State machine safety: the entry committed at an index is the same on all nodes, forever. The running hash covers
+   * all earlier entries.
+   */
   #commits(node: Node, upTo: number): void {
     const { log, term: by } = node.core.state
     for (let index = Math.max(log.base.index, 1); index <= upTo; index++) {
@@ -69,7 +72,7 @@ export class Invariants {
   }
 }
 
-/** Same index and term: same entry, and same everything before it (the running hash says so). */
+/** Log matching: logs with the same term at an index are equal up to that index, as the running hash shows. */
 export function checkLogMatching(nodes: readonly Node[]): void {
   for (const a of nodes) {
     for (const b of nodes) {

@@ -8,7 +8,7 @@ function textsOf(node: Node): string[] {
   return node.applied.map(({ text }) => text)
 }
 
-test('an observer that is left of its lineage hands over entries that it does not know to be committed, and does not apply them there', () => {
+test('an observer that is the last member of its lineage hands over entries that it does not know to be committed, and does not apply them there', () => {
   const cluster = new Cluster('last observer')
   cluster.isConnected = (a, b) => a !== 'x' && b !== 'x'
   for (const name of ['a', 'b', 'o', 'x']) {

@@ -7,7 +7,10 @@ const seeds = Number(process.env['RAFT_SEEDS'] ?? 60)
 const first = Number(process.env['RAFT_FIRST_SEED'] ?? 1)
 const NAMES = ['a', 'b', 'c', 'd', 'e', 'f']
 
-/** In-memory nodes found, die, come back as others, part and meet; what each lineage commits is checked within that lineage. */
+/**
+ * A random run in which in-memory nodes bootstrap, die, restart, split and merge. Each lineage's commits are checked
+ * within that lineage.
+ */
 class Histories {
   readonly #cluster: Cluster
   readonly #facts = new Map<string, string>()
@@ -47,7 +50,7 @@ class Histories {
     }
   }
 
-  /** What a driver does: whoever must comes back as somebody else. */
+  /** Restarts each node that must become a new incarnation, as the driver does. */
   rejoin(options: NodeOptions): void {
     for (const node of this.#cluster.live) {
       const { halted } = node.core.state
@@ -58,7 +61,8 @@ class Histories {
 
 function history(seed: number): { readonly commands: number; readonly breaches: number } {
   const prng = seededPrng(`lineages ${seed}`)
-  // In every third history nobody dies: then whatever was committed in any of them is there in the end, once.
+  // In every third run no node dies. Every command that any lineage committed must then be present exactly once at the
+  // end.
   const isDeadly = seed % 3 !== 0
   const cluster = new Cluster(`lineages ${seed}`)
   const histories = new Histories(cluster)
@@ -130,7 +134,7 @@ function settle(cluster: Cluster, histories: Histories, isDeadly: boolean): void
   if (lost.length > 0) throw new Error(`committed and lost: ${lost.join(' ')} (${histories.breaches} breaches): ${status.join('; ')}`)
 }
 
-test(`${seeds} random histories of many lineages end in one`, { timeout: 20_000 + seeds * 2_000 }, () => {
+test(`${seeds} random runs with many lineages end in one lineage`, { timeout: 20_000 + seeds * 2_000 }, () => {
   const failures: string[] = []
   let commands = 0
   let breaches = 0

@@ -48,13 +48,13 @@ test.each([
   for (const node of cluster.live) expect(textsOf(node)).toEqual(['x'])
 })
 
-test('seven that ask at different times over slow ways found one lineage soon', () => {
+test('seven nodes that bootstrap at different times over slow links soon share one lineage', () => {
   for (let seed = 1; seed <= 40; seed++) {
     const prng = seededPrng(`founding ${seed}`)
     const cluster = new Cluster(`founding ${seed}`)
     const names = ['a', 'b', 'c', 'd', 'e', 'f', 'g']
     const joinAt = new Map(names.map((name) => [name, Math.floor(prng.float() * 20)]))
-    // What is on its way takes some 50 to 300 ms, and keeps its order.
+    // Packets take about 50 to 300 ms, and keep their order.
     const pass = (): void => {
       for (const node of cluster.live) cluster.pass(node, 50)
       const late = new Set<string>()
@@ -79,7 +79,7 @@ test('seven that ask at different times over slow ways found one lineage soon', 
   }
 })
 
-test('founding waits for minMembers', () => {
+test('a bootstrap waits for minMembers', () => {
   const cluster = start(['a', 'b'], { ...IN_MEMORY, minMembers: 3 })
   cluster.tick(10_000)
   expect([...lineagesOf(cluster)]).toEqual([undefined])
@@ -89,7 +89,7 @@ test('founding waits for minMembers', () => {
   expect(lineagesOf(cluster).size).toBe(1)
 })
 
-test('observers found nothing, and the reluctant only when nobody else is there', () => {
+test('observers never bootstrap, and reluctant members only when they are alone', () => {
   const cluster = new Cluster('preferences')
   cluster.add('a', { ...IN_MEMORY, preference: 'observer' })
   cluster.add('b', { ...IN_MEMORY, preference: { reluctant: 3 } })
@@ -111,7 +111,7 @@ test('a silent founder is passed over after 10 s', () => {
   expect(cluster.node('b').core.state.lineage?.id).toBe(cluster.node('c').core.state.lineage?.id)
 })
 
-test('survivors of an in-memory group go on as a child lineage after recoveryTimeout, not before', () => {
+test('survivors of an in-memory group continue as a child lineage after recoveryTimeout, not before', () => {
   const cluster = start(['a', 'b', 'c', 'd', 'e'])
   cluster.tick(3_000)
   cluster.propose('a', 'x')
@@ -194,7 +194,7 @@ test('a writer that restarts while only readers remember gets their state', () =
   for (const node of cluster.live) expect(textsOf(node)).toEqual(['x', 'y'])
 })
 
-test('the survivor with the most advanced log decides what goes on', () => {
+test('a recovery continues the most advanced log among the survivors', () => {
   const cluster = start(['a', 'b', 'c', 'd', 'e'])
   cluster.tick(3_000)
   // d is behind, e has everything; then the others die.
@@ -213,14 +213,14 @@ function meet(cluster: Cluster, ms = 10_000): void {
   cluster.tick(ms)
 }
 
-/** Ends all bonds between the two sides, for members that move, too. */
+/** Ends all bonds between the two sides, and keeps them apart when members change lineage. */
 function part(cluster: Cluster, side: readonly string[]): void {
   const isApart = (a: string, b: string): boolean => side.includes(a) !== side.includes(b)
   cluster.isConnected = (a, b) => !isApart(a, b)
   for (const a of cluster.live) for (const b of cluster.live) if (a.name < b.name && isApart(a.name, b.name)) cluster.unbond(a.name, b.name)
 }
 
-/** Two pairs that have each founded a history. */
+/** Creates two pairs of nodes, each with its own lineage. */
 function rivals(seed: string, options: NodeOptions = IN_MEMORY, others: NodeOptions = options): Cluster {
   const cluster = new Cluster(seed)
   for (const name of ['a', 'b', 'c', 'd']) {
@@ -276,7 +276,7 @@ test('leaders that cannot reach each other merge through a follower that reaches
   for (const node of cluster.live) expect(textsOf(node).toSorted()).toEqual(['x', 'y'])
 })
 
-test('of two children of one parent both keep what both inherited, once, and what either wrote', () => {
+test('of two children of one parent both keep the inherited commands, once each, and the commands that either wrote', () => {
   const cluster = start(['a', 'b', 'c'])
   cluster.tick(3_000)
   cluster.propose('a', 'inherited')
@@ -308,7 +308,7 @@ test('a parent that still has its quorum wins over its child, whatever the child
   for (const node of cluster.live) expect(textsOf(node)).toEqual(['x', 'y1', 'y2', 'y3'])
 })
 
-test('a member without a majority keeps everything and waits, whoever else has a leader', () => {
+test('a member without a majority keeps its state and waits, even if another lineage has a leader', () => {
   const cluster = new Cluster('waits')
   const durable: NodeOptions = { timing: { recoveryTimeout: 2_000 } }
   for (const name of ['a', 'b', 'c']) cluster.add(name, durable)
@@ -329,7 +329,7 @@ test('a member without a majority keeps everything and waits, whoever else has a
   for (const node of cluster.live) expect(textsOf(node)).toEqual(['x', 'y'])
 })
 
-test('an ended history whose heir vanishes before it has handed over its state goes on as a child of itself', () => {
+test('an ended lineage whose successor vanishes before it has sent its state recovers as a child of itself', () => {
   const cluster = rivals('vanishes')
   cluster.propose('a', 'x')
   cluster.propose('c', 'y1', 'y2')
@@ -369,7 +369,7 @@ test('the operator can say that a missing member with a disk will not return', (
   expect(textsOf(cluster.node('b'))).toEqual(['x', 'y'])
 })
 
-test('leaving by name: leadership is handed over, the voter is removed, the rest goes on at once', () => {
+test('a graceful leave hands over leadership and removes the voter, and the others continue at once', () => {
   const cluster = start(['a', 'b', 'c'])
   cluster.tick(3_000)
   cluster.step(cluster.node('a'), { type: 'close' })

@@ -20,7 +20,10 @@ beforeEach(() => {
   }
 })
 
-/** Gives each member the time that it asked for, in order, until nobody asks any more; delivers at once. Answers how long that took, and how often it was asked for. */
+/**
+ * Delivers the early ticks that members request, in order, until none is requested. Packets arrive at once. Returns the
+ * elapsed time and the number of requests.
+ */
 function pass(): { readonly ms: number; readonly times: number } {
   let ms = 0
   let times = 0
@@ -54,7 +57,7 @@ test('a follower that alone loses its connection asks a few times, changes nothi
   expect(alone.core.state.randomizedElectionTimeout).toBeGreaterThanOrEqual(alone.options.timing.electionTimeout)
 })
 
-test('a candidate waits for votes as long as ever, since disks may be slow', () => {
+test('a candidate waits for votes for the full timeout, since disks may be slow', () => {
   for (const node of others) node.isLazy = true
   cluster.crash(leader.name)
   pass()

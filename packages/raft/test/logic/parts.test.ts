@@ -28,7 +28,7 @@ test('nobody is elected by no voters', () => {
   expect(tallyVotes(0, 0, 0)).toBe('lost')
 })
 
-test('a poll is won by a majority of all voters, lost when that is out of reach, and open otherwise', () => {
+test('an election is won by a majority of all voters, lost when that is out of reach, and open otherwise', () => {
   fc.assert(
     fc.property(fc.array(fc.constantFrom('granted', 'denied', 'abstained', 'silent'), { minLength: 1, maxLength: 9 }), (votes) => {
       const granted = votes.filter((vote) => vote === 'granted').length
@@ -51,7 +51,7 @@ test('voters are odd from three on, never more than maxVoters or than there are'
   )
 })
 
-/** A log as a plain list. */
+/** A reference model of the log, as a plain array. */
 class PlainLog {
   entries: Entry[] = []
   base = 0
@@ -162,7 +162,7 @@ test('progress keeps match < next and at most a window in flight, whatever the f
   )
 })
 
-test('of two histories exactly one prevails, whichever side asks; what outranks the other one does', () => {
+test('of two lineages exactly one prevails, whichever side compares them, and it is the outranking one if there is one', () => {
   const ids = ['a', 'b', 'c', 'd'] as unknown as LineageId[]
   const claim = fc.record({
     id: fc.constantFrom(...ids),
@@ -180,7 +180,7 @@ test('of two histories exactly one prevails, whichever side asks; what outranks 
   )
 })
 
-test('sessions apply every number once, in whatever order and how often it comes', () => {
+test('sessions apply every number once, in whatever order and however often it arrives', () => {
   const arrival = fc.record({ number: fc.integer({ min: 1, max: 8 }), lowWater: fc.nat({ max: 4 }) })
   fc.assert(
     fc.property(fc.array(arrival, { maxLength: 40 }), (arrivals) => {
@@ -197,7 +197,7 @@ test('sessions apply every number once, in whatever order and how often it comes
         } else if (number >= lowest) expect(admission).toBe('new')
         if (admission !== 'new') return
         applied.set(number, i)
-        // A member raises the mark only over numbers whose replies it has.
+        // A member raises its low-water mark only past numbers whose replies it has received.
         const mark = [...Array(lowWater).keys()].every((below) => below === 0 || applied.has(below)) ? lowWater : 0
         lowest = Math.max(lowest, mark)
         sessions.settle('s', number, mark, { index: i, replies: [number] })
@@ -209,7 +209,7 @@ test('sessions apply every number once, in whatever order and how often it comes
   )
 })
 
-test('a session that asks for too much to be remembered is forgotten, and only that one', () => {
+test('a session with too many cached outcomes is evicted, and only that one', () => {
   const sessions = new ClientSessions()
   sessions.open('good', 1)
   sessions.open('greedy', 2)
@@ -222,7 +222,7 @@ test('a session that asks for too much to be remembered is forgotten, and only t
   expect(sessions.admit('good', 1)).toEqual({ outcome: { index: 3, replies: [] } })
 })
 
-test('when all sessions together ask for too much, the one that has been silent longest is forgotten', () => {
+test('when all sessions together have too many outcomes, the least recently used is evicted', () => {
   const sessions = new ClientSessions()
   const names = ['a', 'b', 'c', 'd', 'e']
   for (const name of names) sessions.open(name, 1)
@@ -234,7 +234,7 @@ test('when all sessions together ask for too much, the one that has been silent 
       if (silent !== undefined) forgotten.push(silent)
     }
   }
-  // What is replicated is decided alike by whoever begins with a snapshot.
+  // A table restored from a snapshot evicts the same session.
   expect(forgotten).toEqual(['b'])
   expect(sessions.store().reduce((sum, { outcomes }) => sum + outcomes.length, 0)).toBe(MAX_OUTCOMES)
 })

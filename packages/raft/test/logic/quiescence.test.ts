@@ -27,7 +27,7 @@ test('a group in which nothing happens sends nothing, and keeps its leader', () 
   expect(cluster.live.map((node) => node.core.state.leader)).toEqual([leader?.name, leader?.name, leader?.name])
 })
 
-test('a command wakes it, and it falls asleep again', () => {
+test('a command ends quiescence, and the group then quiesces again', () => {
   cluster.propose(cluster.leader()?.name ?? '', 'x')
   cluster.tick(1_000)
   for (const node of cluster.live) expect(node.applied.length).toBe(1)
@@ -63,7 +63,7 @@ test('acknowledged appends replace three of four heartbeats, and heartbeats resu
   expect(resumed[0]! - silentSince).toBeLessThanOrEqual(heartbeatInterval)
 })
 
-test('a read wakes it and is answered', () => {
+test('a read ends quiescence and is served', () => {
   const follower = cluster.live.find((node) => node.core.state.role === 'follower')
   cluster.step(follower ?? cluster.node('a'), { type: 'read', id: 7 })
   cluster.tick(1_000)
@@ -84,7 +84,7 @@ test('a leader whose followers have fallen silent steps down', () => {
   expect(cluster.node(leader).core.state.leader).toBeUndefined()
 })
 
-test('a bond that ends and comes back wakes it', () => {
+test('a bond that ends and returns ends quiescence', () => {
   const leader = cluster.leader()?.name ?? ''
   const other = ['a', 'b', 'c'].find((name) => name !== leader) ?? ''
   cluster.unbond(leader, other)
@@ -106,7 +106,7 @@ test('a follower does not take the next process on the node of its leader for th
   expect(follower.core.state.leader).toBeUndefined()
 })
 
-test('a member may rest while those it depends on are heard, and nothing of its own waits', () => {
+test('a member may skip ticks while the bonds that it depends on are active and it has nothing pending', () => {
   const leader = cluster.leader() ?? cluster.node('a')
   const [one, other] = cluster.live.filter((node) => node !== leader) as [typeof leader, typeof leader]
   const heard = (...ages: [string, number][]): ReadonlyMap<PeerId, number> => new Map(ages as [PeerId, number][])

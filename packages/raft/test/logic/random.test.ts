@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest'
 import { campaignOf } from './random.ts'
 
-// More of them: RAFT_SEEDS=5000 RAFT_FIRST_SEED=1000
+// To play more seeds, set for example RAFT_SEEDS=5000 RAFT_FIRST_SEED=1000.
 const seeds = Number(process.env['RAFT_SEEDS'] ?? 100)
 const first = Number(process.env['RAFT_FIRST_SEED'] ?? 1)
 
-test(`${seeds} random histories keep every promise`, { timeout: 20_000 + seeds * 1_000 }, () => {
+test(`${seeds} random runs keep every invariant`, { timeout: 20_000 + seeds * 1_000 }, () => {
   const failures: string[] = []
   let acknowledged = 0
   for (let seed = first; seed < first + seeds; seed++) {
@@ -19,6 +19,6 @@ test(`${seeds} random histories keep every promise`, { timeout: 20_000 + seeds *
   expect(acknowledged).toBeGreaterThan(seeds)
 })
 
-test('one seed has one history', () => {
+test('one seed always gives the same run', () => {
   expect(campaignOf(first, 200).trace).toBe(campaignOf(first, 200).trace)
 })

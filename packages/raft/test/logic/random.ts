@@ -17,7 +17,7 @@ interface Drawn {
   proposed: number
 }
 
-/** Draws a cluster and its misfortunes from a seed, lets them happen, heals all, and checks that nothing was lost. */
+/** Draws a cluster and its faults from a seed, plays them, heals the cluster, and checks that nothing was lost. */
 export function campaignOf(seed: number, turns: number): { readonly acknowledged: number; readonly trace: number } {
   const prng = seededPrng(`campaign ${seed}`)
   const cluster = new Cluster(`campaign ${seed}`)
@@ -114,7 +114,10 @@ function crashOrRestart(drawn: Drawn, node: Node): void {
   cluster.restart(node.name, options, true).isLazy = prng.float() < 0.5
 }
 
-/** Somebody new; or somebody with another life, once all is well: what was acknowledged must survive on a majority. */
+/**
+ * Adds a node or, once the cluster is healthy, replaces one with a new incarnation. Acknowledged commands must survive
+ * on a majority.
+ */
 function churn(drawn: Drawn): void {
   const { cluster, prng, options } = drawn
   const fresh = NAMES.find((name) => !cluster.nodes.has(name))
@@ -125,7 +128,7 @@ function churn(drawn: Drawn): void {
   if (others.length > 1) cluster.restart(pick(prng, others).name, options, false)
 }
 
-/** The leader's configuration is committed, names only who lives, and all of them have everything. */
+/** Whether the leader's configuration is committed, and all of its voters are running and up to date. */
 function isWell(cluster: Cluster, leader: Node): boolean {
   const { log, commit, peers } = leader.core.state
   if (commit < log.lastIndex) return false

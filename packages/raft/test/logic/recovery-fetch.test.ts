@@ -23,7 +23,8 @@ test('a survivor whose log contradicts what others keep only as a snapshot takes
   cluster.add('o', { ...IN_MEMORY, preference: 'observer' })
   cluster.tick(3_000)
   expect(cluster.leader()?.name).toBe('a')
-  // The old leader writes much that nobody hears of; the others go on, and forget the beginning of what they write.
+  // The old leader appends many entries that no other node receives. The others continue, and prune the start of their
+  // new entries.
   for (const name of ['b', 'c', 'o']) cluster.unbond('a', name)
   for (let i = 0; i < 60; i++) cluster.propose('a', `lost ${i}`)
   cluster.tick(4_000)
@@ -64,7 +65,8 @@ test("a voter that fetches a leaver's older entries is no longer counted for tho
   cluster.stabilize()
   cluster.unbond(rival, 'o')
 
-  // The leader is elected again. The voter acknowledges one frame, and then hears nothing until the observer has left.
+  // The leader is elected again. The voter acknowledges one frame, and then receives nothing until the observer has
+  // left.
   cluster.bond(leader, voter)
   until(() => stateOf(leader).leading !== undefined, [leader])
   until(() => (stateOf(leader).peers.get(voter as never)?.progress?.match ?? 0) >= stateOf(leader).commit + 2, [leader])

@@ -50,7 +50,7 @@ test('a yield that an earlier leader wrote is committed by the next one, and not
   for (const node of cluster.live) expect(node.core.state.commit).toBeLessThanOrEqual(2)
 })
 
-test('a history that has ended waits in silence while the one that takes it in is bound to a third', () => {
+test('an ended lineage waits in silence while the one that absorbs it is bound to a third', () => {
   const other = uniqueId('the other lineage')
   const cluster = clusterWith([founding, { kind: 'yield', to: other }], 2)
   cluster.tick(4_000)
@@ -67,12 +67,12 @@ test('a history that has ended waits in silence while the one that takes it in i
       entries: [beginning, bound].map((data, i) => ({ index: i + 1, term: 1, data })),
     },
   )
-  // Throws if two members answer each other without end.
+  // This throws if two members keep responding to each other forever.
   cluster.tick(15_000)
   expect(new Set(cluster.live.map((node) => node.core.state.lineage?.id))).toEqual(new Set([other]))
 })
 
-test('what comes behind a refused proposal of its session is refused too, until that session begins again', () => {
+test('proposals after a refused one of the same session are refused too, until the session retransmits', () => {
   const cluster = new Cluster('order')
   cluster.found(['a', 'b'], { limits: { uncommittedEntries: 3 } })
   cluster.tick(4_000)
@@ -89,7 +89,8 @@ test('what comes behind a refused proposal of its session is refused too, until 
     })
     cluster.step(follower, { type: 'propose', proposals })
   }
-  // The leader may have three entries that are not committed; the others were on their way already when it refuses the fourth.
+  // The leader may have three uncommitted entries. The later proposals are already in flight when it refuses the
+  // fourth.
   cluster.blocked.add(`${leader.name}>${follower.name}`)
   forward([1, 2, 3, 4, 5])
   cluster.stabilize()
@@ -155,7 +156,7 @@ test('a read that the leader does not answer is asked again after the query time
   const transmit = cluster.transmit.bind(cluster)
   cluster.transmit = (packet) => {
     if (packet.message.type !== 'read') return transmit(packet)
-    asked++ // and is lost
+    asked++ // the request is dropped
     if (asked === 2) transmit(packet)
   }
   const isReady = (): boolean => follower.events.some((event) => event.type === 'read-ready')
@@ -175,7 +176,7 @@ test('a cancelled read is forgotten, and too many are refused', () => {
   expect(node.events.some((event) => event.type === 'read-ready')).toBe(false)
 })
 
-test('messages of another life, of strangers and of no lineage change nothing', () => {
+test('messages of another incarnation, of unbonded peers and of no lineage change nothing', () => {
   const cluster = clusterWith([founding], 1)
   const [node] = cluster.live as [Node]
   const before = JSON.stringify({ ...node.core.state, peers: undefined, out: undefined, prng: undefined })
@@ -189,7 +190,7 @@ test('messages of another life, of strangers and of no lineage change nothing', 
   expect(JSON.stringify({ ...node.core.state, ignored: 0, peers: undefined, out: undefined, prng: undefined })).toBe(before)
 })
 
-test('entries of somebody who does not lead the term are not taken', () => {
+test('entries from a member that does not lead the term are ignored', () => {
   const cluster = clusterWith([founding], 1)
   cluster.tick(4_000)
   const leader = cluster.leader() as Node
@@ -219,7 +220,7 @@ test('a frame commits nothing behind its own end, where the tail has not been co
   expect(node.core.state.commit).toBe(2)
 })
 
-test('time in which the node stood still is nobody else’s silence', () => {
+test('a pause of this node does not count as silence of its peers', () => {
   const cluster = clusterWith([founding], 1)
   cluster.tick(4_000)
   const leader = cluster.leader() as Node
@@ -240,13 +241,13 @@ test('the same seed and events give the same effects', () => {
   expect(play()).toBe(play())
 })
 
-test('a leader that has told its successor to stand writes nothing more, or the successor would lack it', () => {
+test('a leader that has told its successor to campaign appends nothing more, which the successor would lack', () => {
   const cluster = new Cluster('handover')
   cluster.found(NAMES, { limits: { snapshotEntries: 4 } })
   cluster.tick(4_000)
   const leader = cluster.leader() as Node
   const { state } = leader.core
-  // Commands arrive all at once, so the snapshot that they make due is not asked for before time passes.
+  // The commands arrive all at once, so the snapshot that they make due is not triggered before the next tick.
   cluster.propose(leader.name, 'a', 'b', 'c', 'd', 'e', 'f')
   cluster.stabilize()
   cluster.step(leader, { type: 'transfer', to: undefined })
@@ -255,7 +256,7 @@ test('a leader that has told its successor to stand writes nothing more, or the 
   const { lastIndex } = state.log
   cluster.tick(100)
   expect(state.log.lastIndex).toBe(lastIndex)
-  // It came to nothing, and what had to wait is done.
+  // The transfer is abandoned, and the work that had to wait for it is done.
   cluster.tick(4_000)
   expect(cluster.leader()).toBe(leader)
   expect(state.snapshot?.index).toBeGreaterThan(0)

@@ -15,7 +15,7 @@ const founding: Entry = {
 }
 const rest = Array.from({ length: 9 }, (_, i): Entry => ({ index: i + 2, term: 1, data: { kind: 'no-op' } }))
 
-/** `b` has come back with ten entries, and its hard state says that one of them is committed. */
+/** Offers a snapshot to `b`, which has restarted with ten entries and a stored commit index of 1. */
 function offered(index: number, term: number, more: { readonly fetched?: boolean } = {}): readonly Effect[] {
   const core = createCore(
     {
@@ -38,7 +38,7 @@ function offered(index: number, term: number, more: { readonly fetched?: boolean
   return core.step({ type: 'message', from: 'a' as PeerId, message: { lineage: lineage.id, term: 2, incarnation: '1', ...content } })
 }
 
-test('who has the entry of an offered snapshot keeps its log: others count on what is behind it', () => {
+test('a member that has the last entry of an offered snapshot keeps its log, with the later entries', () => {
   const effects = offered(8, 1)
   expect(effects.find(({ type }) => type === 'need-snapshot')).toBeUndefined()
   expect(effects).toContainEqual({ type: 'committed', index: 8 })
@@ -47,7 +47,7 @@ test('who has the entry of an offered snapshot keeps its log: others count on wh
   )
 })
 
-test('who has another entry there, or none, fetches it', () => {
+test('a member that has a different entry at that index, or none, fetches the snapshot', () => {
   for (const [index, term] of [
     [8, 2],
     [11, 1],
@@ -58,7 +58,7 @@ test('who has another entry there, or none, fetches it', () => {
   }
 })
 
-test('what a survivor answers too late says nothing of who leads', () => {
+test('a late snapshot offer from a survivor does not make it the leader', () => {
   expect(offered(11, 1).some(({ type }) => type === 'leader')).toBe(true)
   expect(offered(11, 1, { fetched: true })).toEqual([])
 })

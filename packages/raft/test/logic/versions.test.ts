@@ -5,7 +5,7 @@ import type { State } from '../../src/logic/state.ts'
 import type { Message } from '../../src/logic/messages.ts'
 import { Cluster, LINEAGE } from './cluster.ts'
 
-test('something new may be used when every voter is bonded and has announced that it knows it', () => {
+test('a new feature may be used once every voter is bonded and has announced a version that has it', () => {
   const cluster = new Cluster('versions')
   for (const name of ['a', 'b', 'c', 'learner']) cluster.versions.set(name, 1)
   cluster.found(['a', 'b', 'c'])
@@ -19,14 +19,14 @@ test('something new may be used when every voter is bonded and has announced tha
   expect(knows(2)).toBe(false)
   tell('c', 3)
   expect([knows(2), knows(3)]).toEqual([true, false])
-  // It may come back with an earlier program.
+  // A voter without a bond may return running an older version.
   cluster.unbond('a', 'b')
   expect([knows(1), knows(2)]).toEqual([true, false])
   cluster.bond('a', 'b')
   expect(knows(2)).toBe(false)
 })
 
-test('a member that meets an entry of a later version stops, with all that it has', () => {
+test('a member that receives an entry of a later version halts, and keeps its log', () => {
   const cluster = new Cluster('outgrown')
   cluster.found(['a', 'b', 'c'])
   cluster.tick(5_000)

@@ -3,7 +3,7 @@ import type { PeerId } from '@mosaik/core'
 import { describe, expect, it, test } from 'vitest'
 import { selectVoters, type VoterCandidate, voterTarget } from '../../src/logic/membership/voter-selection.ts'
 
-/** `D`: with a disk, `m`: in memory; the first one leads. */
+/** Creates one member per letter: `D` is durable and `m` is in memory. The first one is the leader. */
 function membersOf(kinds: string, voters = ''): VoterCandidate[] {
   return Array.from(kinds).map((kind, i) => {
     const peerId = `${kind}${i}` as PeerId
@@ -44,7 +44,7 @@ const eligible = fc
   })
   .map((members) => members.map(({ id, ...rest }, i): VoterCandidate => ({ ...rest, peerId: `${id}` as PeerId, isLeader: i === 0 })))
 
-test('an electorate is a good number, does not depend on the order of members, and stays when it votes', () => {
+test('the selected voters are a valid number, do not depend on the order of members, and are stable', () => {
   fc.assert(
     fc.property(eligible, fc.integer({ min: 1, max: 7 }), (members, maxVoters) => {
       const electorate = selectVoters(members, maxVoters)
@@ -53,7 +53,7 @@ test('an electorate is a good number, does not depend on the order of members, a
       expect(selectVoters(members.toReversed(), maxVoters)).toEqual(electorate)
       const voting = members.map((member) => ({ ...member, isVoter: electorate.includes(member) }))
       expect(new Set(idsOf(selectVoters(voting, maxVoters)).split(' '))).toEqual(new Set(idsOf(electorate).split(' ')))
-      // A memory decides beside disks only where one or two of them would be too few.
+      // An in-memory member votes alongside durable ones only if there are just one or two of those.
       const disks = members.filter(({ durable }) => durable).length
       const hasMemory = electorate.some(({ durable }) => !durable)
       if (hasMemory) expect(disks === 0 || disks === 2 || (disks === 1 && members.length > 2)).toBe(true)

@@ -4,7 +4,10 @@ import type { Voter } from '../../src/logic/configuration.ts'
 import { Cluster, LINEAGE } from './cluster.ts'
 import type { NodeOptions } from './cluster.ts'
 
-/** A group that exists already: each letter a voter, capital ones with a disk. The first stands first. */
+/**
+ * Creates an existing group with one voter per letter. Capital letters are durable, and the first voter campaigns
+ * first.
+ */
 function existing(names: string, options: NodeOptions = {}): Cluster {
   const cluster = new Cluster(`voters ${names}`)
   const voters = Array.from(names).map((name): Voter => ({ peerId: name as PeerId, incarnation: '1', durable: isDurable(name) }))
@@ -53,7 +56,7 @@ describe('in a group that exists, voters that should not vote are removed one at
   })
 })
 
-it('a client in memory that is killed holds nobody up, and neither does its return', () => {
+it('a client in memory that is killed does not block the group, and neither does its return', () => {
   const cluster = existing('Ab')
   cluster.tick(500)
   for (let life = 0; life < 3; life++) {
@@ -98,7 +101,7 @@ describe('a leader that leaves alone', () => {
     expect(cluster.node('b').applied.map(({ text }) => text)).toEqual(['x', 'y'])
   })
 
-  it('leaves a disk to nobody in memory: that one waits, and goes on with it', () => {
+  it('does not hand a durable group to an in-memory member, which waits for the disk to return', () => {
     const cluster = existing('A', { timing: { recoveryTimeout: 2_000 } })
     cluster.add('b', { durable: false, timing: { recoveryTimeout: 2_000 } })
     cluster.tick(500)
@@ -129,7 +132,7 @@ it('a strong read is answered when a learner that has confirmed it becomes the v
   expect([votersOf(cluster), isAnswered()]).toEqual(['a: abc', true])
 })
 
-it('a voter that stood too early asks again as soon as one with a shorter log stands', () => {
+it('a voter that campaigned too early retries as soon as one with a shorter log campaigns', () => {
   const cluster = existing('abc')
   const [b, c] = [cluster.node('b'), cluster.node('c')]
   cluster.blocked.add('a>c')

@@ -6,7 +6,7 @@ import { standingOf } from '../../src/logic/state.ts'
 import type { Cursor } from '../../src/logic/types.ts'
 import { type Node, type Packet, textOf } from '../logic/cluster.ts'
 
-/** Lineages by letter, in the order in which a script meets them. */
+/** Names lineages in the order in which they appear in a script. */
 export class Lineages {
   readonly #names = new Map<string, string>()
 
@@ -102,7 +102,7 @@ function detail(m: Message, lineages: Lineages): string {
   }
 }
 
-/** What a script shows of effects; undefined for what it does not. */
+/** Returns an effect as a script prints it, or undefined for effects that scripts omit. */
 export function effectText(node: Node, effect: Effect, lineages: Lineages): string | undefined {
   const say = (text: string): string => `${node.name} ${text}`
   switch (effect.type) {

@@ -9,12 +9,12 @@ import { effectText, Lineages, logText, packetText, statusText } from './describ
 type Words = readonly string[]
 
 const DEFAULTS: NodeOptions = { timing: { electionTimeout: 1_000, electionJitter: 1_000, bootstrapDelay: Infinity } }
-/** Nodes lose patience in the order of their names: no chance, and no ties. */
+/** Nodes time out in the order of their names, without randomness or ties. */
 const STEP = 0.1
 
 /**
- * Runs one script: blocks of commands, a line `----`, what they say. Time, delivery and disks move only when a command
- * moves them, so every interleaving of a paper's figure can be written down.
+ * Runs one script, which consists of blocks: commands, a line `----`, then their expected output. Time, delivery and
+ * disks advance only on command, so any interleaving from a paper's figure can be written down.
  */
 export class ScriptRunner {
   readonly #cluster: Cluster
@@ -36,7 +36,7 @@ export class ScriptRunner {
     }
   }
 
-  /** What one command line says. */
+  /** Runs one command line and returns its output. */
   run(line: string): string[] {
     const [command = '', ...words] = line.trim().split(/\s+/)
     this.#lines = []
@@ -47,31 +47,31 @@ export class ScriptRunner {
   }
 
   readonly #commands: Record<string, (words: Words) => void> = {
-    // Settings of nodes that are added from here on: option value …
+    // Sets options, as `option value …`, for the nodes that are added from here on.
     options: (words) => void (this.#options = merge(this.#options, words)),
-    // Nodes that share a lineage, all of them voters.
+    // Adds nodes that share a lineage, all of them voters.
     found: (names) => this.#quietly(() => this.#cluster.found(names, this.#options)),
-    // A node with nothing, bonded with all.
+    // Adds an empty node, bonded with all others.
     add: ([name = '', ...rest]) => void this.#cluster.add(name, merge(this.#options, rest)),
-    // A voter with this log, given as the terms of its entries: the first is the founding entry.
+    // Declares a voter with this log, given as the terms of its entries. The first is the founding entry.
     given: ([name = '', ...terms]) => this.#given.push({ name, terms: terms.map(Number) }),
-    // Adds those that were given, all of them in this term.
+    // Adds the voters that `given` declared, all in this term.
     begin: ([term]) => this.#quietly(() => this.#begin(Number(term))),
-    // Time for one node or all, 50 ms at a time; nothing is delivered.
+    // Advances time for one node or all, in steps of 50 ms, without delivering packets.
     pass: ([who, ms]) => this.#pass(who, Number(ms)),
-    // Time and delivery for all.
+    // Advances time and delivers packets for all nodes.
     tick: ([ms]) => this.#cluster.tick(Number(ms)),
-    // Time until the node stands for election; nothing is delivered.
+    // Advances a node's time until it campaigns, without delivering packets.
     campaign: ([name = '']) => this.#campaign(this.#cluster.node(name)),
-    // Delivers what waits now and matches: from, to, type.
+    // Delivers the waiting packets that match the given sender, receiver and type.
     deliver: (words) => this.#deliver(words),
     drop: (words) => {
       for (const packet of this.#cluster.discard((each) => matches(each, words))) this.#say(`drops ${packetText(packet, this.#lineages)}`)
     },
-    // Delivers until nothing is on its way; with a word, only between these nodes.
+    // Delivers packets until none is in flight. With names, delivers only between those nodes.
     stabilize: (names) => this.#stabilize(names),
     propose: ([name = '', ...commands]) => this.#cluster.propose(name, ...commands),
-    // One entry with several commands.
+    // Proposes one entry with several commands.
     batch: ([name = '', ...commands]) => {
       const payloads = commands.flatMap((command) => commandOf(command).payloads)
       const data = { ...commandOf(commands.join(' ')), payloads }
@@ -79,23 +79,23 @@ export class ScriptRunner {
     },
     read: ([name = '']) => this.#cluster.step(this.#cluster.node(name), { type: 'read', id: 1 }),
     transfer: ([name = '', to]) => this.#cluster.step(this.#cluster.node(name), { type: 'transfer', to: to as PeerId | undefined }),
-    // Its node knows the network, and has met everybody who is in the group.
+    // Tells a node that it is bonded with every known member of the group.
     met: ([name = '']) => this.#cluster.step(this.#cluster.node(name), { type: 'all-met' }),
     close: ([name = '']) => this.#cluster.step(this.#cluster.node(name), { type: 'close' }),
     bond: ([a = '', b = '']) => this.#cluster.bond(a, b),
     unbond: ([a = '', b = '']) => this.#cluster.unbond(a, b),
-    // Packets from a to b vanish: a>b
+    // Drops all packets from a to b, written as `a>b`.
     block: (pairs) => pairs.forEach((pair) => this.#cluster.blocked.add(pair)),
     unblock: () => this.#cluster.blocked.clear(),
     crash: (names) => names.forEach((name) => this.#cluster.crash(name)),
-    // With its disk, or as a new member.
+    // Restarts a node with its disk or, with `empty`, as a new incarnation.
     restart: ([name = '', how]) => void this.#cluster.restart(name, this.#options, how !== 'empty'),
-    // Writes, and the installing of snapshots, wait for `store` from now on.
+    // From now on, the node's writes and snapshot installations wait for `store`.
     lazy: (names) => names.forEach((name) => (this.#cluster.node(name).isLazy = true)),
     store: (names) => names.forEach((name) => this.#cluster.storeAll(this.#cluster.node(name))),
-    // A log that no correct member would have.
+    // Changes a node's log in a way that no correct member would.
     corrupt: ([name = '', index = '', text = '', term]) => corrupt(this.#cluster.node(name), Number(index), text, term),
-    // A machine that is not what its log makes it.
+    // Makes a node's state machine diverge from its log.
     taint: ([name = '', ...texts]) => texts.forEach((text) => this.#cluster.node(name).applied.push({ index: 0, text, origin: text })),
     log: (names) => this.#each(names, (node) => this.#say(logText(node, this.#lineages))),
     status: (names) => this.#each(names, (node) => this.#say(statusText(node, this.#lineages))),
@@ -166,7 +166,7 @@ function takeFirst(packets: Packet[], which: (packet: Packet) => boolean): Packe
   return found < 0 ? [] : packets.splice(found, 1)
 }
 
-/** `from a to b type append`, each optional. */
+/** Whether a packet matches `from a to b type append`, in which each part is optional. */
 function matches(packet: Packet, words: Words): boolean {
   for (let i = 0; i + 1 < words.length; i += 2) {
     const actual = { from: packet.from, to: packet.to, type: packet.message.type }[words[i] ?? '']

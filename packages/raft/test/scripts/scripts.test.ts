@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { ScriptRunner } from './runner.ts'
 
-// RAFT_REWRITE=1 writes what the scripts say now; the diff is for reviewing.
+// With RAFT_REWRITE=1, the scripts are rewritten with their current output, so that the diff can be reviewed.
 const isRewriting = process.env['RAFT_REWRITE'] === '1'
 const scripts = readdirSync(import.meta.dirname).filter((name) => name.endsWith('.txt'))
 
@@ -19,7 +19,7 @@ test('there are at least forty scripts', () => {
   expect(scripts.length).toBeGreaterThanOrEqual(40)
 })
 
-/** The script with what its commands say now. Comments and blank lines stay. */
+/** Returns the script with the current output of its commands. Comments and blank lines are kept. */
 function play(name: string, script: string): string {
   const runner = new ScriptRunner(name)
   const out: string[] = []
