@@ -135,7 +135,7 @@ describe('messages on the wire', () => {
       incarnation: '0123456789abcdef',
       proposals: [{ id: 1, data: { kind: 'no-op' } }],
     }
-    expect(() => decodeMessage(encodeMessage(forged as unknown as Message))).toThrow('propose no no-op')
+    expect(() => decodeMessage(encodeMessage(forged as unknown as Message))).toThrow('only a leader may append an entry of kind no-op')
   })
 })
 
