@@ -166,7 +166,7 @@ const overrides: { files: string[]; rules: Rules }[] = [
   { files: ['tools/consumer/**'], rules: { 'typescript/no-redundant-type-constituents': 'off' } },
   // Nobody awaits the tests of node:test.
   { files: ['examples/testing/**'], rules: { 'typescript/no-floating-promises': 'off' } },
-  { files: ['*.config.ts', 'packages/*/*.config.ts', 'vitest.workspace.ts'], rules: { 'import/no-default-export': 'off' } },
+  { files: ['*.config.ts', 'packages/*/*.config.ts', 'vitest.workspace.ts', 'site/.vitepress/**'], rules: { 'import/no-default-export': 'off' } },
 ]
 
 export default defineConfig({

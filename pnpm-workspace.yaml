@@ -1,8 +1,11 @@
-packages: [packages/*, apps/*, bench, tools]
+packages: [packages/*, apps/*, bench, site, tools]
 nodeVersion: 26.10.0 # engine checks use the Node that scripts really run on
 allowBuilds:
   node: true # its preinstall takes the platform's binary from the npm registry
   cbor-extract: false # optional native part of cbor-x; it gives no speed and is bundled away in what we publish
+  esbuild: false # VitePress's bundler; its binary is an optional dependency, which needs no script
+overrides:
+  typedoc>typescript: 6.0.3 # TypeDoc needs the compiler's JavaScript API, which TypeScript 7 does not have
 publicHoistPattern: ['*'] # npm reads the root's package.json when it installs from git, and knows no catalogs: tools has what the root uses
 catalog:
   '@arethetypeswrong/cli': 0.18.5
@@ -66,9 +69,12 @@ catalog:
   sorted-btree: 2.1.0
   string-width: 9.0.0
   turbo: 2.11.11
+  typedoc: 0.28.20
+  typedoc-plugin-markdown: 4.14.1
   typescript: 7.0.2
   uint8arraylist: 3.0.2
   uplot: 1.6.32
+  vitepress: 1.6.4
   vitest: 5.1.1
   weald: 1.1.3
   xz-decompress: 0.2.3

@@ -17,7 +17,7 @@ if (process.env['_PACOTE_NO_PREPARE_'] !== undefined) {
   const run = (command) => execSync(command, { stdio: 'inherit' })
   rmSync('node_modules', { recursive: true, force: true })
   // Not `npx pnpm`: within `npx --package=git+…` that would take the outer package.
-  run('npm exec --yes --package=pnpm@12 -- pnpm install --frozen-lockfile --ignore-scripts --filter=!@mosaik/tools')
+  run('npm exec --yes --package=pnpm@12 -- pnpm install --frozen-lockfile --ignore-scripts --filter=!@mosaik/tools --filter=!@mosaik/site')
   run('npm run prepack')
   run('npm pkg delete scripts') // an archive that `npm pack` makes of this has nothing to run, and npm nothing to warn of
 }

@@ -118,7 +118,7 @@ describe('the whole repository', () => {
   })
 
   it('has exact versions, in one place', () => {
-    const loose = files('package.json', '{packages,apps}/*/package.json', '{bench,tools}/package.json').flatMap((path) => {
+    const loose = files('package.json', '{packages,apps}/*/package.json', '{bench,site,tools}/package.json').flatMap((path) => {
       const { dependencies = {}, devDependencies = {} } = manifest(dirname(path))
       return Object.entries({ ...dependencies, ...devDependencies })
         .filter(([name, version]) => (name.startsWith('@mosaik/') ? !version.startsWith('workspace:') : version !== 'catalog:'))

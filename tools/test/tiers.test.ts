@@ -43,8 +43,8 @@ describe('the tiers', () => {
   })
 
   it('are both run by CI, after the static checks', () => {
-    const steps = Array.from(read('.ci/run').matchAll(/^step \d+ npx -y pnpm@12 (\S+)$/gm), ([, script]) => script)
-    expect(steps).toEqual(['format:check', 'lint', 'typecheck', 'test', 'test:system'])
+    const steps = Array.from(read('.ci/run').matchAll(/^step \d+ npx -y pnpm@12 (?:run )?(\S+)$/gm), ([, script]) => script)
+    expect(steps).toEqual(['format:check', 'lint', 'typecheck', 'docs', 'test', 'test:system'])
     expect(Object.keys(scripts)).toEqual(expect.arrayContaining(steps))
   })
 })
