@@ -14,7 +14,7 @@ import {
 import { drawNetworkPlan } from './plan/plan.ts'
 import type { NetworkPlan } from './plan/types.ts'
 import { seeAll } from './world/channels.ts'
-import { describeError, leaveNode, startNode } from './world/lifecycle.ts'
+import { describeError, leaveNodeProcess, startNodeProcess } from './world/lifecycle.ts'
 import { NetworkNemesis } from './world/nemesis.ts'
 import { type NetworkInvariant, elapseNetwork, NetworkSim } from './world/network-sim.ts'
 
@@ -99,8 +99,8 @@ async function play(sim: NetworkSim): Promise<number> {
 async function assemble(sim: NetworkSim): Promise<void> {
   for (const machine of sim.machines) {
     const { joinAtMs } = machine.plan
-    if (joinAtMs === 0) await startNode(sim, machine)
-    else void elapseNetwork(sim, joinAtMs).then(() => startNode(sim, machine))
+    if (joinAtMs === 0) await startNodeProcess(sim, machine)
+    else void elapseNetwork(sim, joinAtMs).then(() => startNodeProcess(sim, machine))
   }
 }
 
@@ -162,11 +162,11 @@ async function leaveAll(sim: NetworkSim): Promise<void> {
   const half = sim.open.slice(Math.ceil(sim.open.length / 2))
   for (const proc of half) for (const run of proc.producers) if (sim.draw.chance(0.5)) void closeProducer(sim, run)
   await elapseNetwork(sim, sim.draw.pick([0, 1_000]))
-  await Promise.all(half.map((proc) => leaveNode(sim, proc)))
+  await Promise.all(half.map((proc) => leaveNodeProcess(sim, proc)))
   await elapseNetwork(sim, GOODBYE_MS)
   const problem = catalogsConverge.missing(sim)
   if (problem !== undefined) sim.fail('goodbyes-are-heard', 'a graceful departure is seen at once (Discovery.close)', problem)
-  await Promise.all(sim.open.map((proc) => leaveNode(sim, proc)))
+  await Promise.all(sim.open.map((proc) => leaveNodeProcess(sim, proc)))
   await elapseNetwork(sim, GOODBYE_MS)
   sim.notify((probe) => probe.tick?.())
   sim.notify((probe) => probe.end?.())

@@ -20,7 +20,7 @@ export interface WriteContext<Handle> {
 }
 
 /** Adapts one kind of collection to the simulation. */
-export interface KindAdapter<Handle extends Collection<unknown> = Collection<unknown>> {
+export interface SimulatedKind<Handle extends Collection<unknown> = Collection<unknown>> {
   define(plan: CollectionPlan, options: CollectionOptions): Definition<Handle, Handle>
   /** Returns the handle's whole content as a JSON value, in the same form as `Model.shown`. */
   shown(handle: Handle): unknown

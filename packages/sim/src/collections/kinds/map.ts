@@ -3,7 +3,7 @@ import type { MapWriter } from '@mosaik/collections'
 import { mapModel } from '../models/map.ts'
 import type { Key, Value } from '../models/model.ts'
 import { drawKey, expectedOf, nameOf, nextOf, some } from './kind.ts'
-import type { KindAdapter } from './kind.ts'
+import type { SimulatedKind } from './kind.ts'
 
 type Handle = MapWriter<Key, Value>
 
@@ -20,8 +20,8 @@ const METHODS = [
   'clear',
 ] as const
 
-export const map: KindAdapter<Handle> = {
-  define: (plan, options) => defineMap<Key, Value>(nameOf(plan), undefined, options) as ReturnType<KindAdapter<Handle>['define']>,
+export const map: SimulatedKind<Handle> = {
+  define: (plan, options) => defineMap<Key, Value>(nameOf(plan), undefined, options) as ReturnType<SimulatedKind<Handle>['define']>,
   shown: (handle) => [handle.size, [...handle.keys()].map((key) => [key, handle.get(key)])],
   model: mapModel,
   write: (means) => {

@@ -5,7 +5,7 @@ import type { Key, Value } from '../models/model.ts'
 import { queueModel } from '../models/queue.ts'
 import type { Range } from '../models/queue.ts'
 import { drawKey, expectedOf, nameOf, nextOf, some } from './kind.ts'
-import type { KindAdapter } from './kind.ts'
+import type { SimulatedKind } from './kind.ts'
 
 type Handle = PriorityQueueWriter<number, Key, Value>
 
@@ -13,12 +13,12 @@ const METHODS = [
   'insert', 'insert', 'insert', 'insert', 'extend', 'extend', 'updatePriority', 'updateValue', 'compareExchangeValue', 'remove', 'removeMany', 'removeRange', 'popMin', 'popMax', 'clear',
 ] as const // prettier-ignore
 
-export const queue: KindAdapter<Handle> = {
+export const queue: SimulatedKind<Handle> = {
   define: (plan, options) =>
     definePriorityQueue<number, Key, Value>(nameOf(plan), undefined, {
       ...options,
       ...(plan.capacity !== undefined && { capacity: plan.capacity }),
-    }) as ReturnType<KindAdapter<Handle>['define']>,
+    }) as ReturnType<SimulatedKind<Handle>['define']>,
   shown: (handle) => [handle.size, [...handle.ascending()], [...handle.descending()]],
   model: ({ capacity }) => queueModel(capacity),
   write: (means) => {

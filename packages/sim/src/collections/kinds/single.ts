@@ -3,10 +3,10 @@ import type { CellWriter, OnceWriter } from '@mosaik/collections'
 import type { Value } from '../models/model.ts'
 import { cellModel, onceModel } from '../models/single.ts'
 import { expectedOf, nameOf, nextOf } from './kind.ts'
-import type { KindAdapter } from './kind.ts'
+import type { SimulatedKind } from './kind.ts'
 
-export const cell: KindAdapter<CellWriter<Value>> = {
-  define: (plan, options) => defineCell<Value>(nameOf(plan), undefined, options) as ReturnType<KindAdapter<CellWriter<Value>>['define']>,
+export const cell: SimulatedKind<CellWriter<Value>> = {
+  define: (plan, options) => defineCell<Value>(nameOf(plan), undefined, options) as ReturnType<SimulatedKind<CellWriter<Value>>['define']>,
   shown: (handle) => [handle.isEmpty, handle.read() ?? null],
   model: cellModel,
   write: ({ draw, handle, value }) => {
@@ -17,8 +17,8 @@ export const cell: KindAdapter<CellWriter<Value>> = {
   },
 }
 
-export const once: KindAdapter<OnceWriter<Value>> = {
-  define: (plan, options) => defineOnce<Value>(nameOf(plan), undefined, options) as ReturnType<KindAdapter<OnceWriter<Value>>['define']>,
+export const once: SimulatedKind<OnceWriter<Value>> = {
+  define: (plan, options) => defineOnce<Value>(nameOf(plan), undefined, options) as ReturnType<SimulatedKind<OnceWriter<Value>>['define']>,
   shown: (handle) => [handle.isEmpty, handle.read() ?? null],
   model: onceModel,
   write: ({ draw, value }) => ({ method: draw.pick(['write', 'set'] as const), args: [value()] }),

@@ -3,7 +3,7 @@ import type { VecWriter } from '@mosaik/collections'
 import type { Value } from '../models/model.ts'
 import { vecModel } from '../models/vec.ts'
 import { nameOf, some } from './kind.ts'
-import type { KindAdapter } from './kind.ts'
+import type { SimulatedKind } from './kind.ts'
 
 type Handle = VecWriter<Value>
 
@@ -11,8 +11,8 @@ const METHODS = [
   'pushBack', 'pushBack', 'pushFront', 'insert', 'insert', 'extend', 'extend', 'popBack', 'popFront', 'remove', 'set', 'swap', 'truncate', 'clear',
 ] as const // prettier-ignore
 
-export const vec: KindAdapter<Handle> = {
-  define: (plan, options) => defineVec<Value>(nameOf(plan), undefined, options) as ReturnType<KindAdapter<Handle>['define']>,
+export const vec: SimulatedKind<Handle> = {
+  define: (plan, options) => defineVec<Value>(nameOf(plan), undefined, options) as ReturnType<SimulatedKind<Handle>['define']>,
   shown: (handle) => [handle.length, [...handle], handle.front() ?? null, handle.back() ?? null],
   model: vecModel,
   write: ({ draw, handle, value }) => {

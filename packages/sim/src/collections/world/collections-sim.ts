@@ -6,11 +6,11 @@ import { consensusOf } from '../../groups/world/consensus.ts'
 import { diskLog, followGroup } from '../../groups/world/lifecycle.ts'
 import { type MemberCall, type MemberProcess, type MemberProbe, MemberRun, MembersSim } from '../../groups/world/members-sim.ts'
 import type { InvariantSpec } from '../../watched-run.ts'
-import type { KindAdapter } from '../kinds/kind.ts'
+import type { SimulatedKind } from '../kinds/kind.ts'
 import { KINDS_BY_NAME } from '../kinds/kinds.ts'
 import type { CollectionPlan, CollectionsPlan } from '../plan/types.ts'
 import { jsonOf } from './text.ts'
-import { type NumberedWrite, type Stamp, watched, type MachineObserver, type WriteReply } from './watched.ts'
+import { type NumberedWrite, type Stamp, watched, type CollectionObserver, type WriteReply } from './watched.ts'
 
 /** One consumer of a handle's `changes()`, with the state from which it started. */
 export interface ChangeReader {
@@ -54,9 +54,9 @@ export interface HandleReading {
 }
 
 /** A process's handle on one collection. */
-export class CollectionRun extends MemberRun implements MachineObserver {
+export class CollectionRun extends MemberRun implements CollectionObserver {
   declare readonly plan: CollectionPlan
-  readonly kind: KindAdapter
+  readonly kind: SimulatedKind
   handle!: Collection<unknown>
   /** The background tasks that follow the handle until it closes. */
   readonly following: Promise<void>[] = []

@@ -102,7 +102,7 @@ async function perform(
   return { index, replies: [reply] }
 }
 
-export interface ReadOptions {
+export interface RegisterReadOptions {
   readonly draw: Draw
   readonly isStrong: boolean
   readonly key: number
@@ -113,7 +113,7 @@ export interface ReadOptions {
 export async function read(
   sim: GroupsSim,
   run: RegisterRun,
-  { draw, isStrong, key, limits = drawLimits(sim, draw) }: ReadOptions,
+  { draw, isStrong, key, limits = drawLimits(sim, draw) }: RegisterReadOptions,
 ): Promise<void> {
   const what = `${isStrong ? 'strong' : 'weak'} query of ${key}`
   const calledAt = sim.moment()

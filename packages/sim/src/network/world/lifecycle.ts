@@ -10,7 +10,7 @@ import { NodeProcess, type NodeMachine } from './records.ts'
 export const CLOSE_MS = 5_000
 
 /** Starts a process on a machine, for the first time or again. */
-export async function startNode(sim: NetworkSim, machine: NodeMachine): Promise<void> {
+export async function startNodeProcess(sim: NetworkSim, machine: NodeMachine): Promise<void> {
   const { plan, proc: before } = machine
   if (before?.isOpen === true) return
   const network = before === undefined ? await firstNode(sim, machine) : await sim.world.restart(before.network)
@@ -23,7 +23,7 @@ export async function startNode(sim: NetworkSim, machine: NodeMachine): Promise<
   setToWork(sim, proc)
 }
 
-export function crashNode(sim: NetworkSim, proc: NodeProcess): void {
+export function crashNodeProcess(sim: NetworkSim, proc: NodeProcess): void {
   sim.log(`crash ${proc.name}`)
   proc.state = 'crashed'
   proc.endedAt = sim.now
@@ -31,7 +31,7 @@ export function crashNode(sim: NetworkSim, proc: NodeProcess): void {
 }
 
 /** Makes a process leave gracefully, and resolves when it has left. */
-export async function leaveNode(sim: NetworkSim, proc: NodeProcess): Promise<void> {
+export async function leaveNodeProcess(sim: NetworkSim, proc: NodeProcess): Promise<void> {
   sim.log(`leave ${proc.name}`)
   sim.notify((probe) => probe.onLeaving?.(proc))
   proc.state = 'leaving'

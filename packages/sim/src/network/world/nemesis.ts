@@ -1,7 +1,7 @@
 import { ActiveFaults } from '../../active-faults.ts'
 import type { Draw } from '../../draw.ts'
 import type { NetworkFaultName } from '../plan/types.ts'
-import { crashNode, leaveNode, startNode } from './lifecycle.ts'
+import { crashNodeProcess, leaveNodeProcess, startNodeProcess } from './lifecycle.ts'
 import { type Disturbance, elapseNetwork, type NetworkSim } from './network-sim.ts'
 import type { NodeProcess, NodeMachine } from './records.ts'
 
@@ -46,7 +46,7 @@ export class NetworkNemesis {
       const { proc } = machine
       if (proc === undefined || proc.state === 'leaving') continue
       const isNeeded = proc.isOpen || isAnchor(proc, sim) || sim.openIn(machine.plan.network).length < 2
-      if (!proc.isOpen && (isNeeded || this.#draw.chance(0.3))) await startNode(sim, machine)
+      if (!proc.isOpen && (isNeeded || this.#draw.chance(0.3))) await startNodeProcess(sim, machine)
     }
   }
 
@@ -67,13 +67,13 @@ export class NetworkNemesis {
       case 'pause':
         return this.#pause(a)
       case 'crash':
-        return this.#end(a, () => crashNode(sim, a))
+        return this.#end(a, () => crashNodeProcess(sim, a))
       case 'restart':
         this.#disturb((x) => x === a.machine, sim.now)
-        crashNode(sim, a)
-        return void startNode(sim, a.machine)
+        crashNodeProcess(sim, a)
+        return void startNodeProcess(sim, a.machine)
       case 'leave':
-        return this.#end(a, () => void leaveNode(sim, a))
+        return this.#end(a, () => void leaveNodeProcess(sim, a))
       case 'step':
         return this.#step(a.machine, Math.round(draw.float(-1, 1) * (sim.plan.discovery.maxTimeDrift / 3)))
       case 'leap':
@@ -125,7 +125,7 @@ export class NetworkNemesis {
     this.#disturb((x) => x === proc.machine, sim.now)
     end()
     if (!isAnchor(proc, sim) && this.#draw.chance(0.4)) return
-    const again = (): void => void (proc.state === 'leaving' || startNode(sim, proc.machine))
+    const again = (): void => void (proc.state === 'leaving' || startNodeProcess(sim, proc.machine))
     void elapseNetwork(sim, this.#draw.around(5_000)).then(() => sim.phase === 'safety' && proc.machine.proc === proc && again())
   }
 
