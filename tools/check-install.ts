@@ -5,6 +5,7 @@
  */
 import { cpSync, globSync, readFileSync, writeFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
+import manifest from '../package.json' with { type: 'json' }
 import { createProjects } from './projects.ts'
 import type { Project } from './projects.ts'
 
@@ -21,7 +22,7 @@ const runtimes = projects.create('runtimes')
 
 const repository = await projects.repository()
 await runtimes.run('npm', 'pack', '--allow-git=all', repository)
-const mosaik = join(runtimes.path, 'mosaik-0.1.0.tgz')
+const mosaik = join(runtimes.path, `mosaik-${manifest.version}.tgz`)
 const lower = await Promise.all(LOWER.map(pack))
 for (const version of NODES) {
   const node = join(await program(`${NODE}@${version}`), 'bin/node')

@@ -1,7 +1,7 @@
 /**
  * Writes down what a release has promised, which `tools/test/released.test.ts` and the type check hold later versions to:
  *
- *     node tools/released/main.ts c528bdd
+ *     node tools/released/main.ts COMMIT
  *
  * `COMMIT.ts` has all that can be imported, `COMMIT.json` flags, variables, metrics and so on, and `COMMIT/` programs of its pages, as they were,
  * unless another release has the same ones.

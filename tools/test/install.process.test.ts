@@ -6,7 +6,7 @@ import { afterAll, beforeAll, expect, it, vi } from 'vitest'
 import { TIME_FACTOR } from './time.ts'
 import { createProjects } from '../projects.ts'
 import { describeToolchains } from './toolchains.ts'
-import { root } from './workspace.ts'
+import { manifest, root } from './workspace.ts'
 
 // Two installs and a build. `pnpm check:install` tries other package managers, Node versions and strict types.
 vi.setConfig({ testTimeout: 60_000 * TIME_FACTOR, hookTimeout: 300_000 * TIME_FACTOR })
@@ -19,7 +19,7 @@ const fromArchive = projects.create('from-archive')
 beforeAll(async () => {
   await fromGit.run('npm', 'install', '--allow-git=root', await projects.repository())
   await fromGit.run('npm', 'pack', './node_modules/mosaik', '--ignore-scripts')
-  await fromArchive.run('npm', 'install', '../from-git/mosaik-0.1.0.tgz')
+  await fromArchive.run('npm', 'install', `../from-git/mosaik-${manifest('.').version}.tgz`)
 })
 afterAll(() => projects[Symbol.dispose]())
 
@@ -35,7 +35,7 @@ it('the repository installs from git and from a packed archive, and runs example
 })
 
 it('the executables load their programs', async () => {
-  expect(await fromArchive.run('node_modules/.bin/mosaik', '--version')).toBe('0.1.0\n')
+  expect(await fromArchive.run('node_modules/.bin/mosaik', '--version')).toBe(`${manifest('.').version}\n`)
 })
 
 describeToolchains(projects, fromArchive)

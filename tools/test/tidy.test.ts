@@ -90,6 +90,15 @@ describe('the package mosaik', () => {
     expect(read('packages/core/src/version.ts')).toContain(`VERSION = '${about.version}'`)
   })
 
+  it('has its version in every program, in the name of its archive, and at the top of the changelog', () => {
+    const programs = files('apps/*/package.json').filter((path) => manifest(dirname(path)).version !== about.version)
+    const archives = files('docs/*.md', 'examples/service/{Dockerfile,*.json,*.md}').filter((path) =>
+      Array.from(read(path).matchAll(/mosaik-([\d.]+)\.tgz/g)).some(([, version]) => version !== about.version),
+    )
+    expect([...programs, ...archives]).toEqual([])
+    expect(/^## (.*)/m.exec(read('CHANGELOG.md'))?.[1]).toBe(about.version)
+  })
+
   it('depends on the binaries of the QUIC that is bundled, and so does @mosaik/libp2p', () => {
     const binaries = manifest('packages/libp2p/node_modules/@chainsafe/libp2p-quic').optionalDependencies
     expect(about.optionalDependencies).toEqual(binaries)

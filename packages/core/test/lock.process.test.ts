@@ -20,7 +20,7 @@ afterEach(() => {
 })
 
 const DISK = JSON.stringify(new URL('../src/system/disk.ts', import.meta.url).href)
-/** Expressions that take the lock and keep it, as this version does and as commits c52e8b1 and 5ff6c4d do. */
+/** Expressions that take the lock and keep it, as this version does and as releases 0.1.0 and 0.2.0 do. */
 const TAKE = {
   current: () => `import(${DISK}).then(({ systemDisk }) => systemDisk.lock(${JSON.stringify(path)}))`,
   released: () => `import('node:sqlite').then(({ DatabaseSync }) => {

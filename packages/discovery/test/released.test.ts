@@ -8,7 +8,7 @@ import { createDiscovery } from '../src/index.ts'
 import type { Discovery } from '../src/index.ts'
 
 // Nodes of the first release know neither labels nor losses, and are in one network with those that do.
-const released = release('c52e8b1')
+const released = release('0.1.0')
 
 interface Node {
   readonly endpoint: Endpoint

@@ -9,7 +9,7 @@ import { release } from '../../../raft/test/releases/released.ts'
 import { hexOf, id } from './kit.ts'
 
 type Machines = typeof current
-const released = release('c52e8b1').machines as Machines
+const released = release('0.1.0').machines as Machines
 
 /** Text as UTF-8, so that there are also bytes that the codec does not read, and bytes that it would not write. */
 const trimmed: Codec<string> = {
@@ -72,7 +72,7 @@ function reply({ codecs, apply }: CollectionMachine<unknown>, payload: Uint8Arra
 const stateOf = (machine: CollectionMachine<unknown>): string[] => hexOf([...machine.source().items()])
 
 describe.each(Object.keys(make))('%s', (kind) => {
-  it('replies to every command, and is then, what it is in the last release: to the byte', () => {
+  it('replies to every command, and is then, what it is in release 0.1.0: to the byte', () => {
     fc.assert(
       fc.property(fc.array(payloads, { minLength: 1, maxLength: 10 }), (commands) => {
         const [old, now] = [make[kind]!(released), make[kind]!(current)]

@@ -25,9 +25,9 @@ const {
   isObserver,
   isCollection,
   resubmit,
-  release: commit,
+  release: version,
 } = JSON.parse(process.argv[2] as string) as MemberArguments
-const program = commit === undefined ? { ...discoveries, ...sources } : release(commit)
+const program = version === undefined ? { ...discoveries, ...sources } : release(version)
 const say = (what: Told): void => void process.stdout.write(`${JSON.stringify(what)}\n`)
 const codeOf = (error: unknown): string => (MosaikError.is(error) ? error.code : String(error))
 
@@ -63,7 +63,7 @@ function openJournal(): Lines {
 }
 
 async function openVec(): Promise<Lines> {
-  const collections = commit === undefined ? await import('@mosaik/collections') : (program as Release) // loaded lazily, since most tests do not need it
+  const collections = version === undefined ? await import('@mosaik/collections') : (program as Release) // loaded lazily, since most tests do not need it
   const vec = collections
     .createCollections(groups)
     .writer(collections.defineVec<string>('journal', undefined, { consensus: consensus ?? 'fast' }), own)

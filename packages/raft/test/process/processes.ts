@@ -31,7 +31,7 @@ export interface MemberArguments {
   readonly resubmit?: boolean
   /** Keeps its lines in a Vec instead of a raw group. */
   readonly isCollection?: boolean
-  /** Commit of the release that the member runs. Default: the current sources. */
+  /** Version of the release that the member runs. Default: the current sources. */
   readonly release?: string
 }
 

@@ -5,7 +5,7 @@ import type { LogStore, NewSnapshot } from '../../src/storage/types.ts'
 import { collect } from '../../src/testing/log-store/rig.ts'
 import { release } from './released.ts'
 
-const format2 = release('5ff6c4d').fileLog
+const format2 = release('0.2.0').fileLog
 const ANNEX = '/log/snapshot-0000000001.annex'
 
 const snapshot = (annexChunks: number, ...texts: string[]): NewSnapshot => ({
@@ -32,7 +32,7 @@ async function withAnnex(): Promise<SimDisk> {
   return disk
 }
 
-it('5ff6c4d reads the chunks after the annex, and the annex counts again after a second upgrade', async () => {
+it('0.2.0 reads the chunks after the annex, and the annex counts again after a second upgrade', async () => {
   const disk = await withAnnex()
   expect(await visit(disk, format2, (store) => store.append([{ index: 1, term: 1, bytes: new Uint8Array(1) }]))).toBe('a b')
   expect(await visit(disk, fileLog)).toBe('stamps coverage a b')
@@ -40,8 +40,8 @@ it('5ff6c4d reads the chunks after the annex, and the annex counts again after a
 
 it.each<[string, typeof fileLog, (store: LogStore) => unknown]>([
   ['this version saves another snapshot', fileLog, (store) => store.saveSnapshot(snapshot(0, 'c'))],
-  ['5ff6c4d saves another snapshot', format2, (store) => store.saveSnapshot(snapshot(0, 'c'))],
-  ['5ff6c4d begins another lineage', format2, (store) => store.succeed?.(snapshot(0, 'c'), { name: 'b', hardState: new Uint8Array(1) })],
+  ['0.2.0 saves another snapshot', format2, (store) => store.saveSnapshot(snapshot(0, 'c'))],
+  ['0.2.0 begins another lineage', format2, (store) => store.succeed?.(snapshot(0, 'c'), { name: 'b', hardState: new Uint8Array(1) })],
 ])('an annex is deleted after %s', async (_, version, work) => {
   const disk = await withAnnex()
   await visit(disk, version, work)
@@ -50,7 +50,7 @@ it.each<[string, typeof fileLog, (store: LogStore) => unknown]>([
   expect(annexes(disk)).not.toContain(ANNEX)
 })
 
-it('the annex of an interrupted snapshot is never attached to the snapshot of 5ff6c4d that gets its number', async () => {
+it('the annex of an interrupted snapshot is never attached to the snapshot of 0.2.0 that gets its number', async () => {
   const template = await withAnnex()
   let collisions = 0
   for (let call = 1, isSaved = false; !isSaved; call++) {

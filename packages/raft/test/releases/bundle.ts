@@ -1,7 +1,7 @@
 /**
  * Makes `<commit>.cjs.br`: the packages of a release in one file, for tests in which it meets the current version.
  *
- *     node packages/raft/test/releases/bundle.ts c52e8b1
+ *     node packages/raft/test/releases/bundle.ts COMMIT
  */
 import { execFileSync } from 'node:child_process'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'

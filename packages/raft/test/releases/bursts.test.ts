@@ -24,7 +24,7 @@ async function burst(place: Place, round: string): Promise<number[]> {
 }
 
 describe.each([
-  ['dcdaa29', ungathered, current],
+  ['0.4.0', ungathered, current],
   ['this version', current, ungathered],
 ])('a member of %s leads members of both versions', (what, leading, other) => {
   it('each call of a burst has its own index and reply, also if the leader is killed', () =>

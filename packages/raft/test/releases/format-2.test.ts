@@ -11,7 +11,7 @@ import { play } from './upgrade.ts'
 
 const stores = JSON.parse(readFileSync(STORES, 'utf8')) as Record<string, StoredGroup>
 
-describe.each(Object.entries(stores))('stores of 5ff6c4d with %s', (name, { kind, members, lines }) => {
+describe.each(Object.entries(stores))('stores of 0.2.0 with %s', (name, { kind, members, lines }) => {
   it('this version reads what that release reads', async () => {
     const read = async ({ fileLog }: Release, files: StoredGroup['members'][number]) => {
       const disk = simDisk({ seed: name })

@@ -18,7 +18,7 @@ const CALL = { timeout: '20s' } as const
 
 const retention = { entries: RETAINED }
 
-/** The collections of 5ff6c4d have no option `retention`, but their groups have. Their stores keep 64 MiB of log all the same. */
+/** The collections of 0.2.0 have no option `retention`, but their groups have. Their stores keep 64 MiB of log all the same. */
 function withRetention(groups: Groups): Groups {
   const join = (options: JoinOptions): unknown => groups.join({ ...options, retention })
   return { endpoint: groups.endpoint, join } as Groups

@@ -16,11 +16,11 @@ import { release } from './released.ts'
 import type { Release } from './released.ts'
 
 /** The first release. */
-export const released: Release = release('c52e8b1')
+export const released: Release = release('0.1.0')
 /** The last release that merged lineages by proposing their commands again. It has no stamps, and writes stores of format 2. */
-export const unstamped: Release = release('5ff6c4d')
+export const unstamped: Release = release('0.2.0')
 /** The last release that proposed each call on its own. */
-export const ungathered: Release = release('dcdaa29')
+export const ungathered: Release = release('0.4.0')
 export const current: Release = {
   ...collections,
   createDiscovery,

@@ -12,7 +12,7 @@ import type * as messages from '../../src/wire/message-codec.ts'
 
 type Definers = Pick<typeof collections, `define${'Cell' | 'Map' | 'Once' | 'PriorityQueue' | 'Set' | 'Vec'}`>
 
-/** What tests use of a release. Its objects are its own: nothing but an endpoint, stores and plain data goes in or out. The bundle of c52e8b1 defines only Maps. */
+/** What tests use of a release. Its objects are its own: nothing but an endpoint, stores and plain data goes in or out. The bundle of 0.1.0 defines only Maps. */
 export interface Release extends Definers {
   createDiscovery(endpoint: Endpoint, options?: DiscoveryOptions): Promise<Discovery>
   createGroups(discovery: Discovery): Groups
@@ -42,8 +42,12 @@ function require(id: string): unknown {
   return id === 'weald' ? (found(id) as { default: unknown }).default : found(id)
 }
 
-/** The release of that commit, which `bundle.ts` has packed. */
-export function release(commit: string): Release {
+/** The commit of each release that has a bundle in this folder. The commit is the bundle's file name. */
+const COMMITS: Readonly<Record<string, string>> = { '0.1.0': 'c52e8b1', '0.2.0': '5ff6c4d', '0.4.0': 'dcdaa29' }
+
+/** Loads a release that `bundle.ts` has packed, by its version or its commit. */
+export function release(version: string): Release {
+  const commit = COMMITS[version] ?? version
   const filename = new URL(`${commit}.cjs.br`, import.meta.url)
   const code = brotliDecompressSync(readFileSync(filename)).toString()
   const exports = {}

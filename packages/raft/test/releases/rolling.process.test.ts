@@ -5,8 +5,8 @@ import { ProcessGroup } from '../process/processes.ts'
 import type { Fate, MemberProcess } from '../process/processes.ts'
 
 it.each([
-  { release: 'c52e8b1', what: 'a raw group', isCollection: false },
-  { release: '5ff6c4d', what: 'a Vec', isCollection: true },
+  { release: '0.1.0', what: 'a raw group', isCollection: false },
+  { release: '0.2.0', what: 'a Vec', isCollection: true },
 ])(
   'processes of $release with $what are killed one by one under writes, and processes of this version continue from their logs',
   async ({ release, isCollection }) => {

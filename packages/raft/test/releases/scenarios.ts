@@ -7,7 +7,7 @@ import { diverge, MANY, running } from './upgrade.ts'
 import type { Upgrade } from './upgrade.ts'
 import { Writers } from './writers.ts'
 
-// What users do with 5ff6c4d and this version. `upgrade.test.ts` plays each scenario once, and `upgrade.process.test.ts` with more kinds and seeds.
+// What users do with 0.2.0 and this version. `upgrade.test.ts` plays each scenario once, and `upgrade.process.test.ts` with more kinds and seeds.
 
 /** Replaces all programs under writes, once for each version. Every member takes a snapshot between two versions. */
 async function rollUnderWrites<P extends Part>(group: Upgrade<P>, how: Ending, ...versions: readonly Release[]): Promise<void> {
@@ -30,7 +30,7 @@ async function forkAndMerge(group: Upgrade, side: Place<Lines>, other: Place<Lin
   await group.merged()
 }
 
-/** A rolling upgrade under writes. Then a client of 5ff6c4d joins by snapshot, and writes. */
+/** A rolling upgrade under writes. Then a client of 0.2.0 joins by snapshot, and writes. */
 export async function upgradeAndJoin<P extends Part>(group: Upgrade<P>, how: Ending): Promise<void> {
   await group.begin(unstamped)
   await rollUnderWrites(group, how, current)
@@ -51,7 +51,7 @@ export async function forkAfterRollback(group: Upgrade, how: Ending): Promise<vo
   await forkAndMerge(group, group.places[2] as Place<Lines>, group.places[0] as Place<Lines>)
 }
 
-/** One member runs 5ff6c4d again for a while, which loses its stamps, and later forks alone. */
+/** One member runs 0.2.0 again for a while, which loses its stamps, and later forks alone. */
 export async function forkAfterRollbackOfOne(group: Upgrade, how: Ending): Promise<void> {
   const [a, , c] = await group.begin(current)
   await group.replace(c, unstamped, how)
@@ -83,7 +83,7 @@ export async function forkBeforeUpgrade(group: Upgrade, how: Ending): Promise<vo
   await group.merged()
 }
 
-/** An observer keeps running 5ff6c4d after stamps have begun. Once upgraded, it is the only source of a lineage's state. */
+/** An observer keeps running 0.2.0 after stamps have begun. Once upgraded, it is the only source of a lineage's state. */
 export async function lateObserver(group: Upgrade, how: Ending): Promise<void> {
   const voters = await group.begin(unstamped)
   const observer = await group.add(unstamped, true)
@@ -104,7 +104,7 @@ export async function lateObserver(group: Upgrade, how: Ending): Promise<void> {
   await group.merged()
 }
 
-/** Needs disks. An observer of 5ff6c4d is down while its lineage is merged into another one, and returns upgraded. */
+/** Needs disks. An observer of 0.2.0 is down while its lineage is merged into another one, and returns upgraded. */
 export async function absentObserver(group: Upgrade, how: Ending): Promise<void> {
   const [a, , c] = await group.begin(current)
   const observer = await group.add(unstamped, true)
@@ -118,7 +118,7 @@ export async function absentObserver(group: Upgrade, how: Ending): Promise<void>
   await group.merged()
 }
 
-/** An observer of 5ff6c4d in the lineage that continues stops at the merge, and continues after its upgrade. */
+/** An observer of 0.2.0 in the lineage that continues stops at the merge, and continues after its upgrade. */
 export async function stoppedByMerge(group: Upgrade, how: Ending): Promise<void> {
   const voters = await group.begin(current)
   const [a, , c] = voters
@@ -137,7 +137,7 @@ export async function stoppedByMerge(group: Upgrade, how: Ending): Promise<void>
   await group.merged()
 }
 
-/** An observer of 5ff6c4d in the lineage that yields proposes commands again that the merge of states brings, too. */
+/** An observer of 0.2.0 in the lineage that yields proposes commands again that the merge of states brings, too. */
 export async function yieldingObserver(group: Upgrade, how: Ending): Promise<void> {
   const voters = await group.begin(current)
   const [a, , c] = voters
@@ -169,7 +169,7 @@ export async function forkAfterBriefRollback(group: Upgrade, how: Ending): Promi
 }
 
 /**
- * Needs disks. A member of 5ff6c4d forks from a lineage that has stamps, and is upgraded while it is alone. The writes that it applied without
+ * Needs disks. A member of 0.2.0 forks from a lineage that has stamps, and is upgraded while it is alone. The writes that it applied without
  * their stamps may count twice, which is a limit of merges.
  */
 export async function forkDuringUpgrade(group: Upgrade, how: Ending): Promise<void> {

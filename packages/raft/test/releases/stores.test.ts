@@ -12,44 +12,41 @@ const filesOf = (disk: SimDisk): [string, string][] =>
     .filter((path) => !path.endsWith('/lock'))
     .map((path) => [path, Buffer.from(disk.read(path)).toString('base64')])
 
-/** The last release takes a frame that it cannot read for half written when a whole sector of it is zero, and cuts it off. */
+/** Release 0.1.0 takes a frame that it cannot read for half written when a whole sector of it is zero, and cuts it off. */
 const ZEROS = '\0'.repeat(2_048)
 
-it.each([1, 20, 200])(
-  'the last release refuses a store in which this version has written %i entries, and changes nothing',
-  async (count) => {
-    const disk = simDisk({ seed: count })
-    await using group = new MixedGroup(`refused ${count}`, 'memory', (program, groups) => {
-      const machine = new Journal()
-      const joined = groups.join({
-        key: program.groupKey('store'),
-        consensus: 'fast',
-        machine,
-        storage: program.fileLog('/log', { disk: disk.mount() }),
-      })
-      return {
-        group: joined,
-        write: async (line) => (await joined.execute(line)).reply > 0,
-        lines: () => machine.lines,
-      }
+it.each([1, 20, 200])('release 0.1.0 refuses a store in which this version has written %i entries, and changes nothing', async (count) => {
+  const disk = simDisk({ seed: count })
+  await using group = new MixedGroup(`refused ${count}`, 'memory', (program, groups) => {
+    const machine = new Journal()
+    const joined = groups.join({
+      key: program.groupKey('store'),
+      consensus: 'fast',
+      machine,
+      storage: program.fileLog('/log', { disk: disk.mount() }),
     })
-    const { world } = group
-    await world.run(async () => {
-      const { run } = await group.add(current)
-      for (let i = 0; i < count; i++) await run!.write(`${i} ${ZEROS}`)
-    })
-    disk.killAll()
-    const before = filesOf(disk)
-    expect(before.length).toBeGreaterThan(0)
-    const owner = group.places[0]!.endpoint.id
-    await expect(released.fileLog('/log', { disk: disk.mount() }).open({ owner })).rejects.toMatchObject({ code: 'ERR_STORAGE' })
-    expect(filesOf(disk)).toEqual(before)
-  },
-)
+    return {
+      group: joined,
+      write: async (line) => (await joined.execute(line)).reply > 0,
+      lines: () => machine.lines,
+    }
+  })
+  const { world } = group
+  await world.run(async () => {
+    const { run } = await group.add(current)
+    for (let i = 0; i < count; i++) await run!.write(`${i} ${ZEROS}`)
+  })
+  disk.killAll()
+  const before = filesOf(disk)
+  expect(before.length).toBeGreaterThan(0)
+  const owner = group.places[0]!.endpoint.id
+  await expect(released.fileLog('/log', { disk: disk.mount() }).open({ owner })).rejects.toMatchObject({ code: 'ERR_STORAGE' })
+  expect(filesOf(disk)).toEqual(before)
+})
 
 const entry = (index: number): Parameters<LogStore['append']>[0] => [{ index, term: 1, bytes: new Uint8Array(2_048) }]
 
-/** What this version does with a store of the last release, which holds entries 1 to 8. */
+/** What this version does with a store of release 0.1.0, which holds entries 1 to 8. */
 const changes: readonly (readonly [string, (store: LogStore) => Promise<unknown>])[] = [
   ['bound to its group', async () => {}],
   ['added an entry to', (store) => store.append(entry(9))],
@@ -61,7 +58,7 @@ const changes: readonly (readonly [string, (store: LogStore) => Promise<unknown>
   ],
 ]
 
-it.each(changes)('the last release refuses a store of its own that this version has %s, and changes nothing', async (name, change) => {
+it.each(changes)('release 0.1.0 refuses a store of its own that this version has %s, and changes nothing', async (name, change) => {
   for (const end of ['closed', 'killed', 'cut off from power']) {
     const disk = simDisk({ seed: `${name} ${end}` })
     const old = released.fileLog('/log', { disk: disk.mount(), segmentBytes: 8_192 })
@@ -82,7 +79,7 @@ it.each(changes)('the last release refuses a store of its own that this version 
   }
 })
 
-it('a store that the last release has begun keeps what either version acknowledged, whatever faults the lives of both meet', async () => {
+it('a store that release 0.1.0 has begun keeps what either version acknowledged, whatever faults the lives of both meet', async () => {
   for (let seed = 0; seed < 60; seed++) {
     const disk = simDisk({ seed })
     const history = new History()

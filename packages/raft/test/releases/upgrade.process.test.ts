@@ -18,7 +18,7 @@ function cases<K extends string>(kinds: readonly K[], storages: readonly Storage
   return kinds.flatMap((kind, i) => storages.map((storage, j) => [kind, storage, ENDINGS[(i + j) % 2] as Ending] as const))
 }
 
-describe.each(FIRST_RELEASE)('members of c52e8b1 are replaced by current ones: $what', ({ what, ...scene }) => {
+describe.each(FIRST_RELEASE)('members of 0.1.0 are replaced by current ones: $what', ({ what, ...scene }) => {
   it.each([
     [3, 'closed'],
     [4, 'killed'],
@@ -56,8 +56,8 @@ describe.each([
 })
 
 describe.each([
-  ['a new node meets a group of 5ff6c4d', current],
-  ['a node of 5ff6c4d meets a new group', unstamped],
+  ['a new node meets a group of 0.2.0', current],
+  ['a node of 0.2.0 meets a new group', unstamped],
 ])('%s', (what, version) => {
   it.each(LISTS.flatMap((kind) => (['group', 'node'] as const).map((side) => [kind, side] as const)))(
     '%s on disk, the %s continues',

@@ -18,7 +18,7 @@ const isNew = (message: Message): boolean =>
     ? message.proposals.some((proposal) => isHandedOver(proposal.data))
     : (message.type === 'append' || message.type === 'fetched') && message.entries.some((entry) => isHandedOver(entry.data))
 
-it('the last release reads the messages of this version, and writes them the same', () => {
+it('release 0.1.0 reads the messages of this version, and writes them the same', () => {
   fc.assert(
     fc.property(
       messages.filter((message) => TYPES.has(message.type) && !isNew(message)),
@@ -32,7 +32,7 @@ it('the last release reads the messages of this version, and writes them the sam
   )
 })
 
-it('the last release reads the entries of this version, and writes them the same', () => {
+it('release 0.1.0 reads the entries of this version, and writes them the same', () => {
   fc.assert(
     fc.property(
       data.filter((one) => !isHandedOver(one)),

@@ -1,4 +1,4 @@
-/** Writes `stores.json` with the bundle of 5ff6c4d. See README.md. */
+/** Writes `stores.json` with the bundle of 0.2.0. See README.md. */
 import { writeFileSync } from 'node:fs'
 import { KINDS } from '../kinds.ts'
 import type { Kind, Lines } from '../kinds.ts'
