@@ -11,7 +11,10 @@ import { progress } from './table.ts'
 const ROOT = join(import.meta.dirname, '../..')
 const OUTPUT = join(ROOT, 'bench/dist')
 
-/** The roles as plain JavaScript, on a built package `mosaik`. Only roles that import nothing of ours but `@mosaik/node` run on it. */
+/**
+ * The roles, bundled as plain JavaScript against a built package `mosaik`. A role can run on it only if `@mosaik/node`
+ * is its only Mosaik import.
+ */
 export interface Build {
   readonly entry: string
   readonly launch: Launcher
@@ -45,7 +48,7 @@ export async function buildRelease(commit: string): Promise<Build> {
   return await buildRoles(commit, dist)
 }
 
-/** Stripping types at run time would add to the start and the memory of every process. */
+/** Bundles the roles, because stripping types at run time would add to the start time and memory of every process. */
 async function buildRoles(name: string, dist: string): Promise<Build> {
   const dir = join(OUTPUT, `roles-${name}`)
   await build({

@@ -3,15 +3,18 @@ import type { ChildProcess } from 'node:child_process'
 import { createInterface } from 'node:readline'
 import { fileURLToPath } from 'node:url'
 
-/** A role in a process of its own. Roles and the one who started them exchange plain objects over IPC. */
+/** A role that runs in a child process. The child and its parent exchange plain objects over IPC. */
 export interface Child {
-  /** The next message of that type. Rejects, naming the row, when the process ends first or `timeoutMs` (default 60 s) pass. */
+  /**
+   * Resolves with the next message of that type. Rejects, naming the row, if the process ends first or `timeoutMs`
+   * (default 60 s) passes.
+   */
   next<T = Record<string, unknown>>(type: string, timeoutMs?: number): Promise<T>
   tell(message: { readonly type: string; readonly [key: string]: unknown }): void
   readonly pid: number
-  /** SIGKILL: nothing of it runs on, and nobody is told. */
+  /** Sends SIGKILL, so the process cannot say goodbye to its peers. */
   kill(): void
-  /** Hangs up, upon which a role ends by itself, and kills it if it has not done so soon. */
+  /** Closes the channel, which makes the role exit. Kills the process if it is still running after 5 s. */
   stop(): Promise<void>
 }
 
@@ -25,7 +28,7 @@ const STOP_MS = 5_000
 /** Starts a role in a process of its own. `row` names the benchmark in errors. */
 export type Launcher = (row: string, role: string, options?: Readonly<Record<string, unknown>>) => Child
 
-/** The entry of the roles as TypeScript, which import the workspace's packages. */
+/** The roles' entry point as TypeScript. These roles import the workspace's packages. */
 export const SOURCE_ROLES: string = fileURLToPath(new URL('./role.ts', import.meta.url))
 
 /** Launches the roles of the file `entry`. `wrapper` is a command that runs Node, such as `ip netns exec NAME`. */
@@ -43,10 +46,13 @@ export function launcher(entry: string, wrapper: readonly string[] = []): Launch
 
 export const startChild: Launcher = launcher(SOURCE_ROLES)
 
-/** As `startChild`, for a program that is not ours: it exchanges lines of JSON over its standard streams, and ends with its input. */
+/**
+ * Like `startChild`, for a program that is not a Node role. The program exchanges lines of JSON over its standard
+ * streams, and exits when its input ends.
+ */
 export function startProgram(row: string, role: string, command: string, args: readonly string[]): Child {
   const child = spawn(command, args, { stdio: ['pipe', 'pipe', 'inherit'] })
-  child.stdin.on('error', () => {}) // it has ended, which its exit tells
+  child.stdin.on('error', () => {}) // A write fails if the program has ended, which the exit event reports.
   return childOf(row, role, child, {
     listen: (heard) => void createInterface({ input: child.stdout }).on('line', (line) => heard(JSON.parse(line) as Message)),
     tell: (message) => void child.stdin.write(`${JSON.stringify(message)}\n`),
@@ -71,7 +77,7 @@ function childOf(row: string, role: string, child: ChildProcess, { listen, tell,
     arrived.push(message)
     wake()
   })
-  child.on('error', () => wake()) // it could not be told something: that it has ended says enough
+  child.on('error', () => wake()) // A send fails if the process has ended, which `next` reports.
   const isOver = (): boolean => child.pid === undefined || child.exitCode !== null || child.signalCode !== null
   const exited = new Promise<void>((resolve) => child.once('exit', () => (resolve(), wake())))
   return {
@@ -82,8 +88,8 @@ function childOf(row: string, role: string, child: ChildProcess, { listen, tell,
         for (;;) {
           const at = arrived.findIndex((message) => message.type === type)
           if (at !== -1) return arrived.splice(at, 1)[0] as T
-          if (isOver()) throw new Error(`${row}: the ${role} process ended before it said '${type}'`)
-          if (late) throw new Error(`${row}: the ${role} process did not say '${type}' within ${timeoutMs / 1000} s`)
+          if (isOver()) throw new Error(`${row}: the ${role} process ended before it sent '${type}'`)
+          if (late) throw new Error(`${row}: the ${role} process did not send '${type}' within ${timeoutMs / 1000} s`)
           await new Promise<void>((resolve) => waiting.add(resolve))
         }
       } finally {

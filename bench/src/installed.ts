@@ -3,16 +3,16 @@ import { existsSync, readFileSync, realpathSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 
-/** What comes with a package of ours. */
+/** Counts of the packages that are installed with one Mosaik package. */
 export interface Installed {
   readonly ours: number
-  /** Packages of others that its own packages name. */
+  /** Number of third-party packages that Mosaik's packages depend on directly. */
   readonly direct: number
-  /** All of others that are installed with it, on this machine. */
+  /** Number of all third-party packages that are installed on this machine. */
   readonly all: number
-  /** Of them, those that are binaries for one platform. */
+  /** Number of third-party packages that are binaries for one platform. */
   readonly native: number
-  /** Of the archives of our packages together, bytes; NaN before a build. */
+  /** Total size of the archives of Mosaik's packages, in bytes. NaN before a build. */
   readonly packed: number
 }
 
@@ -44,7 +44,10 @@ export function installedWith(name: string): Installed {
   return { ours: ours.size, direct: direct.size, all: others.size, native, packed: packedSize([...ours.keys()]) }
 }
 
-/** As Node looks for it: next to whoever wants it, and above. Undefined for what is for other platforms. */
+/**
+ * Finds a package as Node does, in the `node_modules` of `from` and its parents. Returns undefined for a package of
+ * another platform.
+ */
 function findPackage(from: string, name: string): string | undefined {
   for (let at = from; at !== dirname(at); at = dirname(at)) {
     const candidate = join(at, 'node_modules', name)

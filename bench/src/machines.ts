@@ -8,7 +8,7 @@ const exit = (): never => process.exit(1)
 
 export const canMakeMachines: boolean = process.platform === 'linux' && process.getuid?.() === 0
 
-/** Network namespaces of one switch, which stand for the machines of a network. Needs root on Linux, and `iproute2`. */
+/** Simulates machines as network namespaces that share one bridge. Needs root on Linux, and `iproute2`. */
 export class Machines implements Disposable {
   readonly #names: string[] = []
   readonly #children: Child[] = []
@@ -32,7 +32,7 @@ export class Machines implements Disposable {
     return `10.77.0.${n}`
   }
 
-  /** The command that runs a program on a machine. Machines are numbered from 1. */
+  /** Returns the command prefix that runs a program on machine `n`. Machines are numbered from 1. */
   wrapper(n: number): readonly string[] {
     return ['ip', 'netns', 'exec', `${this.#switch}-${n}`]
   }
@@ -57,7 +57,7 @@ export class Machines implements Disposable {
     for (const signal of SIGNALS) process.off(signal, exit)
   }
 
-  /** Namespaces outlive whoever made them. */
+  /** Kills the children and deletes the namespaces, which would otherwise outlive this process. */
   readonly #end = (): void => {
     for (const child of this.#children.splice(0)) child.kill()
     for (const name of this.#names.splice(0)) ip('netns', 'delete', name)

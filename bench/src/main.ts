@@ -1,6 +1,6 @@
 /**
- * `pnpm bench [--quick [--write]] [--only text] [--runs n] [--seconds n] [--trials n] [--json file]`: measures Mosaik beside its peers.
- * bench/README.md describes the flags.
+ * `pnpm bench [--quick [--write]] [--only text] [--runs n] [--seconds n] [--trials n] [--json file]` compares Mosaik
+ * with other systems. bench/README.md describes the flags.
  */
 import { readFile, writeFile } from 'node:fs/promises'
 import { cpus, loadavg, totalmem } from 'node:os'
@@ -95,7 +95,7 @@ if (values.write && process.exitCode === undefined) {
 async function measured(server: NatsServer | undefined): Promise<readonly Table[]> {
   if (values.quick) return [await quick(settings, server)]
   const benches = allBenches.filter(({ title }) => title.toLowerCase().includes(settings.only))
-  if (benches.length === 0) throw new Error(`no table is called anything like '${values.only}'`)
+  if (benches.length === 0) throw new Error(`--only is '${values.only}', which is not part of any table's title`)
   const done: Table[] = []
   for (const bench of benches) {
     progress(bench.title)
@@ -111,5 +111,5 @@ async function measured(server: NatsServer | undefined): Promise<readonly Table[
 function positive(name: string, value: string): number {
   const number = Number(value)
   if (number > 0 && number <= 1_000) return number
-  throw new Error(`--${name} is '${value}'; it must be a number above 0`)
+  throw new Error(`--${name} is '${value}'; it must be a number above 0 and at most 1000`)
 }

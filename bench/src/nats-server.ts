@@ -8,7 +8,7 @@ export interface NatsServer {
   stop(): void
 }
 
-/** Starts `nats-server` on a free loopback port, or answers undefined where it is not installed. */
+/** Starts `nats-server` on a free loopback port. Returns undefined if it is not installed. */
 export async function startNats(): Promise<NatsServer | undefined> {
   if (spawnSync('nats-server', ['--version']).status !== 0) return undefined
   const [port = 0] = await freePorts(1)

@@ -1,14 +1,18 @@
 import { createSocket } from 'node:dgram'
 import { createServer } from 'node:net'
 
-/** Below what systems give to outgoing connections: nobody takes them between now and their use. */
+/**
+ * This range is below the system's ephemeral ports, so no outgoing connection takes a port between its check and its
+ * use.
+ */
 const LOWEST = 15_000
 const HIGHEST = 30_000
 
-// Different for different runs at the same time, and never twice in one.
+// The start depends on the pid, so that concurrent runs use different ports. One run counts upwards and does not reuse
+// a port.
 let next = LOWEST + (process.pid % (HIGHEST - LOWEST))
 
-/** So many TCP ports of loopback that are free. */
+/** Returns `count` free TCP ports on loopback. */
 export const freePorts = (count: number): Promise<number[]> => take(count, isFreeTcp)
 export const freeUdpPorts = (count: number): Promise<number[]> => take(count, isFreeUdp)
 

@@ -2,21 +2,21 @@ import { readFileSync } from 'node:fs'
 
 const TICKS_PER_SECOND = 100
 const PAGE_BYTES = 4096
-/** In the line of `/proc/<pid>/stat`, counted from the state, which follows the name in brackets. */
+/** Indexes of fields in `/proc/<pid>/stat`, counted from the state, which follows the name in brackets. */
 const USER_TIME = 11
 const SYSTEM_TIME = 12
 const RESIDENT_PAGES = 21
 
-/** What processes have used up between two moments. Without `/proc` every figure is NaN. */
+/** The CPU usage of some processes during an interval. Without `/proc`, the CPU figures are NaN. */
 export interface Used {
   readonly seconds: number
-  /** CPU seconds of all of them. */
+  /** CPU seconds of all watched processes together. */
   readonly cpu: number
-  /** Cores that others (neither they nor this process) kept busy: what makes figures worthless. */
+  /** Mean number of cores that unrelated processes kept busy. A high value makes the measurement unreliable. */
   readonly foreign: number
 }
 
-/** Begins to watch; call what it answers at the end. */
+/** Starts measuring the processes' CPU time. The returned function gives the usage since this call. */
 export function watchCpu(pids: readonly number[]): () => Used {
   const begun = { at: performance.now(), cpu: cpuOf(pids), own: ownCpu(), machine: machineCpu() }
   return () => {
@@ -34,7 +34,7 @@ export function cpuOf(pids: readonly number[]): number {
   }, 0)
 }
 
-/** Resident memory, bytes. */
+/** Returns the resident memory of a process, in bytes. */
 export const memoryOf = (pid: number): number => Number(statOf(pid)?.[RESIDENT_PAGES] ?? NaN) * PAGE_BYTES
 
 function statOf(pid: number): readonly string[] | undefined {
@@ -46,7 +46,10 @@ function statOf(pid: number): readonly string[] | undefined {
   }
 }
 
-/** User and system time of all cores; interrupts are nobody's. */
+/**
+ * Returns the user and system time of all cores, in seconds. Interrupts are excluded, because they belong to no
+ * process.
+ */
 function machineCpu(): number {
   try {
     const [, user, nice, system] = (/^cpu +(\d+) (\d+) (\d+)/.exec(readFileSync('/proc/stat', 'utf8')) ?? []).map(Number)

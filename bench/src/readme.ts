@@ -3,7 +3,7 @@ import type { Table } from './table.ts'
 
 const BEGIN = '<!-- results -->'
 const END = '<!-- end -->'
-/** The page shows measurements, so it leaves out the columns from this one on. */
+/** The first column that the README omits. The page shows measurements, and not goals. */
 const FIRST_OMITTED = 'floor'
 
 /** Returns the page `text` with `table` between its two markers. */

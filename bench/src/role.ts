@@ -1,4 +1,4 @@
-/** Entry of every child process: runs the role that is named on its command line. */
+/** Entry point of every child process. It runs the role that its command line names. */
 import type { Role } from './roles/role.ts'
 
 const roles: Readonly<Record<string, () => Promise<{ readonly run: Role }>>> = {
@@ -33,7 +33,7 @@ const roles: Readonly<Record<string, () => Promise<{ readonly run: Role }>>> = {
 
 const [name = '', options = '{}'] = process.argv.slice(2)
 const load = roles[name]
-if (load === undefined) throw new Error(`no role is called '${name}'`)
+if (load === undefined) throw new Error(`unknown role '${name}'`)
 process.once('disconnect', () => process.exit(0))
 const { run } = await load()
 await run(JSON.parse(options) as Record<string, never>)

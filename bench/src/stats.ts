@@ -1,15 +1,15 @@
-/** The value below which `share` of the sorted values lie. */
+/** Returns the value below which `share` of the sorted values lie. */
 export function quantile(sorted: readonly number[] | Float64Array, share: number): number {
   return sorted[Math.min(sorted.length - 1, Math.floor(sorted.length * share))] ?? Number.NaN
 }
 
-/** The middle value; of an even number of values the mean of the two in the middle. */
+/** Returns the middle value, or the mean of the two middle values. */
 export function median(values: readonly number[]): number {
   const sorted = values.toSorted((a, b) => a - b)
   return (quantile(sorted, 0.5) + (sorted[Math.ceil(sorted.length / 2) - 1] ?? NaN)) / 2
 }
 
-/** 1234567 → `1.23 M`. */
+/** Formats a number with a unit prefix: 1234567 becomes `1.23 M`. */
 export function short(value: number): string {
   if (!Number.isFinite(value)) return '–'
   if (value >= 1e6) return `${(value / 1e6).toFixed(2)} M`
@@ -17,10 +17,10 @@ export function short(value: number): string {
   return value >= 10 ? value.toFixed(1) : value.toFixed(3)
 }
 
-/** `–` where there is no figure. */
+/** Formats a number with `digits` decimals, or as `–` if it is not finite. */
 export const fixed = (value: number, digits: number): string => (Number.isFinite(value) ? value.toFixed(digits) : '–')
 
-/** Three digits that say something: 1234, 12.3, 1.23, 0.123. */
+/** Formats a number with at least three significant digits: 1234, 12.3, 1.23, 0.123. */
 export function figure(value: number): string {
   if (!Number.isFinite(value)) return '–'
   return value >= 1e4 ? short(value) : value.toFixed(value >= 100 ? 0 : value >= 10 ? 1 : value >= 1 ? 2 : 3)

@@ -4,13 +4,13 @@ import { figure, short } from './stats.ts'
 export interface Settings {
   readonly runs: number
   readonly ms: number
-  /** Of what happens once per cluster: how often. */
+  /** Number of trials of an event that can happen only once per cluster, such as a failover. */
   readonly trials: number
-  /** Only tables whose title contains this. */
+  /** Only tables whose title contains this text are measured. */
   readonly only: string
 }
 
-/** One benchmark: measured figures, and what they are held against. */
+/** The result of one benchmark: its figures, and the goals that they are compared with. */
 export interface Table {
   readonly title: string
   readonly head: readonly string[]
@@ -19,7 +19,7 @@ export interface Table {
   readonly goals?: readonly Goal[]
 }
 
-/** A figure that has to reach something. `undefined` where nothing is asked. */
+/** A figure with the levels that it should reach. A level is undefined if there is no such goal. */
 export interface Goal {
   readonly what: string
   readonly value: number
@@ -61,7 +61,7 @@ function goalCells({ what, value, unit = '', better, ...levels }: Goal): string[
   ]
 }
 
-/** The highest level that the figure reaches. */
+/** Returns the highest level that the figure reaches. */
 function reached(value: number, better: Goal['better'], { floor, target, stretch }: Pick<Goal, 'floor' | 'target' | 'stretch'>): string {
   if (Number.isNaN(value)) return 'not measured'
   const meets = (level: number | undefined): boolean => level !== undefined && (better === 'more' ? value >= level : value <= level)
@@ -73,7 +73,7 @@ function reached(value: number, better: Goal['better'], { floor, target, stretch
 
 export const progress = (text: string): void => void process.stderr.write(`${text}\n`)
 
-/** A figure could not be measured: said, and the exit code tells; the others go on. */
+/** Reports a failed measurement and sets the exit code to 1. The other measurements continue. */
 export function failed(error: unknown): void {
   process.exitCode = 1
   progress(`  FAILED: ${error instanceof Error ? error.message : String(error)}`)

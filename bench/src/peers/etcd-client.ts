@@ -2,7 +2,8 @@ import { connect } from 'node:http2'
 import type { ClientHttp2Session } from 'node:http2'
 import { createConnection } from 'node:net'
 
-// gRPC is HTTP/2 with five bytes in front of a message. A client of our own costs etcd less than a general one would.
+// gRPC is HTTP/2 with a five-byte header before each message. This minimal client has less overhead than a general one,
+// which is fairer to etcd.
 
 const FRAME_HEADER = 5
 const WINDOW_BYTES = 16 * 1024 * 1024
@@ -20,12 +21,12 @@ const APPLIED_INDEX = 7
 
 export interface EtcdStatus {
   readonly member: bigint
-  /** 0: none known. */
+  /** The leader's member id, or 0 if none is known. */
   readonly leader: bigint
   readonly applied: bigint
 }
 
-/** What the benchmarks ask of one etcd member, on one connection. Everything rejects once that is lost. */
+/** A minimal client of one etcd member, on one connection. All calls reject once the connection is lost. */
 export class EtcdClient {
   readonly #session: ClientHttp2Session
 
@@ -36,7 +37,7 @@ export class EtcdClient {
       typeof port === 'number'
         ? connect(`http://127.0.0.1:${port}`, { settings })
         : connect('http://localhost', { settings, createConnection: () => createConnection(port) })
-    this.#session.on('error', () => {}) // each request is told
+    this.#session.on('error', () => {}) // Each request reports the error itself.
     this.#session.on('connect', () => {
       if (!this.#session.destroyed) this.#session.setLocalWindowSize(WINDOW_BYTES)
     })
@@ -46,7 +47,7 @@ export class EtcdClient {
     await this.#call('/etcdserverpb.KV/Put', [field(KEY, key), field(VALUE, value)], timeoutMs)
   }
 
-  /** Linearizable, unless `serializable`. */
+  /** Reads a key. The read is linearizable unless `serializable` is true. */
   async get(key: Uint8Array, serializable = false): Promise<void> {
     const flags = serializable ? [Buffer.from([SERIALIZABLE << 3, 1])] : []
     await this.#call('/etcdserverpb.KV/Range', [field(KEY, key), ...flags])
@@ -83,7 +84,7 @@ export class EtcdClient {
         if (status === '0') resolve(Buffer.concat(chunks).subarray(FRAME_HEADER))
         else reject(new Error(`etcd: ${path} ended with status ${String(status)}`))
       })
-      if (timeoutMs !== undefined) request.setTimeout(timeoutMs, () => request.destroy(new Error(`etcd: no answer to ${path} in time`)))
+      if (timeoutMs !== undefined) request.setTimeout(timeoutMs, () => request.destroy(new Error(`etcd: no response to ${path} within ${timeoutMs} ms`)))
       request.end(body)
     })
   }
@@ -96,7 +97,9 @@ function field(number: number, value: Uint8Array): Buffer {
   return Buffer.concat([Buffer.from([...head, length]), value])
 }
 
-/** The last value of each field: varints as numbers, everything else as bytes. */
+/**
+ * Decodes a protobuf message. Returns the last value of each field: varints as bigints, and everything else as bytes.
+ */
 function fieldsOf(message: Uint8Array): Map<number, bigint | Uint8Array> {
   const fields = new Map<number, bigint | Uint8Array>()
   let at = 0

@@ -13,7 +13,7 @@ const STATUS_MS = 500
 
 export const hasEtcd: boolean = spawnSync('etcd', ['--version']).status === 0
 
-/** etcd's default is 100 and 1000. */
+/** etcd's timing. Its defaults are a heartbeat of 100 ms and an election timeout of 1000 ms. */
 export interface EtcdTiming {
   readonly heartbeatMs: number
   readonly electionMs: number
@@ -41,7 +41,10 @@ export class EtcdCluster implements AsyncDisposable {
     for (let n = 0; n < MEMBERS; n += 1) this.members.push(this.#start(n, MEMBERS))
   }
 
-  /** `room`: where their data goes. With `machines`, each member runs on a machine of its own. */
+  /**
+   * Starts the cluster with its data below the directory `room`. With `machines`, each member runs on a machine of its
+   * own.
+   */
   static async start(room: string, timing?: EtcdTiming, machines?: Machines): Promise<EtcdCluster> {
     return new EtcdCluster(await mkdtemp(join(room, 'bench-etcd-')), await freePorts(2 * (MEMBERS + 1)), timing, machines)
   }
@@ -50,7 +53,7 @@ export class EtcdCluster implements AsyncDisposable {
     return this.members.map(({ process: { pid } }) => pid ?? 0)
   }
 
-  /** Who leads and who does not, once all three know. */
+  /** Waits until the cluster has a leader, and returns it with one of its followers. */
   async roles(): Promise<{ readonly leader: EtcdMember; readonly follower: EtcdMember }> {
     return until('a leader of etcd', async () => {
       const all = await Promise.all(this.members.map(async (each) => ({ each, status: await this.#status(each) })))
@@ -60,7 +63,9 @@ export class EtcdCluster implements AsyncDisposable {
     })
   }
 
-  /** A fourth member that learns. Resolves when it has applied what `leader` had applied at the call. */
+  /**
+   * Adds a fourth member as a learner. Resolves when it has applied everything that `leader` had applied at the call.
+   */
   async learn(leader: EtcdMember): Promise<void> {
     const { applied } = await this.#status(leader)
     const client = new EtcdClient(leader.port)

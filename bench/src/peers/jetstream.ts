@@ -48,12 +48,12 @@ export class JetStreamCluster implements AsyncDisposable {
     return this.servers.map(({ process: { pid } }) => pid ?? 0)
   }
 
-  /** Makes the bucket, and answers the server that leads it and one that does not. */
+  /** Creates the bucket, and returns its leader and one follower. */
   async roles(): Promise<{ readonly leader: Server; readonly follower: Server }> {
     const [first] = this.servers as readonly [Server, ...Server[]]
     const connection = await until('a NATS server', () => connect({ servers: `127.0.0.1:${first.port}`, reconnect: false }))
     try {
-      // Asks the API: who asks it for a bucket before the servers have a leader waits for five seconds.
+      // Wait for the API first: a request for a bucket blocks for five seconds if the servers have no leader yet.
       await until('JetStream', () => connection.jetstreamManager({ timeout: API_MS }))
       return await until('a leader of a JetStream bucket', async () => {
         const kv = await connection.jetstream().views.kv(BUCKET, { replicas: SERVERS, storage: this.#storage, timeout: BUCKET_MS })

@@ -11,8 +11,8 @@ const PROGRAM = resolve(SOURCE, process.env['CARGO_TARGET_DIR'] ?? 'target', 're
 const LOOPBACK = 'ip link set lo up && exec "$@"'
 
 /**
- * Nodes of the Rust runtime, each a process. They look for relays and name servers of the internet by themselves, so that they
- * live in a network namespace with nothing but a loopback, and with a relay of their own.
+ * Runs nodes of the Rust original, one per process. They would contact relays and name servers on the internet, so they
+ * run in a network namespace that has only loopback, with a relay of their own.
  */
 export class Originals implements AsyncDisposable {
   readonly #relay: Child
@@ -23,7 +23,10 @@ export class Originals implements AsyncDisposable {
     this.#address = address
   }
 
-  /** Undefined, with a word why, where it is not built or cannot be kept apart. */
+  /**
+   * Starts the relay. Logs the reason and returns undefined if the original is not built, or if no namespace can be
+   * created.
+   */
   static async start(): Promise<Originals | undefined> {
     if (!existsSync(PROGRAM)) {
       progress('the original is not built, so its rows are left out; `pnpm bench --only original` builds it with cargo')
@@ -35,13 +38,13 @@ export class Originals implements AsyncDisposable {
       const { address } = await relay.next<{ address: string }>('ready', 10_000)
       return new Originals(relay, address)
     } catch {
-      progress('no network namespace can be made here: the original is left out')
+      progress('cannot create a network namespace, so the rows of the original are left out')
       await relay.stop()
       return undefined
     }
   }
 
-  /** Takes the options of our own roles of that name. */
+  /** Launches a role of the original. It takes the same options as the TypeScript role of that name. */
   readonly begin: Launcher = (row, role, options) => {
     const into = ['--target', `${this.#relay.pid}`, '--user', '--net', '--preserve-credentials']
     return startProgram(row, `original ${role}`, 'nsenter', [
@@ -55,7 +58,7 @@ export class Originals implements AsyncDisposable {
   }
 }
 
-/** Takes 10 to 20 minutes the first time. Does nothing where `cargo` is not installed. */
+/** Builds the original, which takes 10 to 20 minutes the first time. Does nothing if `cargo` is not installed. */
 export function buildOriginal(): void {
   const { status, error } = spawnSync('cargo', ['build', '--release', '--locked'], { cwd: SOURCE, stdio: ['ignore', 'ignore', 'inherit'] })
   if (error === undefined && status !== 0) throw new Error(`cargo could not build ${SOURCE}; see its output above`)

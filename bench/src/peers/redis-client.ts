@@ -9,8 +9,8 @@ interface Waiting {
 }
 
 /**
- * What the benchmarks ask of one Redis server, on one connection: commands of one turn go out together, and answers come in their
- * order. Texts are ASCII. Everything rejects once the connection is lost.
+ * A minimal client of one Redis server, on one connection. It pipelines the commands of one event-loop iteration, and
+ * replies arrive in the same order. Strings must be ASCII. All calls reject once the connection is lost.
  */
 export class RedisClient {
   readonly #socket: Socket
@@ -26,7 +26,7 @@ export class RedisClient {
     this.#socket.on('close', () => this.#fail(new Error('redis: the connection is closed')))
   }
 
-  /** Answers what the server does, as text. */
+  /** Sends a command, and resolves with the server's reply as text. */
   call(parts: readonly string[]): Promise<string> {
     return new Promise((resolve, reject) => {
       if (this.#lost !== undefined) return reject(this.#lost)

@@ -17,7 +17,7 @@ export class RedisServer implements AsyncDisposable {
     this.#process = startServer('redis-server', ['--bind', '127.0.0.1', '--port', `${port}`, '--save', '', '--appendonly', 'no'])
   }
 
-  /** Resolves when it answers. */
+  /** Starts the server, and resolves when it responds. */
   static async start(): Promise<RedisServer> {
     const [port = 0] = await freePorts(1)
     const server = new RedisServer(port)

@@ -6,7 +6,10 @@ process.once('exit', () => {
   for (const server of running) server.kill('SIGKILL')
 })
 
-/** A server of a peer. It does not outlive this process, whatever ends that, but for SIGKILL. */
+/**
+ * Starts a server of a system that Mosaik is compared with. The server is killed when this process exits, unless this
+ * process itself gets SIGKILL.
+ */
 export function startServer(command: string, args: readonly string[], cwd?: string): ChildProcess {
   const server = spawn(command, args, { stdio: 'ignore', cwd })
   running.add(server)

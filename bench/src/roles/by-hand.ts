@@ -4,8 +4,9 @@ import { createKeyTree, treeReceiver, treeSource } from '../../../packages/colle
 import type { Entry } from './entries.ts'
 
 /**
- * What a Map does, written down for text alone on a bare group, in the same tree: what a replicated Map costs without a layer that is one
- * for all types and kinds. Its commands are lists of entries; it replies what was there before the last of them.
+ * Returns a hand-written state machine for a map of strings, with the same tree as a collection. It shows what a
+ * replicated Map costs without the generic collections layer. A command is a list of entries, and the reply is the
+ * previous value of the last entry's key.
  */
 export function byHand(): KeyedStateMachine<readonly Entry[], null, null, string | undefined> {
   let tree = createKeyTree<string>()

@@ -5,13 +5,13 @@ import type { AddressInfo } from 'node:net'
 import { serveLoads } from './load.ts'
 import { tell } from './role.ts'
 
-// The least that replication takes: a leader that copies what clients send to two followers, batch by batch, and answers when
-// one of them has it. No terms, no elections, no codec, no log. What a group reaches of this is what all the rest costs.
+// The upper bound for replication: a leader copies each batch from a client to two followers, and replies when one of
+// them has it. There are no terms, elections, codec or log. The gap between this and a group is the cost of those.
 
 const ITEM_BYTES = 256
 const COUNT_BYTES = 6
 
-/** Bytes to somewhere and back. */
+/** The sending side of a connection. */
 interface Pipe {
   send(bytes: Uint8Array): void
 }
@@ -19,9 +19,9 @@ type OnPipe = (pipe: Pipe) => (chunk: Uint8Array) => void
 
 export interface CeilingOptions {
   readonly part: 'client' | 'leader' | 'follower'
-  /** Whom to connect to: the leader, for a client; the followers, for a leader. */
+  /** Addresses to connect to: the leader's for a client, and the followers' for a leader. */
   readonly to: readonly string[]
-  /** With a certificate it is TLS 1.3 over TCP; otherwise our QUIC endpoint. */
+  /** With a certificate, the role uses TLS 1.3 over TCP. Without one, it uses Mosaik's QUIC endpoint. */
   readonly tls?: { readonly key: string; readonly cert: string }
 }
 
@@ -34,7 +34,10 @@ export async function run({ part, to, tls }: CeilingOptions): Promise<void> {
   tell({ type: 'ready', address })
 }
 
-/** A client's items go to both followers; its count comes back as soon as one of them has told it. */
+/**
+ * Forwards a client's items to both followers, and returns each count to the client as soon as one follower has
+ * reported it.
+ */
 async function lead(net: Net, followers: readonly string[]): Promise<string> {
   let client: Pipe | undefined
   let acknowledged = 0
@@ -79,7 +82,7 @@ async function call(net: Net, leader: string): Promise<void> {
   })
 }
 
-/** Calls with how many items have come in all, once per chunk. */
+/** Returns a chunk handler that calls `onCount` with the total number of items received, at most once per chunk. */
 function counted(size: number, onCount: (count: number) => void): (chunk: Uint8Array) => void {
   let bytes = 0
   return (chunk) => {
@@ -95,7 +98,7 @@ function answer(pipe: Pipe, count: number): void {
   pipe.send(new Uint8Array(bytes))
 }
 
-/** Of a stream of counts, the last complete one of each chunk. */
+/** Returns a chunk handler for a stream of counts. It calls `onTotal` with the last complete count of each chunk. */
 function totals(onTotal: (total: number) => void): (chunk: Uint8Array) => void {
   let rest: Uint8Array = new Uint8Array(0)
   return (chunk) => {

@@ -3,7 +3,7 @@ import type { Network } from '@mosaik/node'
 import { LISTEN } from '../listen.ts'
 import { cpuSeconds, now, tell, told } from './role.ts'
 
-/** `nodes` whole nodes in this process: how long until each knows all others, and what they cost when nothing happens. */
+/** Runs `nodes` nodes in this process. Measures the time until each knows all others, and their cost when idle. */
 export async function run({ nodes, streams }: { nodes: number; streams: number }): Promise<void> {
   const before = process.memoryUsage().rss
   const begun = now()

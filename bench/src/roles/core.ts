@@ -8,7 +8,8 @@ import type { Event } from '../../../packages/raft/src/logic/events.ts'
 import { DEFAULT_LIMITS, DEFAULT_TIMING } from '../../../packages/raft/src/logic/options.ts'
 import { readyMade, tell } from './role.ts'
 
-// Three cores in one process, with function calls for a network and a disk that is done at once: what the decisions alone cost.
+// Measures Raft's logic alone: three cores in one process, with function calls as the network and a disk that completes
+// writes at once.
 
 const NAMES = ['a', 'b', 'c']
 const TICK_EVERY = 64
@@ -21,11 +22,11 @@ interface Node {
   applied: number
 }
 
-/** Answers entries per second for each batch size. */
+/** Reports the entries per second for each batch size. */
 export async function run({ batches, ms }: { readonly batches: readonly number[]; readonly ms: number }): Promise<void> {
   const cluster = new Map(NAMES.map((name) => [name, founded(name)]))
   const leader = elect(cluster)
-  for (const batch of batches) measure(cluster, leader, batch, ms / 2) // warm
+  for (const batch of batches) measure(cluster, leader, batch, ms / 2) // warm-up
   tell({ type: 'measured', rates: batches.map((batch) => measure(cluster, leader, batch, ms)) })
 }
 
@@ -76,7 +77,7 @@ function carryOut(cluster: ReadonlyMap<string, Node>, node: Node, effect: Effect
   } else if (effect.type === 'take-snapshot') node.queue.push({ type: 'snapshot-taken', index: effect.snapshot.index, root: 'root' })
 }
 
-/** Until nobody has anything left to do. */
+/** Delivers events until all queues are empty. */
 function rest(cluster: ReadonlyMap<string, Node>): void {
   for (let isBusy = true; isBusy;) {
     isBusy = false

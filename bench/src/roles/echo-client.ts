@@ -1,7 +1,7 @@
 import { createEndpoint } from '@mosaik/libp2p'
 import { Meter, now, pace, tell } from './role.ts'
 
-/** Round trips of 256 bytes on one bare stream, `perSecond` of them. */
+/** Measures `perSecond` round trips a second, of 256 bytes each, on one raw byte stream. */
 export async function run({ address, listen, perSecond }: { address: string; listen: string; perSecond: number }): Promise<void> {
   const endpoint = await createEndpoint('bench', { listen: [listen] })
   const stream = await endpoint.open(address, '/bench/echo')

@@ -4,7 +4,7 @@ import { tell } from './role.ts'
 
 const BYTES = 256
 
-/** Round trips of 256 bytes on one bare stream, the next one when the one before is back. */
+/** Makes round trips of 256 bytes on one raw byte stream, each starting when the previous one has returned. */
 export async function run({ address, listen }: { address: string; listen: string }): Promise<void> {
   const endpoint = await createEndpoint('bench', { listen: [listen] })
   const stream = await endpoint.open(address, '/bench/echo')

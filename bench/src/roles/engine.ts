@@ -12,7 +12,10 @@ export interface EngineOptions {
 
 const BATCH = 500
 
-/** One process takes the flow of the market by itself, and says how many instructions a second. */
+/**
+ * Runs the market's instructions through a matching engine in this process alone, and reports the instructions per
+ * second.
+ */
 export function run({ engine, instructions }: EngineOptions): Promise<void> {
   const all = Array.from(flow(FLOW).take(instructions), ({ instruction }) => instruction)
   const take = engine === 'simple' ? simple() : machine()
@@ -31,5 +34,5 @@ function simple(): (batch: readonly TraderInstruction[]) => void {
 
 function machine(): (batch: readonly TraderInstruction[]) => void {
   const book = createOrderBook()
-  return (batch) => void book.apply(batch, undefined as never) // the context is not looked at
+  return (batch) => void book.apply(batch, undefined as never) // The machine does not use the context.
 }

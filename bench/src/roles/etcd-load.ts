@@ -4,7 +4,7 @@ import { readyMade, tell } from './role.ts'
 
 const KEYS = Array.from({ length: 1_000 }, (_, n) => Buffer.from(`key-${n}`))
 
-/** Puts and gets of a thousand keys at one member. */
+/** Puts and gets a thousand keys at one etcd member. */
 export async function run({ port }: { port: number | string }): Promise<void> {
   const client = new EtcdClient(port)
   const value = readyMade()

@@ -12,17 +12,17 @@ import type { State } from './state.ts'
 
 export interface GroupOptions {
   readonly bootstrap: readonly string[]
-  /** Default: as nodes do, on loopback. */
+  /** Listen addresses. Default: QUIC and TLS on loopback. */
   readonly listen?: readonly string[]
   readonly secretKey?: string
-  /** Default: in memory. */
+  /** Directory of the log. Default: the log is in memory. */
   readonly directory?: string
-  /** Default: `fast`, and who founds waits for three. */
+  /** Default: the preset `fast`, with `minMembers: 3`. */
   readonly consensus?: JoinOptions['consensus']
   readonly retention?: JoinOptions['retention']
   /** How many groups the node is in. Default 1. */
   readonly groups?: number
-  /** Writes once at once, and says when that was acknowledged. */
+  /** Whether the member writes once at its start, and reports when that write is acknowledged. */
   readonly writes?: boolean
 }
 
@@ -32,12 +32,15 @@ type Order =
   | { readonly type: 'where' }
   | { readonly type: 'reach'; readonly index: number }
   | { readonly type: 'grow'; readonly bytes: number }
-  /** `collects` garbage first: not before something is measured, since V8 goes on with that for a while. */
+  /**
+   * With `collects`, a garbage collection runs first. Avoid that before a measurement, because V8 continues the work
+   * for a while.
+   */
   | { readonly type: 'usage'; readonly collects: boolean }
   | { readonly type: 'leave' }
 
 const MEMBERS = 3
-/** A thousand instructions of the order book. */
+/** Size of a thousand instructions of the order book. */
 const BATCH_BYTES = 27_000
 const TIMEOUT_MS = 5_000
 const SHARED_SIGNAL = new AbortController().signal
@@ -51,7 +54,7 @@ const CALL_OPTIONS: Readonly<Record<NonNullable<Load['options']> | 'none', () =>
   'unused signal': () => void AbortSignal.timeout(TIMEOUT_MS),
 }
 
-/** A member of one or more groups of three, which keep a count, and bytes where they are told to. */
+/** Runs a member of one or more groups of three. Their state is a counter, plus bulk data on request. */
 export async function run(options: GroupOptions): Promise<void> {
   const { bootstrap, listen = LISTEN } = options
   const metrics = createMetrics()
@@ -97,7 +100,7 @@ function serve(network: Network, groups: readonly Bytes[], metrics: Metrics): vo
   serveLoads({
     begin: (load) => {
       options = CALL_OPTIONS[load.options ?? 'none']
-      // Of many, this process drives those that it leads.
+      // With several groups, this process calls only those that it leads.
       driven = groups.length === 1 || ledOf(groups).length === 0 ? groups : ledOf(groups)
     },
     leads: () => groups[0]?.isLeader === true,
@@ -131,7 +134,7 @@ async function obey(order: Order, network: Network, group: Bytes, metrics: Metri
 export interface Usage {
   readonly cpu: number
   readonly at: number
-  /** Of the JavaScript heap, bytes. */
+  /** Used JavaScript heap, in bytes. */
   readonly heap: number
   readonly rss: number
   readonly sentBytes: number

@@ -3,24 +3,24 @@ import { collectGarbage } from './garbage.ts'
 import { syncBytes } from './metrics.ts'
 import { cpuSeconds, tell } from './role.ts'
 
-/** All nodes together: what is measured of them is their mean. */
+/** Idle virtual time, summed over all nodes. The result is a mean per node, so a larger network needs to idle less. */
 const IDLE_NODE_MS = 30_000_000
 
 export interface Grown {
-  /** From the start of all nodes at once until each knows all others, virtual ms. */
+  /** Virtual ms from the simultaneous start of all nodes until each knows all others. */
   readonly fullMs: number
-  /** Until then, for each node: what catalog syncs have sent, and CPU time. */
+  /** Per node, until the catalogs are full: the bytes that catalog syncs sent, and the CPU time. */
   readonly bytes: number
   readonly cpuMs: number
-  /** Bytes of all entries. */
+  /** Size of all catalog entries together, in bytes. */
   readonly catalog: number
-  /** Heap for each node. */
+  /** Heap per node, in bytes. */
   readonly heap: number
-  /** Share of a core for each node when nothing happens. */
+  /** Share of a core that one idle node uses. */
   readonly idle: number
 }
 
-/** A simulated network of so many nodes that start at once, each with the first one's address. All of them in this process. */
+/** Simulates `nodes` nodes in this process. They start at once, each with the first node's address. */
 export async function run({ nodes }: { nodes: number }): Promise<void> {
   const empty = heapNow()
   await using world = simWorld({ seed: 1 })
@@ -33,7 +33,7 @@ export async function run({ nodes }: { nodes: number }): Promise<void> {
   const cpuMs = ((cpuSeconds() - begun) * 1_000) / nodes
   const bytes = all.reduce((sum, node) => sum + syncBytes(node), 0) / nodes
   const catalog = all.reduce((sum, { discovery }) => sum + discovery.exportMe().length, 0)
-  await world.run('60s') // what a start leaves to do
+  await world.run('60s') // Let the work that follows a start finish.
   const heap = (heapNow() - empty) / nodes
   const rested = cpuSeconds()
   await world.run(IDLE_NODE_MS / nodes)

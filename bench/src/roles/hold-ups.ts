@@ -3,17 +3,17 @@ import { now, threadCpuSeconds } from './role.ts'
 
 const EVERY_MS = 1
 
-/** For how long the event loop did nothing else. */
+/** The longest stalls of the event loop. */
 export interface HeldUp {
-  /** By the clock, ms: also while somebody else had the core. */
+  /** Longest stall in wall-clock ms, including time in which another process had the core. */
   readonly ms: number
-  /** The thread's own CPU time in it, ms. */
+  /** Longest stall in ms of the thread's own CPU time. */
   readonly cpuMs: number
-  /** The longest that garbage was collected at a time, ms by the clock. */
+  /** Longest garbage collection, in wall-clock ms. */
   readonly gcMs: number
 }
 
-/** Watches, with a timer of a millisecond, how late it comes: so long everything else had to wait, too. */
+/** Measures stalls of the event loop by how late a 1 ms timer fires. */
 export class HoldUps {
   #ms = 0
   #cpuMs = 0
@@ -35,7 +35,7 @@ export class HoldUps {
     }, EVERY_MS)
   }
 
-  /** The longest since it was asked before. */
+  /** Returns the longest stalls since the previous call. */
   longest(): HeldUp {
     const longest = { ms: this.#ms, cpuMs: this.#cpuMs, gcMs: this.#gcMs }
     this.#ms = 0

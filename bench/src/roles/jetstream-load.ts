@@ -5,7 +5,7 @@ import { readyMade, tell } from './role.ts'
 
 const KEYS = Array.from({ length: 1_000 }, (_, n) => `key-${n}`)
 
-/** Puts and gets of a thousand keys of a bucket, through one server. Its gets are not linearizable. */
+/** Puts and gets a thousand keys of a bucket, through one server. JetStream's gets are not linearizable. */
 export async function run({ port }: { port: number }): Promise<void> {
   const connection = await connect({ servers: `127.0.0.1:${port}`, ignoreClusterUpdates: true })
   const kv = await connection.jetstream().views.kv(BUCKET)

@@ -9,13 +9,13 @@ import { Entries } from './stores.ts'
 
 export interface Read extends HeldUp {
   readonly size: number
-  /** When it was there, by the machine's clock, ms. */
+  /** When the reader reached the version, in ms on the machine's monotonic clock. */
   readonly at: number
-  /** What came on bonds. */
+  /** Bytes received on bonds. */
   readonly bytes: number
 }
 
-/** A node that opens the Map for reading, and tells when it has what it is asked for. */
+/** Opens the Map for reading, and reports when it has reached the requested version. */
 export async function run({ bootstrap }: { readonly bootstrap: readonly string[] }): Promise<void> {
   const wanted = told<{ version: Version }>('reach')
   const metrics = createMetrics()

@@ -1,23 +1,23 @@
 import { quantile } from '../stats.ts'
 import { now, tell } from './role.ts'
 
-/** What a role can be told to do again and again. */
+/** The calls that a role can repeat as a load. */
 export interface Calls {
-  /** Before each load. */
+  /** Called before each load. */
   begin?(load: Load): void
   /** Whether this process leads the group that it calls. */
   leads?(): boolean
-  /** One item; resolves when acknowledged. */
+  /** Writes one item, and resolves when it is acknowledged. */
   write(): Promise<unknown>
-  /** A thousand items in one write. */
+  /** Writes a thousand items in one call. */
   batch?(): Promise<unknown>
-  /** Linearizable. */
+  /** Makes a linearizable read. */
   read?(): Promise<unknown>
-  /** Of the state as it is at hand. */
+  /** Reads the local state, which may be stale. */
   stale?(): Promise<unknown>
 }
 
-/** What closed loops measured: calls per second, and how long each took, ms. */
+/** The result of a closed-loop load: calls per second, and their latency in ms. */
 export interface Closed {
   readonly rate: number
   readonly p50: number
@@ -26,7 +26,7 @@ export interface Closed {
   readonly leads?: boolean | undefined
 }
 
-/** `ms` of closed loops; or, with `items`, as long as so many calls take. */
+/** A request to run closed loops for `ms`, or until `items` calls have been made. */
 export interface Load {
   readonly type: 'load'
   readonly what: 'write' | 'batch' | 'read' | 'stale'
@@ -39,20 +39,20 @@ export interface Load {
 
 type Order =
   | Load
-  /** From now on a write every `everyMs`, whatever becomes of those before. */
+  /** Starts the probe: one write every `everyMs`, without waiting for earlier ones. */
   | { readonly type: 'probe'; readonly everyMs: number }
-  /** Asks when the first of them was acknowledged that was issued at this moment or later. */
+  /** Asks for the time of the first acknowledgement of a probe write that was issued at `at` or later. */
   | { readonly type: 'mark'; readonly at: number }
-  /** Asks for the longest time without an acknowledgement since this moment. */
+  /** Asks for the longest interval without an acknowledgement after the time `since`. */
   | { readonly type: 'gap'; readonly since: number }
-  /** So many writes a second until told otherwise; 0 ends it. */
+  /** Sets a steady rate of writes per second; 0 stops them. */
   | { readonly type: 'pace'; readonly perSecond: number }
-  /** How many paced writes have been acknowledged so far. */
+  /** Asks how many paced writes have been acknowledged. */
   | { readonly type: 'count' }
 
 const MAX_UNDER_WAY = 4_096
 
-/** Does what the one who started this process says. */
+/** Runs the loads that the parent process requests. */
 export function serveLoads(calls: Calls): void {
   const paced = { perSecond: 0, acknowledged: 0 }
   const probe = new Probe(calls)
@@ -73,7 +73,7 @@ export function serveLoads(calls: Calls): void {
 async function closed(calls: Calls, load: Load): Promise<Closed> {
   const { what, concurrency, ms = Infinity, items = Infinity } = load
   const call = calls[what]?.bind(calls)
-  if (call === undefined) throw new Error(`this role has no '${what}'`)
+  if (call === undefined) throw new Error(`this role does not support the load '${what}'`)
   calls.begin?.(load)
   const took: number[] = []
   const begun = performance.now()
@@ -93,7 +93,9 @@ async function closed(calls: Calls, load: Load): Promise<Closed> {
   return { rate: took.length / seconds, p50: quantile(sorted, 0.5), p99: quantile(sorted, 0.99), leads: calls.leads?.() }
 }
 
-/** Writes in an open loop, to see when they are acknowledged. Moments are those of the machine's monotonic clock, ms. */
+/**
+ * Writes in an open loop, and records when the writes are acknowledged. Times are ms on the machine's monotonic clock.
+ */
 class Probe {
   readonly #calls: Calls
   readonly #acks: number[] = []
@@ -108,7 +110,7 @@ class Probe {
       const issued = now()
       this.#calls.write().then(
         () => this.#acknowledged(issued),
-        () => {}, // what comes to nothing is no acknowledgement
+        () => {}, // A failed write does not count as an acknowledgement.
       )
     }, everyMs)
   }

@@ -17,7 +17,7 @@ export interface LocalOptions {
   readonly entries: number
 }
 
-/** CPU nanoseconds of one call each, and the bytes of an entry. */
+/** CPU nanoseconds per call, and heap bytes per entry. */
 export interface Local {
   readonly insert: number
   readonly replace: number
@@ -31,7 +31,7 @@ interface Writable {
   get(key: Key): number | undefined
 }
 
-/** Fills a map with entries in no order, and reads them in another one. Nobody else is there. */
+/** Fills a map in one scattered order and reads it in another, without any other node. */
 export async function run({ what, keys, entries }: LocalOptions): Promise<void> {
   const ofNumber = keys === 'text' ? flatKeyOf : (n: number): Key => n
   const inNoOrder = (): Key[] => Array.from({ length: entries }, (_, n) => ofNumber(scattered(n, entries)))
@@ -60,7 +60,7 @@ const maps: Readonly<Record<LocalName, () => Writable>> = {
   },
 }
 
-/** What each member does with a command, without what brings it. */
+/** Returns a Map's state machine alone: each member's work for a command, without the replication. */
 function machine(): Writable {
   const { apply, state } = mapMachine<Key, number>({ id: uniqueId('bench') })
   const context: ApplyContext = { index: 1, offset: 0, term: 1, groupId: uniqueId('g') as GroupId, networkId: uniqueId('n') as NetworkId }

@@ -5,31 +5,31 @@ import { cpuSeconds, tell, told } from './role.ts'
 
 export interface Machine {
   readonly nodes: number
-  /** Of the whole network. */
+  /** Number of nodes in the whole network. */
   readonly total: number
   readonly ip: string
   readonly bootstrap: readonly string[]
 }
 
-/** By all nodes of the process. `cpu`: seconds so far, or the share of a core. */
+/** The usage of all nodes in the process. `cpu` is in seconds since the start, or a share of a core while idle. */
 export interface Used {
   readonly cpu: number
   readonly rss: number
-  /** Sent by catalog syncs. */
+  /** Bytes that catalog syncs have sent. */
   readonly bytes: number
-  /** Bytes of their own entries. */
+  /** Total size of these nodes' own catalog entries, in bytes. */
   readonly entries: number
 }
 
-/** Counts of all nodes of the process. */
+/** Counts of handshakes, summed over all nodes in the process. */
 export interface Handshakes {
   /** Handshakes that failed, were given up or refused, or whose connection was lost. Both ends may count the same one. */
   readonly repeated: number
-  /** Dials that lost to a simultaneous dial by the peer. They repeat nothing. */
+  /** Dials that lost to a simultaneous dial by the peer. They do not count as repeated. */
   readonly crossed: number
 }
 
-/** Some nodes of a network that spans several machines. They start at once. */
+/** Runs one machine's nodes of a network that spans several machines. They start at once. */
 export async function run({ nodes, total, ip, bootstrap }: Machine): Promise<void> {
   const listen = [`/ip4/${ip}/tcp/0/tls`, `/ip4/${ip}/udp/0/quic-v1`]
   const start = (known: readonly string[]): Promise<Network> => createNetwork('bench', { listen, discovery: { bootstrap: known } })

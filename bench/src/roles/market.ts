@@ -11,29 +11,32 @@ import { now, tell, told } from './role.ts'
 export interface MarketOptions {
   readonly part: 'matcher' | 'observer' | 'trader'
   readonly bootstrap: readonly string[]
-  /** Of the trader process: instructions per second. Default: as fast as they are taken. */
+  /** The trader's instructions per second. Default: as fast as the matchers accept them. */
   readonly rate?: number
-  /** How many it has: made before the clock runs, since making one costs more than sending it. Default 0. */
+  /**
+   * Number of the trader's instructions. They are created before the measurement, because creating one costs more than
+   * sending it. Default 0.
+   */
   readonly instructions?: number
 }
 
-/** Whose order, and when, by the machine's monotonic clock, ms. */
+/** An order's id and a time, in ms on the machine's monotonic clock. */
 export type Moment = readonly [order: string, at: number]
 
-/** What the observer's process has seen within a while. */
+/** The fills that the observer received during one measurement. */
 export interface Seen {
   readonly fills: number
   readonly seconds: number
-  /** Of orders that found somebody waiting: their first fill. At most `MOST_MOMENTS`, the newest. */
+  /** The time of the first fill of each order that matched a resting order. Only the newest `MOST_MOMENTS` are kept. */
   readonly moments: readonly Moment[]
 }
 
-/** What the trader's process was told to be taken, per second. */
+/** The trader's acknowledged instructions per second. */
 export interface Taken {
   readonly rate: number
 }
 
-/** As the sample of the order book. */
+/** The same parameters as the order book's sample data. */
 export const FLOW = {
   seed: 'bench',
   traders: Array.from({ length: 24 }, (_, i) => `trader-${i + 1}`),
@@ -43,7 +46,7 @@ export const FLOW = {
 const MOST_MOMENTS = 65_536
 const NEVER = new AbortController().signal
 
-/** A process of the order book as its program is, and when orders were sent and fills were seen. */
+/** Runs one role of the real order book, and records when orders are sent and fills are received. */
 export async function run({ part, bootstrap, rate, instructions = 0 }: MarketOptions): Promise<void> {
   const readyMade = Array.from(flow(FLOW).take(instructions), ({ instruction }) => instruction)
   const network = await createNetwork('bench', { listen: LISTEN, discovery: { bootstrap } })
@@ -98,7 +101,7 @@ async function trade(network: Network, instructions: readonly TraderInstruction[
     statuses.length = 0
     await new Promise((resolve) => setTimeout(resolve, ms))
     const [first, last] = [statuses[0], statuses.at(-1)]
-    if (first === undefined || last === undefined || isOver) throw new Error('there were not enough instructions')
+    if (first === undefined || last === undefined || isOver) throw new Error('the trader ran out of instructions before the measurement ended; use a smaller --seconds')
     const taken: Taken = { rate: ((last.acknowledged - first.acknowledged) / (last.at - first.at)) * 1_000 }
     tell({ type: 'taken', ...taken })
   })
@@ -110,7 +113,7 @@ async function trade(network: Network, instructions: readonly TraderInstruction[
   isOver = true
 }
 
-/** Does it for each order to measure. */
+/** Calls `measure` for each 'measure' message from the parent. */
 async function serve(measure: (order: { readonly ms: number }) => Promise<void>): Promise<never> {
   for (;;) await measure(await told('measure'))
 }

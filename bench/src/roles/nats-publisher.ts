@@ -19,7 +19,10 @@ export async function run({ port, perSecond }: { port: number; perSecond?: numbe
   await meter.serve()
 }
 
-/** The client has no back-pressure of its own: bursts, and a flush (a round trip) every so often bounds what is queued. */
+/**
+ * Publishes in bursts. The NATS client has no back-pressure, so a flush (one round trip) after every 50 bursts bounds
+ * its queue.
+ */
 async function flood(connection: NatsConnection, meter: Meter): Promise<void> {
   const next = readyMade()
   for (let burst = 1; ; burst += 1) {

@@ -31,7 +31,7 @@ export async function run({ listen, bootstrap, items, consumers, perSecond }: Op
   await meter.serve()
 }
 
-/** As an application would: `trySend` while there is room, and wait where there is none. */
+/** Sends as an application would: with `trySend` while the buffer has room, and otherwise by awaiting `send`. */
 async function flood<T>(producer: Producer<T>, make: () => T, meter: Meter): Promise<void> {
   for (;;) {
     if (meter.paused !== undefined) await meter.paused

@@ -1,7 +1,10 @@
 import { createEndpoint } from '@mosaik/libp2p'
 import { Meter, now, tell } from './role.ts'
 
-/** Takes whatever comes on one bare byte stream; 256 bytes count as an item, the first eight of a chunk as its time when timed. */
+/**
+ * Receives one raw byte stream, and counts every 256 bytes as an item. If `timed`, the first eight bytes of a chunk are
+ * its sending time.
+ */
 export async function run({ listen, timed }: { listen: string; timed: boolean }): Promise<void> {
   const endpoint = await createEndpoint('bench', { listen: [listen] })
   const meter = new Meter()

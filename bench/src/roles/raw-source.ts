@@ -5,14 +5,17 @@ const BATCH_BYTES = 65_536
 const ITEM_BYTES = 256
 const make = readyMade()
 
-/** Items copied into a fresh buffer one behind the other: the least that anyone who batches writes by hand must do. */
+/** Copies items into a fresh buffer, which is the least work that batching writes by hand needs. */
 function batch(): Uint8Array {
   const bytes = new Uint8Array(Buffer.allocUnsafeSlow(BATCH_BYTES).buffer)
   for (let at = 0; at < BATCH_BYTES; at += ITEM_BYTES) bytes.set(make(), at)
   return bytes
 }
 
-/** Sends on one bare byte stream: 64 KiB writes as fast as they are taken, or `perSecond` writes of 256 bytes. */
+/**
+ * Sends on one raw byte stream: writes of 64 KiB as fast as the stream accepts them, or `perSecond` writes of 256
+ * bytes.
+ */
 export async function run({ address, listen, perSecond }: { address: string; listen: string; perSecond?: number }): Promise<void> {
   const endpoint = await createEndpoint('bench', { listen: [listen] })
   const stream = await endpoint.open(address, '/bench/raw')

@@ -14,7 +14,10 @@ interface Readable {
 
 const BATCH = 10_000
 
-/** A node with a Map and a group. For each 'measure' it reports the CPU nanoseconds of one local read of either. */
+/**
+ * Runs a node with a Map and a group. For each 'measure' message, it reports the CPU nanoseconds of one local read of
+ * either.
+ */
 export async function run(): Promise<void> {
   const network = await createNetwork('bench', { listen: LISTEN })
   const group = network.groups.join({ key: groupKey('bench'), consensus: 'fast', machine: stateMachine({ count: 0, values: [] }) })

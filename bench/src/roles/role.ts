@@ -1,14 +1,14 @@
 import { quantile } from '../stats.ts'
 
-/** What a child process does with its options; it ends by being stopped. */
+/** The main function of a child process. The process runs until its parent stops it. */
 // eslint-disable-next-line -- each role knows its own options
 export type Role = (options: any) => Promise<void>
 
 export const tell = (message: { readonly type: string; readonly [key: string]: unknown }): void => {
-  if (process.connected) process.send?.(message, () => {}) // it fails when the benchmark has just hung up, which ends this process
+  if (process.connected) process.send?.(message, () => {}) // The send fails if the parent has just disconnected, which ends this process anyway.
 }
 
-/** Resolves with the next message of that type from the process that started this one. */
+/** Resolves with the next message of that type from the parent process. */
 export function told<T = unknown>(type: string): Promise<T> {
   return new Promise((resolve) => {
     const listen = (message: { readonly type: string }): void => {
@@ -20,13 +20,13 @@ export function told<T = unknown>(type: string): Promise<T> {
   })
 }
 
-/** CPU time of this process, all its threads, seconds. */
+/** Returns the CPU time of all threads of this process, in seconds. */
 export function cpuSeconds(): number {
   const { user, system } = process.cpuUsage()
   return (user + system) / 1e6
 }
 
-/** Of it, that of the thread that JavaScript runs on. */
+/** Returns the CPU time of the JavaScript thread, in seconds. */
 export function threadCpuSeconds(): number {
   const { user, system } = process.threadCpuUsage()
   return (user + system) / 1e6
@@ -45,7 +45,10 @@ export function pace(perSecond: number, task: () => void): void {
   }, 1)
 }
 
-/** Items of 256 bytes that were made before the clock ran: making one costs more than sending it. */
+/**
+ * Returns a function that cycles through items of 256 bytes. They are created in advance, because creating one costs
+ * more than sending it.
+ */
 export function readyMade(): () => Uint8Array {
   const items = Array.from({ length: 1024 }, (_, n) => new Uint8Array(256).fill(n))
   let next = 0
@@ -56,14 +59,14 @@ export interface Measured {
   readonly seconds: number
   readonly items: number
   readonly cpu: number
-  /** Of it, that of the thread that JavaScript runs on. */
+  /** CPU seconds of the JavaScript thread alone. */
   readonly threadCpu: number
   readonly rss: number
   readonly p50: number
   readonly p99: number
 }
 
-/** Counts what arrives, and answers each 'measure' with what a window of time has brought. */
+/** Counts items, and replies to each 'measure' message with the figures of the requested time window. */
 export class Meter {
   items = 0
   readonly latencies: number[] = []

@@ -14,19 +14,19 @@ export interface StampOptions {
   readonly entries: number
 }
 
-/** Each pair is the figure of a release without stamps, and that of the current machine with stamps. */
+/** The costs of stamps. Each pair has the figure of a release without stamps, and then that of the current machine. */
 export interface StampCosts {
-  /** Heap per entry. */
+  /** Heap bytes per entry. */
   readonly bytes: readonly [number, number]
   /** CPU nanoseconds to decode and apply a command. */
   readonly insert: readonly [number, number]
-  /** CPU nanoseconds. */
+  /** CPU nanoseconds of a read. */
   readonly read: readonly [number, number]
-  /** CPU milliseconds. */
+  /** CPU milliseconds of a whole merge. */
   readonly merge: number
-  /** The CPU milliseconds that 99 of 100 steps of the merge stay below. */
+  /** The 99th percentile of the merge's steps, in CPU milliseconds. */
   readonly step: number
-  /** CPU milliseconds. */
+  /** CPU milliseconds to clear the collection. */
   readonly clear: number
 }
 
@@ -36,7 +36,7 @@ type Machines = typeof current
 interface Kind {
   create(machines: Machines): CollectionMachine<unknown>
   insert(n: number): CollectionCommand
-  /** The argument of a read. */
+  /** Returns the argument of the `n`th read. */
   readonly place: (n: number) => unknown
 }
 
@@ -44,9 +44,9 @@ const id = uniqueId('bench')
 const CLEAR: CollectionCommand = { method: 'clear', args: [] }
 const CONTEXT = {} as ApplyContext
 const SESSIONS = ['a', 'b', 'c'].map((letter) => letter.repeat(32))
-/** The two machines take turns of this many calls, so that a busy moment slows both. */
+/** Number of calls after which the two machines alternate, so that a busy moment slows both. */
 const TURN = 10_000
-/** Coverage belongs to the group, and is not measured. */
+/** An empty coverage. The group keeps the real one, so its cost is not measured here. */
 const NOTHING = { has: () => false, add: () => {} }
 
 const KINDS: Readonly<Record<StampedKind, Kind>> = {
@@ -108,7 +108,10 @@ function inTurns<T>(count: number, prepare: (n: number) => T, call: (side: numbe
   return total
 }
 
-/** Every entry is new to the empty machine. Returns the total and the 99th percentile of the steps, in CPU milliseconds. */
+/**
+ * Merges `full` into `empty`, to which every entry is new. Returns the total time and the 99th percentile of the steps,
+ * in CPU milliseconds.
+ */
 function mergeInto(empty: CollectionMachine<unknown>, full: Machine): [number, number] {
   const steps = empty.merging.merge([...full.merging.records()], { ours: NOTHING, theirs: NOTHING, merged: NOTHING })
   const times: number[] = []

@@ -6,11 +6,11 @@ const INDEX_BYTES = 4
 
 export interface State {
   count: number
-  /** Only ever appended to: a view of the state is how many there were. */
+  /** This list is append-only, so a snapshot needs to remember only its length. */
   values: Uint8Array[]
 }
 
-/** Counts what it is given, and grows by a thousand items of 1 KiB for each command of one byte. */
+/** Returns a machine that counts its commands. A command of one byte also adds 1 024 items of 1 KiB to the state. */
 export function stateMachine(state: State): KeyedStateMachine<Uint8Array, null, number, number> {
   return {
     name: 'bench',
@@ -44,7 +44,7 @@ function grow(values: Uint8Array[]): void {
   for (let n = 0; n < ITEMS_PER_GROWTH; n += 1) values.push(new Uint8Array(ITEM_BYTES).fill(values.length))
 }
 
-/** The count first, under the empty key; then the values, each under its number. */
+/** Yields the snapshot's items: first the count, under the empty key, and then each value under its index. */
 function* itemsOf(count: number, values: readonly Uint8Array[], length: number, from?: Uint8Array): Iterable<SnapshotItem> {
   const begin = from === undefined || from.length < INDEX_BYTES ? 0 : Buffer.from(from).readUInt32BE()
   if (from === undefined || from.length === 0) {

@@ -5,16 +5,16 @@ import type { Entry } from './entries.ts'
 import type { Calls } from './load.ts'
 import { stateMachine } from './state.ts'
 
-/** Of each of them. */
+/** Number of members of each store. */
 export const MEMBERS = 3
 const PRIORITIES = 1_000
 const OPTIONS = { consensus: { preset: 'fast', minMembers: MEMBERS } } as const
-/** Around the entry in a command: the name of the method, and the head of the list. */
+/** Size of an insert command: the entry, plus the method's name and the list's header. */
 const COMMAND_BYTES = ENTRY_BYTES + 8
 
 export const Entries = defineMap<string, string>('bench', undefined, OPTIONS)
 
-/** Something replicated that is written to. */
+/** A collection or group that a benchmark writes to. */
 export interface Store {
   readonly group: Pick<Group<never, never, never, never>, 'members' | 'when' | 'isLeader'>
   readonly calls: Calls
@@ -47,14 +47,14 @@ const open = {
     const { one, many } = rounds((n) => [n % PRIORITIES, keyOf(n), valueOf(n)] as const)
     return { group: queue.group, calls: { write: () => queue.insert(...one()), batch: () => queue.extend(many()) } }
   },
-  /** A group's own command of the same size with the same work behind it. */
+  /** A plain group whose commands have the same size and cause the same work as a Map's. */
   'by hand': async (network: Network) => {
-    const { byHand } = await import('./by-hand.ts') // it imports sources, which a built package does not have
+    const { byHand } = await import('./by-hand.ts') // Loaded lazily, because it imports sources that a built package does not have.
     const group = network.groups.join({ key: groupKey('bench by hand'), ...OPTIONS, machine: byHand() })
     const { one, many } = rounds((n): Entry => [keyOf(n), valueOf(n)])
     return { group, calls: { write: () => group.execute([one()]), batch: () => group.execute(many()) } }
   },
-  /** A group's own command of the same size, which is only counted. */
+  /** A plain group whose commands have the same size as a Map's, but are only counted. */
   bytes: (network: Network) => {
     const group = network.groups.join({ key: groupKey('bench bytes'), ...OPTIONS, machine: stateMachine({ count: 0, values: [] }) })
     const single = new Uint8Array(COMMAND_BYTES).fill(7)

@@ -1,7 +1,9 @@
 import { createNetwork, defineStream } from '@mosaik/node'
 import type { Codec, Network, StreamDef } from '@mosaik/node'
 
-/** 256 bytes as they are; the first eight hold the time of sending when the row measures latency. */
+/**
+ * Passes the 256 bytes of an item through unchanged. In a latency measurement, the first eight hold the sending time.
+ */
 const bytes: Codec<Uint8Array> = { encode: (value) => value, decode: (value) => value }
 
 export interface Order {
@@ -16,11 +18,11 @@ export interface Order {
 }
 
 export const Bytes: StreamDef<Uint8Array> = defineStream('bench.bytes', bytes)
-/** An object whose CBOR is 256 bytes long. */
+/** A stream of objects whose CBOR is 256 bytes long. */
 export const Orders: StreamDef<Order> = defineStream('bench.orders')
 
 export const start = (listen: string | readonly string[], bootstrap: readonly string[]): Promise<Network> =>
   createNetwork('bench', { listen: [listen].flat(), discovery: { bootstrap } })
 
-/** As much as a bare stream may have under way: 2 MiB. */
+/** Buffer size in items. It equals the 2 MiB that a raw byte stream may have in flight. */
 export const BUFFER_SIZE = 8192

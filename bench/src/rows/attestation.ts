@@ -7,14 +7,14 @@ import { progress } from '../table.ts'
 import type { Bench } from '../table.ts'
 import { goal } from './groups/goals.ts'
 
-/** Bytes under the signatures that have to be checked for every quote: of the quoting enclave's report, and of the quote. */
+/** Sizes in bytes of the signed data that is checked for every quote: the quoting enclave's report, and the quote. */
 const OF_QUOTE = [384, 632]
-/** The same for new collateral: TCB info, QE identity, and two revocation lists. */
+/** Sizes in bytes of the signed data in new collateral: TCB info, QE identity, and two revocation lists. */
 const OF_COLLATERAL = [3_000, 600, 2_600, 200]
 
-/** V8 optimizes a function after some thousand calls, ms. */
+/** Warm-up time. V8 optimizes a function only after some thousand calls. */
 const WARM_MS = 10_000
-/** Calls of one contender in a row. */
+/** Number of consecutive calls of one contender. */
 const TURN = 20
 
 const VECTORS = new URL('../../../packages/tee/test/vectors/tdx/', import.meta.url)
@@ -47,12 +47,12 @@ export const attestation: Bench = {
       head: ['one process', 'per second of CPU'],
       rows: [
         [`${OF_QUOTE.length} signature checks of node:crypto, and nothing else`, short(bare)],
-        ['a quote, with collateral that has been read', short(known)],
+        ['a quote, with collateral that is already parsed', short(known)],
         [`${OF_QUOTE.length + OF_COLLATERAL.length} signature checks of node:crypto, and nothing else`, short(bareFresh)],
         ['a quote, with fresh collateral', short(fresh)],
       ],
       goals: [
-        goal('less', 'time ÷ bare checks, collateral that has been read', ratio(0), [1.5]),
+        goal('less', 'time ÷ bare checks, collateral that is already parsed', ratio(0), [1.5]),
         goal('less', 'time ÷ bare checks, fresh collateral', ratio(2), [1.5]),
       ],
       note: "A real machine's quote with Intel's collateral, whose revocation list names 44 certificates. Certificates are the same each time, and checked once. Warm, in turns of 20 calls.",
@@ -65,7 +65,10 @@ async function readCollateral(file: URL): Promise<TdxCollateral> {
   return { ...(texts as unknown as TdxCollateral), pckCrl: Buffer.from(pckCrl, 'hex'), rootCrl: Buffer.from(rootCrl, 'hex') }
 }
 
-/** The last key of a quote comes with it, and is read each time. */
+/**
+ * Returns a function that only verifies signatures over data of these sizes. A quote carries the key for its own
+ * signature, so that key is parsed on every call.
+ */
 function bareChecks(sizes: readonly number[]): () => void {
   const checks = sizes.map((size, i) => {
     const { privateKey, publicKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' })
@@ -79,7 +82,10 @@ function bareChecks(sizes: readonly number[]): () => void {
   }
 }
 
-/** Calls in a second of CPU time. The turns are short, since a shared machine changes its speed within a second. */
+/**
+ * Returns each contender's calls per second of CPU time. The contenders alternate often, because a shared machine
+ * changes its speed within a second.
+ */
 function ratesOf(contenders: readonly (() => void)[], ms: number): number[] {
   const tallies = contenders.map((work) => ({ work, micros: 0 }))
   let calls = 0

@@ -5,9 +5,11 @@ import { progress } from '../table.ts'
 import type { Settings, Table } from '../table.ts'
 
 const IDLE_NODES = 50
-/** As long as it takes until every node has renewed its entry once, so that all of what idling costs is in it. */
+/** Long enough for every node to renew its entry once, so that the measurement includes all periodic work. */
 const IDLE_MS = 150_000
-/** After the last stream is connected: late syncs and pings of a fresh network are no idling. */
+/**
+ * Pause after the last stream has connected, so that the syncs and pings of a fresh network do not count as idle cost.
+ */
 const SETTLE_MS = 30_000
 const FORMATION_MS = 120_000
 
@@ -67,12 +69,12 @@ async function simulatedStart(nodes: number, seed: number): Promise<number> {
 export const idling: typeof starting = {
   title: 'Idle cost',
   async run() {
-    const { cpu, grown } = await idle(this.title) // once: it takes minutes, and hardly varies
+    const { cpu, grown } = await idle(this.title) // One run is enough: it takes minutes, and hardly varies.
     return {
       title: this.title,
       head: [`${IDLE_NODES} nodes, ${IDLE_NODES} streams, one process`, 'CPU, % of a core, all', 'memory per node, MiB'],
       rows: [['idle', fixed(cpu * 100, 2), fixed(grown / IDLE_NODES / 2 ** 20, 1)]],
-      note: `Over ${IDLE_MS / 1000} s with default settings: every node renews its entry once in it, which everyone hears. Must: below 1 % of a core for all${cpu < 0.01 ? '' : ': **below the floor**'}.`,
+      note: `Over ${IDLE_MS / 1000} s with default settings: in that time, every node renews its entry once and gossips it to all others. Floor: below 1 % of a core for all${cpu < 0.01 ? '' : ': **below the floor**'}.`,
     }
   },
 }

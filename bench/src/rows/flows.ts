@@ -9,10 +9,13 @@ export interface Flow {
   readonly rate: number
   readonly p50: number
   readonly p99: number
-  /** CPU microseconds per delivered item: at the sender (of all deliveries), and at one receiver (of its own). */
+  /**
+   * CPU microseconds per delivered item: the sender's time divided by all deliveries, and a receiver's time divided by
+   * its own.
+   */
   readonly senderCpu: number
   readonly receiverCpu: number
-  /** Of these, what the JavaScript threads used; the rest is the QUIC library's and the garbage collector's. */
+  /** The JavaScript threads' part of those times. The rest belongs to the QUIC library and the garbage collector. */
   readonly senderThreadCpu: number
   readonly receiverThreadCpu: number
   /** Resident memory of the sender, bytes. */
@@ -25,10 +28,13 @@ interface Ready {
 
 export type Start = (role: string, options: Readonly<Record<string, unknown>>) => Child
 
-/** Before anything is measured this time has passed, and every receiver has had so many items: its code is compiled then. */
+/**
+ * The warm-up lasts at least this long, and until every receiver has had `WARM_ITEMS` items. By then V8 has optimized
+ * the code.
+ */
 const WARM_MS = 3_000
 const WARM_ITEMS = 200_000
-/** By then all consumers are subscribed. */
+/** Timeout for all consumers to subscribe. */
 const SUBSCRIBED_MS = 30_000
 
 /** The processes of a running flow. */
@@ -37,7 +43,7 @@ export interface Ends {
   readonly receivers: readonly Child[]
 }
 
-/** Lets the flow run warm, then measures it. */
+/** Warms the flow up, and then measures it. */
 async function measure(ends: Ends, ms: number, isPaced: boolean): Promise<Flow> {
   await warm(isPaced ? [] : ends.receivers)
   return await sample(ends, ms)
@@ -68,7 +74,7 @@ export async function warm(receivers: readonly Child[] = []): Promise<void> {
   await Promise.all([pause(WARM_MS), ...receivers.map((child) => child.next('warmed'))])
 }
 
-/** `work` with processes that end with it; `begin` starts each of them. */
+/** Runs `work`, and then stops all processes that it has started. `begin` launches each of them. */
 export async function withChildren<T>(row: string, work: (start: Start) => Promise<T>, begin: Launcher = startChild): Promise<T> {
   const children: Child[] = []
   try {
@@ -82,7 +88,7 @@ export async function withChildren<T>(row: string, work: (start: Start) => Promi
   }
 }
 
-/** Bare 64 KiB writes on one byte stream, or `perSecond` small ones. */
+/** Measures writes of 64 KiB on one raw byte stream, or `perSecond` writes of 256 bytes. */
 export function rawFlow(row: string, listen: string, ms: number, perSecond?: number): Promise<Flow> {
   return withChildren(row, async (start) => {
     const sink = start('raw-sink', { listen, timed: perSecond !== undefined })
@@ -100,7 +106,7 @@ export interface StreamFlow {
   readonly perSecond?: number
 }
 
-/** `begin`: another runtime's nodes in place of ours. */
+/** Measures a Mosaik stream. `begin` can launch the nodes of another implementation instead. */
 export function streamFlow(row: string, flow: StreamFlow, ms: number, begin?: Launcher): Promise<Flow> {
   return withChildren(row, async (start) => measure(await startStream(start, flow), ms, flow.perSecond !== undefined), begin)
 }
@@ -128,7 +134,7 @@ export async function startSubject(start: Start, port: number, subscribers: numb
   return { sender, receivers }
 }
 
-/** Round trips on one bare stream; the client is both ends of what is measured. */
+/** Measures round trips on one raw byte stream. Only the client is measured, since it both sends and receives. */
 export function echoFlow(row: string, listen: string, perSecond: number, ms: number): Promise<Flow> {
   return withChildren(row, async (start) => {
     const server = start('echo-server', { listen })

@@ -8,14 +8,14 @@ import { fixed } from '../stats.ts'
 import { failed, progress } from '../table.ts'
 import type { Bench } from '../table.ts'
 
-/** Simulated, each size in a process of its own. */
+/** Sizes of the simulated networks. Each runs in a process of its own. */
 const SIZES = [100, 200, 400, 1000]
 const SIMULATED_MS = 1_200_000
-/** Real ones: so many machines, each with so many nodes in one process. */
+/** The real network has `MACHINES` machines, each with `NODES_EACH` nodes in one process. */
 export const MACHINES = 20
 const NODES_EACH = 10
 const REAL_MS = 600_000
-/** After a start connections are made and given up for a while. */
+/** Pause before the idle measurement. After a start, nodes keep opening and closing connections for a while. */
 const SETTLE_MS = 60_000
 const IDLE_MS = 150_000
 
@@ -65,7 +65,7 @@ async function simulated(nodes: number): Promise<Grown> {
 interface Started extends Handshakes {
   readonly children: readonly Child[]
   readonly fullMs: number
-  /** What each machine had used when its catalogs were full. */
+  /** Each machine's usage at the time when its catalogs were full. */
   readonly full: readonly Used[]
 }
 

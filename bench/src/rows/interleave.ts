@@ -2,13 +2,13 @@ import { median, short } from '../stats.ts'
 import { failed, progress } from '../table.ts'
 import type { Flow } from './flows.ts'
 
-/** What one contender did, run by run. Runs of the same index of all contenders happened one after the other. */
+/** One contender's results, by run. Results of different contenders with the same index were measured back to back. */
 export type Runs = readonly Flow[]
 export type Contenders = Readonly<Record<string, (row: string) => Promise<Flow>>>
 
 /**
- * Runs the contenders in turn, `runs` times and every other time in reverse, so that a noisy minute hurts all of them and
- * nobody always follows the same one. Whoever fails is reported and out: it has no result.
+ * Runs the contenders in turn, `runs` times and every other time in reverse, so that a noisy minute affects all of them
+ * and the order favours none. A contender that fails is reported, and has no results.
  */
 export async function interleaved(title: string, contenders: Contenders, runs: number): Promise<ReadonlyMap<string, Runs>> {
   const results = new Map<string, Flow[]>(Object.keys(contenders).map((name) => [name, []]))
@@ -37,10 +37,10 @@ export async function interleaved(title: string, contenders: Contenders, runs: n
 
 const part = (all: number, thread: number): string => `${all.toFixed(2)} (JS ${thread.toFixed(2)})`
 
-/** The median of a figure over all runs; NaN for whoever has none. */
+/** Returns the median of a figure over all runs, or NaN for a contender without results. */
 export const mid = (runs: Runs | undefined, of: (flow: Flow) => number): number => (runs === undefined ? NaN : median(runs.map(of)))
 
-/** The median of the ratios of runs that happened side by side. */
+/** Returns the median of the ratios between results with the same index. */
 export function ratio(runs: Runs | undefined, peers: Runs | undefined, of: (flow: Flow) => number): number {
   if (runs === undefined || peers === undefined) return NaN
   return median(runs.flatMap((flow, at) => (peers[at] === undefined ? [] : [of(flow) / of(peers[at])])))

@@ -10,7 +10,7 @@ import { contenders } from './groups/contenders.ts'
 import type { Contender } from './groups/contenders.ts'
 import { closed } from './groups/measure.ts'
 
-/** NaN where there is no figure. Rates are per second. */
+/** The figures of one row, with NaN for those that do not apply. Rates are per second. */
 interface Figures {
   readonly instructions: number
   readonly fills: number
@@ -28,7 +28,7 @@ const SPARE_SECONDS = 10
 const FORMATION_MS = 120_000
 const ENGINE_MS = 300_000
 const ANSWER_MS = 30_000
-/** What the simple engine takes in some seconds; it gets slower as the book grows. */
+/** Number of instructions for the simple engine. It needs some seconds for them, and gets slower as the book grows. */
 const SIMPLE = 50_000
 const MANY = 1_000_000
 const NONE = { instructions: NaN, fills: NaN, p50: NaN, p99: NaN, cpu: NaN }
@@ -84,7 +84,7 @@ function table(title: string, rows: readonly (readonly string[])[], load: number
   }
 }
 
-/** Three matchers, an observer and a trader, each a process. */
+/** Measures a market of three matchers, an observer and a trader, each in its own process. */
 async function market(row: string, { ms }: Settings, rate?: number): Promise<Figures> {
   const flow = rate === undefined ? { instructions: MANY } : { rate, instructions: rate * ((WARM_MS + ms) / 1_000 + SPARE_SECONDS) }
   const children: Child[] = []
@@ -124,7 +124,7 @@ async function untilFlowing(trader: Child): Promise<void> {
   while ((await trader.next<{ acknowledged: number }>('status', FORMATION_MS)).acknowledged === 0);
 }
 
-/** From the moment at which an order was sent to that at which its first fill was seen. */
+/** Returns the quantiles of the time from sending an order to receiving its first fill. */
 async function latencies(trader: Child, seen: readonly Moment[]): Promise<{ readonly p50: number; readonly p99: number }> {
   trader.tell({ type: 'when', orders: seen.map(([order]) => order) })
   const sent = await trader.next<{ at: readonly number[] }>('sent')
@@ -142,7 +142,7 @@ async function engine(row: string, name: 'simple' | 'machine', instructions: num
   }
 }
 
-/** A group whose machine looks into nothing: what its members' consensus alone takes. */
+/** Measures consensus alone, with a group whose state machine ignores the contents of its commands. */
 async function raw(row: string, { ms }: Settings, what: 'write' | 'batch', concurrency: number, each: number): Promise<Figures> {
   const [start] = Object.values(contenders('memory'))
   await using running = await (start as Contender)(row)

@@ -20,7 +20,7 @@ const MEMBERS = 3
 const FORMATION_MS = 60_000
 const OURS = 'this one'
 
-/** What one side did in one run, by the name of the row. */
+/** One implementation's figures in one run, by row name. */
 type Figures = ReadonlyMap<string, number>
 
 interface Row {
@@ -79,7 +79,9 @@ export const original: Bench = {
   },
 }
 
-/** How much better we were; less is better of times, CPU and memory. */
+/**
+ * Returns how many times better this implementation is than the original. For times, CPU and memory, less is better.
+ */
 function advantage(row: Row, of: (side: string, row: Row) => readonly number[]): number {
   const ratio = median(of(OURS, row)) / median(of('original', row))
   return row.unit === '/s' ? ratio : 1 / ratio
@@ -127,7 +129,7 @@ export async function startOriginals({ begin }: Originals, row: string, role: 'g
   }
 }
 
-/** All rows of one side. What fails is said, and has no figure. */
+/** Measures all rows for one implementation. A row that fails is reported, and has no figure. */
 async function measured(title: string, side: Side, settings: Settings): Promise<Figures> {
   const figures = new Map<string, number>()
   const take = async (row: string, measure: () => Promise<void>): Promise<void> => {
@@ -160,7 +162,7 @@ async function measured(title: string, side: Side, settings: Settings): Promise<
   return figures
 }
 
-/** A consumer is there; how long after the start of its process has a producer reached it? */
+/** Returns the ms from the start of a producer's process until a waiting consumer receives its first item. */
 const firstDatum = (begin: Launcher | undefined): Promise<number> =>
   withChildren(
     FIRST.name,

@@ -10,7 +10,10 @@ interface Cost {
   readonly messages: number
 }
 
-/** What each node costs a network of `nodes`, in virtual time, from the nodes' own counters. The same on every run and machine. */
+/**
+ * Measures each node's sync traffic in simulated networks, from the nodes' own counters. The result is the same on
+ * every run and machine.
+ */
 export const syncing: { readonly title: string; run(settings: Settings): Promise<Table> } = {
   title: 'Catalog sync',
   async run() {
@@ -33,7 +36,7 @@ export const syncing: { readonly title: string; run(settings: Settings): Promise
         'messages per node: growth ÷ that of N log N',
       ],
       rows,
-      note: 'Simulated, from the first node to full catalogs everywhere and 60 s more, all links together, divided by the nodes. Growth is that over the row above; at most 1: what each node costs grows as N log N or less.',
+      note: 'Simulated, from the first node to full catalogs everywhere and 60 s more, all links together, divided by the nodes. Growth is that over the row above; a value of at most 1 means that the cost per node grows no faster than N log N.',
     }
   },
 }
@@ -55,6 +58,6 @@ async function formation(nodes: number): Promise<Cost> {
   await world.run('60s')
   const sum = (name: string): number => all.reduce((total, { discovery }) => total + metricSum(discovery.endpoint.metrics, name), 0)
   const [bytes, messages] = [sum('mosaik_discovery_sync_bytes_sent'), sum('mosaik_discovery_sync_messages_sent')]
-  if (bytes === 0 || messages === 0) throw new Error('Catalog sync: the counters of discovery show nothing; have they been renamed?')
+  if (bytes === 0 || messages === 0) throw new Error('Catalog sync: the sync counters of discovery are 0; have they been renamed?')
   return { nodes, bytes: bytes / nodes, messages: messages / nodes }
 }

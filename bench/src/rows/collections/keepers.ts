@@ -8,11 +8,11 @@ import type { Running } from '../groups/contenders.ts'
 const START_MS = 30_000
 const FORMATION_MS = 120_000
 
-/** Three nodes that keep the same stores, each a process. */
+/** Three processes, each with a node that is a member of the same stores. */
 export class Keepers implements AsyncDisposable {
   readonly children: readonly Child[]
   readonly bootstrap: readonly string[]
-  /** By store. */
+  /** The leader of each store. */
   readonly #leaders: ReadonlyMap<StoreName, Child>
 
   private constructor(children: readonly Child[], bootstrap: readonly string[], leaders: ReadonlyMap<StoreName, Child>) {
@@ -21,7 +21,7 @@ export class Keepers implements AsyncDisposable {
     this.#leaders = leaders
   }
 
-  /** Resolves when all of them are formed and led. */
+  /** Starts the processes, and resolves when every store has formed and has a leader. */
   static async start(row: string, stores: readonly StoreName[], launch: Launcher = startChild): Promise<Keepers> {
     const children: Child[] = []
     try {
@@ -45,10 +45,10 @@ export class Keepers implements AsyncDisposable {
     }
   }
 
-  /** Who leads it, told to put loads on it from now on. */
+  /** Directs later loads to `store`, and returns its leader as the caller. */
   drive(store: StoreName): Running {
     const leader = this.#leaders.get(store)
-    if (leader === undefined) throw new Error(`nobody leads ${store}`)
+    if (leader === undefined) throw new Error(`the store ${store} has no leader`)
     leader.tell({ type: 'drive', store })
     return { leader, pids: this.children.map(({ pid }) => pid), [Symbol.asyncDispose]: () => this[Symbol.asyncDispose]() }
   }

@@ -22,7 +22,8 @@ const cpuOf = ({ cpu }: Sample): number => cpu
 export const allKinds: Bench = {
   title: 'Collections: the six kinds',
   async run(given) {
-    // Snapshots and full collections of garbage come about once a second: a shorter run has one, or none.
+    // Snapshots and full garbage collections happen about once a second, so a shorter run would randomly include one or
+    // none.
     const settings = { ...given, ms: 2 * given.ms }
     const load = loadavg()[0] ?? NaN
     const results = await together(this.title, settings)
@@ -44,7 +45,7 @@ export const allKinds: Bench = {
         goal('more', 'slowest kind ÷ raw command', Math.min(...collections.map(share)), [0.7, 0.8, 0.9]),
         goal('more', 'batches, slowest kind', Math.min(...WITH_BATCHES.map(many)), [undefined, 5e5, 1e6], ' items/s'),
       ],
-      note: `${conditions(settings, load, results)} Items of 100 B. All kinds and the raw command, which is counted, are kept by the same three processes, and take turns.`,
+      note: `${conditions(settings, load, results)} Items of 100 B. The raw command is only counted. The same three processes run it and all kinds, in turn.`,
     }
   },
 }
@@ -63,9 +64,9 @@ async function together(title: string, { runs, ms }: Settings): Promise<Results>
       const inOrder = <T>(stores: readonly T[]): readonly T[] => (run % 2 === 1 ? stores : stores.toReversed())
       for (const store of inOrder(STORES)) await closed(keepers.drive(store), SINGLE, WARM_MS)
       for (const store of inOrder(STORES)) await measure(store, SINGLE)
-      // Last, since what they leave behind is large: its snapshots take time that would be counted for whoever comes next.
+      // Batches run last: they leave a large state, whose snapshots would slow down the next measurement.
       for (const store of inOrder(WITH_BATCHES)) await measure(store, BATCHES)
-      for (const sample of samples) results.add(...sample) // of a run all or none: figures of one run are compared
+      for (const sample of samples) results.add(...sample) // A run is added completely or not at all, because ratios compare figures of the same run.
     } catch (error) {
       failed(error)
     }

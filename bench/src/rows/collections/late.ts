@@ -17,9 +17,9 @@ const FILL_MS = 120_000
 const READ_MS = 120_000
 
 export interface Late extends Read {
-  /** From the start of its process until it has everything. */
+  /** Seconds from the start of the reader's process until it has all entries. */
   readonly seconds: number
-  /** The writers' longest meanwhile. */
+  /** The longest stalls of the writers during that time. */
   readonly writers: HeldUp
 }
 
@@ -64,7 +64,7 @@ export const lateReader: Bench = {
           ' ms',
         ),
       ],
-      note: `Held up: the longest that a timer of 1 ms was late, by the clock and in CPU time of its thread; and the longest collection of garbage, by the clock. Load before the start ${fixed(load, 2)}.`,
+      note: `Held up: the longest delay of a 1 ms timer, in wall-clock time and in CPU time of its thread; then the longest garbage collection, in wall-clock time. Load before the start ${fixed(load, 2)}.`,
     }
   },
 }
@@ -89,13 +89,13 @@ export async function fill(keepers: Keepers): Promise<unknown> {
 }
 
 export async function readLate(row: string, keepers: Keepers, version: unknown, launch: Launcher = startChild): Promise<Late> {
-  await Promise.all(keepers.children.map(heldUpOf)) // so far, which is forgotten
+  await Promise.all(keepers.children.map(heldUpOf)) // This discards the stalls so far.
   const begun = now()
   const reader = launch(row, 'late-reader', { bootstrap: keepers.bootstrap })
   try {
     reader.tell({ type: 'reach', version })
     const read = await reader.next<Read>('reached', READ_MS)
-    if (read.size !== ENTRIES) throw new Error(`${row}: the reader has ${read.size} entries`)
+    if (read.size !== ENTRIES) throw new Error(`${row}: the reader has ${read.size} entries instead of ${ENTRIES}`)
     const writers = await Promise.all(keepers.children.map(heldUpOf))
     return { ...read, seconds: (read.at - begun) / 1_000, writers: longest(writers) }
   } finally {

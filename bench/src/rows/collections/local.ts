@@ -8,7 +8,7 @@ import { goal } from '../groups/goals.ts'
 
 const ENTRIES = 1_000_000
 const MEASURE_MS = 120_000
-/** CPU time varies little. */
+/** Few runs are enough, because CPU time varies little. */
 const MAX_RUNS = 3
 
 const OURS = 'Map, text keys'
@@ -42,7 +42,7 @@ export const localCalls: Bench = {
       }
     }
     const of = (name: string): readonly Local[] => all.get(name) ?? []
-    /** How many times as fast the first is: the median over the runs side by side. */
+    /** Returns how many times as fast `one` is as `other`: the median of the ratios within each run. */
     const ratio = (one: string, other: string, time: (local: Local) => number): number =>
       median(of(one).flatMap((local, at) => (of(other)[at] === undefined ? [] : [time(of(other)[at] as Local) / time(local)])))
     const mid = (name: string, figure: (local: Local) => number): number => median(of(name).map(figure))
@@ -59,7 +59,7 @@ export const localCalls: Bench = {
         goal('less', 'memory ÷ immutable.Map', 1 / ratio(OURS, IMMUTABLE, bytesOf), []),
         goal('less', 'memory ÷ JavaScript Map', 1 / ratio(OURS, PLAIN, bytesOf), []),
       ],
-      note: `Keys of 16 characters or numbers, in no order; values are small numbers, which take no memory of their own. Reads go through the handle of a node, inserts are what its machine does with a command. Each in a process of its own, ${runs} times; load before the start ${fixed(load, 2)}.`,
+      note: `Keys of 16 characters or numbers, in no order; values are small numbers, which take no memory of their own. Reads use a node's handle; inserts apply a command to the state machine. Each row runs in a process of its own, ${runs} times; load before the start ${fixed(load, 2)}.`,
     }
   },
 }

@@ -8,7 +8,7 @@ import { goal } from '../groups/goals.ts'
 const ENTRIES = 1_000_000
 const KINDS: readonly StampedKind[] = ['Map', 'Set', 'Vec', 'PriorityQueue']
 const MEASURE_MS = 300_000
-/** CPU time varies little. */
+/** Few runs are enough, because CPU time varies little. */
 const MAX_RUNS = 3
 
 type Figure = (costs: StampCosts) => number
@@ -48,7 +48,7 @@ export const stampCosts: Bench = {
         goal('more', 'inserts/s ÷ release, worst kind', Math.min(...ofKinds(insertRatio)), [0.9]),
         { what: 'merge, worst kind', value: Math.max(...ofKinds(mergeSeconds)), unit: ' s', better: 'less', target: 2 },
       ],
-      note: 'A machine with stamps beside that of release 5ff6c4d, which has none, in one process and in turns. An insert is decoded and applied; keys come in no order, from three sessions. The merge brings every entry into an empty machine. Coverage belongs to the group and is not included.',
+      note: 'The current machine, with stamps, alternates in one process with that of release 0.2.0, which has none. An insert is decoded and applied; keys come in no order, from three sessions. The merge brings every entry into an empty machine. Coverage belongs to the group and is not included.',
     }
   },
 }

@@ -22,7 +22,7 @@ export const BATCHES: Case = { name: `extend of ${BATCH}, 8 at once`, what: 'bat
 const SINGLE = [write(1), write(64), write(1_024)] as const
 const CASES: readonly Case[] = [...SINGLE, BATCHES]
 
-/** What a call brings, so that all figures are of entries. */
+/** Returns the number of entries in one call, so that all figures can be given per entry. */
 export const entriesOf = ({ what }: Case): number => (what === 'batch' ? BATCH : 1)
 
 export const replicatedWrites: Bench = {

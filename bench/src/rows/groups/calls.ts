@@ -28,7 +28,7 @@ const p50Of = ({ p50 }: Sample): number => p50
 const p99Of = ({ p99 }: Sample): number => p99
 const cpuOf = ({ cpu }: Sample): number => cpu
 
-/** Group rows are many: each takes half of what a row of flows takes. */
+/** Halves the measuring time. Groups have many rows, so each gets half the time of a stream's row. */
 export const halved = ({ runs, ms }: Settings): { readonly runs: number; readonly ms: number } => ({ runs, ms: ms / 2 })
 
 export const inMemory: Bench = {
@@ -57,10 +57,10 @@ export const onDisk: Bench = {
   },
 }
 
-/** What a reader needs to know of how the figures came about. */
+/** Returns a sentence on the conditions of the measurement. */
 export function conditions({ runs, ms }: Settings, load: number, { foreign }: Pick<Results, 'foreign'>): string {
   const others =
-    foreign.length === 0 ? '' : `, others kept ${fixed(median(foreign), 2)} cores busy (at most ${fixed(Math.max(...foreign), 2)})`
+    foreign.length === 0 ? '' : `, other processes kept ${fixed(median(foreign), 2)} cores busy (at most ${fixed(Math.max(...foreign), 2)})`
   return `${runs} runs of ${ms / 2_000} s each; load before the start ${fixed(load, 2)}${others}.`
 }
 

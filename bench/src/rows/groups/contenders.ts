@@ -11,16 +11,16 @@ import { hasNats, JetStreamCluster } from '../../peers/jetstream.ts'
 import { progress } from '../../table.ts'
 import { startMembers } from './members.ts'
 
-/** Something that three processes replicate, warm or not, and who can be told to call it. */
+/** A running cluster, with the processes that can call it. `leader` is the process that calls at the leader. */
 export interface Running extends AsyncDisposable {
   readonly leader: Child
-  /** Who calls at a member that does not lead. */
+  /** The process that calls at a follower. */
   readonly follower?: Child
-  /** Of servers and callers: whose CPU time counts. */
+  /** The servers and callers whose CPU time is counted. */
   readonly pids: readonly number[]
 }
 
-/** `row` names what is measured, for errors. */
+/** Starts a cluster. `row` names the measurement in errors. */
 export type Contender = (row: string) => Promise<Running>
 
 export type Storage = 'memory' | 'disk'
@@ -28,7 +28,7 @@ export type Storage = 'memory' | 'disk'
 const SHARED_MEMORY = '/dev/shm'
 const TMPFS = 0x01021994
 
-/** Where nothing waits for a disk, or where everything does. */
+/** Returns a directory for a cluster's data: in shared memory for 'memory', and on a real disk for 'disk'. */
 export function roomFor(storage: Storage): string {
   if (storage === 'memory') return existsSync(SHARED_MEMORY) ? SHARED_MEMORY : tmpdir()
   return statfsSync(tmpdir()).type === TMPFS ? process.cwd() : tmpdir()
@@ -42,7 +42,9 @@ export const QUIC_CEILING = 'bare replication, our QUIC'
 export const TLS_CEILING = 'bare replication, TLS over TCP'
 export const ECHO = 'bare round trip, our TLS'
 
-/** Whom to measure, by name. Who is not installed is left out, which is said once. */
+/**
+ * Returns the systems to measure, by name. Systems that are not installed are omitted; `sayWhoIsMissing` reports them.
+ */
 export function contenders(storage: Storage): Readonly<Record<string, Contender>> {
   return {
     [GROUPS]: (row) => startGroup(row, storage),
@@ -52,7 +54,7 @@ export function contenders(storage: Storage): Readonly<Record<string, Contender>
   }
 }
 
-/** What the machine gives at most: a round trip, and replication without anything else. */
+/** Returns the baselines that show this machine's limits: a raw round trip, and replication without consensus. */
 export function floors(): Readonly<Record<string, Contender>> {
   const tls = certificate()
   return {
@@ -137,7 +139,7 @@ const childrenOnly = (children: readonly Child[]): Servers => ({
   },
 })
 
-/** Servers with their callers: the first is at the leader, the second, if there is one, at a follower. */
+/** Starts the callers of `servers`. The first calls at the leader, and the optional second at a follower. */
 export async function called(servers: Servers, start: () => Promise<readonly Child[]>): Promise<Running> {
   let callers: readonly Child[] = []
   const end = async (): Promise<void> => {
@@ -156,7 +158,7 @@ export async function called(servers: Servers, start: () => Promise<readonly Chi
   }
 }
 
-/** A key and a certificate that live as long as this run. */
+/** Creates a key and a self-signed certificate for this run. Returns undefined if `openssl` fails. */
 function certificate(): { readonly key: string; readonly cert: string } | undefined {
   const args = ['req', '-x509', '-newkey', 'ed25519', '-nodes', '-subj', '/CN=bench', '-days', '2', '-keyout', '-', '-out', '-']
   const { status, stdout } = spawnSync('openssl', args, { encoding: 'utf8' })

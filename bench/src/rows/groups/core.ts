@@ -5,9 +5,12 @@ import type { Bench } from '../../table.ts'
 import { goal } from './goals.ts'
 
 const BATCHES = [1, 64, 1_024]
-/** Of `@coaty/consensus.raft` 1.0.0, measured likewise on two such cores: it needs sqlite3 and a broker, so it is not run here. */
+/**
+ * Entries per second of `@coaty/consensus.raft` 1.0.0, measured in the same way on two similar cores. It is not run
+ * here, because it needs sqlite3 and a broker.
+ */
 const COATY = [133_000, 214_000, 134_000]
-/** Published by openraft: 16 workers on an M1 Max. */
+/** Entries per second that openraft has published, for 16 workers on an M1 Max. */
 const OPENRAFT = [33_000, 912_000, 3_000_000]
 
 export const coreAlone: Bench = {
@@ -35,7 +38,7 @@ export const coreAlone: Bench = {
         goal('more', 'batches of 64 ÷ coaty', many / (COATY[1] ?? NaN), [2, 5]),
         goal('more', 'batches of 1024 ÷ openraft', flood / (OPENRAFT[2] ?? NaN), [undefined, undefined, 0.8]),
       ],
-      note: 'Function calls for a network, a disk that is done at once. The two on the right were not run here: coaty on two such cores with sqlite3 left out, openraft as published (M1 Max, 16 workers).',
+      note: 'Function calls replace the network, and disk writes complete at once. The last two columns were not measured in this run: coaty ran on two similar cores without sqlite3, and the figures of openraft are as published (M1 Max, 16 workers).',
     }
   },
 }

@@ -15,9 +15,9 @@ const SETTLE_MS = 5_000
 const IDLE_MS = 10_000
 
 export interface Idle {
-  /** % of a core, of one process: the mean of three. */
+  /** CPU usage of one process in % of a core, as the mean of the three. */
   readonly cpu: number
-  /** MiB, of one process. */
+  /** Resident memory of one process, in MiB. */
   readonly rss: number
 }
 
@@ -51,7 +51,7 @@ export const footprint: Bench = {
         goal('less', 'dependencies of our packages', direct, [undefined, 10]),
         goal('less', 'native packages', native, [undefined, undefined, 0]),
       ],
-      note: `@mosaik/node brings ${ours} packages of ours (${fixed(packed / 1024, 0)} KiB packed) and ${packages} of others, ${native} of them for this platform alone; ours name ${direct} of them. Idle for ${IDLE_MS / 1_000} s with default timing. Load before the start ${fixed(load, 2)}.`,
+      note: `@mosaik/node brings ${ours} Mosaik packages (${fixed(packed / 1024, 0)} KiB packed) and ${packages} third-party packages, of which ${native} are native and ${direct} are direct dependencies. Idle for ${IDLE_MS / 1_000} s with default timing. Load before the start ${fixed(load, 2)}.`,
     }
   },
 }
@@ -74,7 +74,7 @@ async function natsIdle(): Promise<Idle> {
   return await idleOf(cluster.pids)
 }
 
-/** What processes take when nobody asks anything of them. */
+/** Measures the CPU and memory that the processes use while idle. */
 export async function idleOf(pids: readonly number[]): Promise<Idle> {
   await pause(SETTLE_MS)
   const used = watchCpu(pids)

@@ -21,10 +21,12 @@ const ENTRY_BYTES = 256
 const MIB = 2 ** 20
 
 interface Joined {
-  /** From the start of the joiner's process until it has applied all that had been committed then. */
+  /**
+   * Seconds from the start of the joiner's process until it has applied everything that was committed at that start.
+   */
   readonly seconds: number
   readonly bytes: number
-  /** The leader's writes per second before, and meanwhile. */
+  /** The leader's writes per second before the join, and during it. */
   readonly before: number
   readonly meanwhile: number
 }
@@ -77,12 +79,12 @@ export const lateJoiner: Bench = {
         goal('more', 'share of writes, 1 000 000 entries', share(of(ROWS.many)), [0.7, 0.8]),
         goal('more', 'share of writes, state of 200 MiB', share(of(ROWS.state)), [0.7, 0.8]),
       ],
-      note: `From the start of the joiner's process until it has applied all that had been committed by then. Writes are paced at half of what 64 at once reach. Once each; load before the start ${fixed(load, 2)}.`,
+      note: `From the start of the joiner's process until it has applied all that had been committed by then. Writes are paced at half the rate of 64 concurrent writes. Once each; load before the start ${fixed(load, 2)}.`,
     }
   },
 }
 
-/** A log that has everything, so that the joiner gets all of it. */
+/** Measures a join with a log that retains all entries, so that the joiner catches up from the log. */
 async function withEntries(row: string, entries: number): Promise<Joined> {
   const retention = { entries: 2 * entries, bytes: 4 * entries * ENTRY_BYTES }
   await using members = await startMembers(row, () => ({ retention }))
@@ -91,7 +93,7 @@ async function withEntries(row: string, entries: number): Promise<Joined> {
   return await joining(leader, entries * ENTRY_BYTES, () => catchUp(members, leader, { retention }))
 }
 
-/** A log that keeps little, so that the joiner gets the state. */
+/** Measures a join with a short log, so that the joiner catches up from a snapshot. */
 async function withState(row: string, bytes: number): Promise<Joined> {
   await using members = await startMembers(row)
   const { leader } = await members.roles()

@@ -25,13 +25,13 @@ const MEMBERS = 3
 const PROBE_MS = 10
 const SETTLE_MS = 500
 const BACK_MS = 60_000
-/** After a polite leave: whatever it costs has shown by then. */
+/** Time to observe after a graceful leave. Any outage has shown by then. */
 const LEAVE_MS = 3_000
 const TUNED: EtcdTiming = { heartbeatMs: 10, electionMs: 100 }
-/** Default timing; who founds waits for three, as etcd does. */
+/** Default timing. The group waits for three members before it bootstraps, as etcd does. */
 export const DEFAULT: JoinOptions['consensus'] = { minMembers: MEMBERS }
 export const FAST: JoinOptions['consensus'] = { preset: 'fast', minMembers: MEMBERS }
-/** As etcd's tuned: a beat of 10 ms, and a leader is missed after 100. */
+/** The same timing as the tuned etcd: a heartbeat every 10 ms, and an election timeout of 100 ms. */
 const QUICK: JoinOptions['consensus'] = {
   ...{ minMembers: MEMBERS, heartbeatInterval: '10ms', heartbeatJitter: 3, maxMissedHeartbeats: 10 },
   ...{ electionTimeout: '100ms', electionJitter: '100ms', bootstrapDelay: '100ms' },
@@ -93,7 +93,7 @@ export const failOver: Bench = {
         goal('less', '10 / 100 ms ÷ etcd, the same', oursQuick / medianOf(others.all, `${ETCD}, 10 / 100 ms`), [undefined, 1.3, 1]),
         goal('less', 'polite leave', medianOf(others.all, `${GROUPS}, default timing, polite leave`), [undefined, 50], ' ms'),
       ],
-      note: `${trials} trials of the first row and ${Math.min(runs, trials)} of the others, one cluster at a time. A survivor issues a write every ${PROBE_MS} ms: from SIGKILL, or the first dropped packet, to the acknowledgement of the first one issued after it; of polite leaves, the longest time without an acknowledgement. Load before the start ${fixed(load, 2)}.`,
+      note: `${trials} trials of the first row and ${Math.min(runs, trials)} of the others, one cluster at a time. A survivor issues a write every ${PROBE_MS} ms. A figure is the time from SIGKILL, or the first dropped packet, to the acknowledgement of the first write issued after it. For a polite leave, it is the longest time without an acknowledgement. Load before the start ${fixed(load, 2)}.`,
     }
   },
 }
@@ -156,8 +156,9 @@ export async function death(row: string, consensus: JoinOptions['consensus'], la
 }
 
 /**
- * The leader's machine vanishes: all its packets are dropped. Its process keeps running, because the namespaces share one process table. Members
- * would notice there that it has ended, which they cannot do on another machine.
+ * Measures the outage when the leader's machine vanishes: all its packets are dropped. Its process keeps running,
+ * because the namespaces share one process table. Members would see in that table that the process has ended, which is
+ * impossible across real machines.
  */
 export async function machineLoss(row: string, consensus: JoinOptions['consensus'], entry: string = SOURCE_ROLES): Promise<number> {
   using machines = new Machines(MEMBERS)
@@ -214,7 +215,7 @@ async function withCaller(row: string, role: string, port: number | string, work
   }
 }
 
-/** From the deed to the first acknowledgement of a write that was issued after it. */
+/** Returns the ms from `kill` to the first acknowledgement of a write that was issued after it. */
 async function outage(caller: Child, kill: () => void): Promise<number> {
   caller.tell({ type: 'probe', everyMs: PROBE_MS })
   await pause(SETTLE_MS)
@@ -224,7 +225,7 @@ async function outage(caller: Child, kill: () => void): Promise<number> {
   return (await caller.next<{ at: number }>('marked', BACK_MS)).at - at
 }
 
-/** The longest time without an acknowledgement around the deed. */
+/** Returns the longest time without an acknowledgement, in ms, within `LEAVE_MS` after calling `deed`. */
 async function gap(caller: Child, deed: () => void): Promise<number> {
   caller.tell({ type: 'probe', everyMs: PROBE_MS })
   await pause(SETTLE_MS)

@@ -15,7 +15,7 @@ const COUNTS = [1, 10, 100]
 export const UNDER_WAY = 1_000
 const MOST_RUNS = 3
 const THOUSAND = 1_000
-/** After all have formed: elections, promotions and first snapshots are no idling. */
+/** Pause after all groups have formed, so that elections, promotions and first snapshots do not count as idle cost. */
 const SETTLE_MS = 10_000
 const IDLE_MS = 20_000
 
@@ -51,7 +51,10 @@ async function together(row: string, groups: number, ms: number): Promise<number
   return await writeToAll(members, led, ms)
 }
 
-/** Returns the writes per second of all groups together. Each member writes to the groups that it leads; `led` has their numbers. */
+/**
+ * Returns the writes per second of all groups together. Each member writes to the groups that it leads; `led` has their
+ * count for each member.
+ */
 export async function writeToAll({ children }: Members, led: readonly number[], ms: number): Promise<number> {
   const rates = await Promise.all(
     children.map(async (child, n) => {
@@ -64,10 +67,10 @@ export async function writeToAll({ children }: Members, led: readonly number[], 
   return sum(rates)
 }
 
-/** One node among three that idle. */
+/** The usage of three idle nodes. Memory and traffic are means per node. */
 interface Idle {
   readonly formed: number
-  /** Share of a core, by node. */
+  /** Share of a core that each node uses. */
   readonly cpu: readonly number[]
   readonly rss: number
   readonly heap: number

@@ -13,18 +13,18 @@ export interface Case {
 }
 
 export interface Sample extends Closed {
-  /** CPU microseconds of servers and caller per call. */
+  /** CPU microseconds per call, of servers and callers together. */
   readonly cpu: number
   readonly foreign: number
 }
 
-/** After this long V8 has compiled what a load runs through. Peers get as much. */
+/** Warm-up time, after which V8 has optimized the hot paths. The other systems get the same time. */
 export const WARM_MS = 3_000
 /** How long each case runs before it is measured. */
 const LEAD_IN_MS = 700
 const WARM_CONCURRENCY = 64
 
-/** By contender and case, what each run gave; a run's figures of all contenders stand at the same place. */
+/** The samples of each contender and case. Samples of the same run have the same index. */
 export class Results {
   readonly #samples = new Map<string, Map<string, Sample[]>>()
   readonly foreign: number[] = []
@@ -36,7 +36,7 @@ export class Results {
     if (!Number.isNaN(sample.foreign)) this.foreign.push(sample.foreign)
   }
 
-  /** Whoever has failed once has no figures. */
+  /** Discards all samples of a contender, after one of its runs has failed. */
   drop(contender: string): void {
     this.#samples.delete(contender)
   }
@@ -49,13 +49,13 @@ export class Results {
     return this.#samples.get(contender)?.has(name) === true
   }
 
-  /** The median over all runs; NaN for whoever has none. */
+  /** Returns the median over all runs, or NaN if the contender has no samples. */
   mid(contender: string, name: string, of: (sample: Sample) => number): number {
     const samples = this.#samples.get(contender)?.get(name)
     return samples === undefined ? NaN : median(samples.map(of))
   }
 
-  /** The median of the ratios of figures of the same run. */
+  /** Returns the median of the ratios between samples of the same run. */
   ratio(
     one: readonly [contender: string, name: string],
     other: readonly [contender: string, name: string],
@@ -67,7 +67,9 @@ export class Results {
   }
 }
 
-/** All contenders in turn, in fresh processes, `runs` times and every other time in reverse. */
+/**
+ * Measures all contenders in turn, in fresh processes. Repeats that `runs` times, every other time in reverse order.
+ */
 export async function inTurn(
   title: string,
   contenders: Readonly<Record<string, Contender>>,
@@ -104,7 +106,7 @@ export async function closed(
   leadInMs: number = LEAD_IN_MS,
 ): Promise<Sample> {
   const caller = at === 'leader' ? running.leader : running.follower
-  if (caller === undefined) throw new Error('there is nobody to call at a follower')
+  if (caller === undefined) throw new Error('this contender has no caller at a follower')
   const load = (length: number): Promise<Closed> => {
     caller.tell({ type: 'load', what, concurrency, options, ms: length })
     return caller.next<Closed>('loaded', length + 30_000)

@@ -3,7 +3,7 @@ import type { Child, Launcher } from '../../child.ts'
 import type { GroupOptions } from '../../roles/group.ts'
 
 const MEMBERS = 3
-/** From the spawn of a process to its first word. */
+/** Timeout from the spawn of a process to its first message. */
 const START_MS = 30_000
 const FORMATION_MS = 120_000
 
@@ -24,14 +24,14 @@ export class Members implements AsyncDisposable {
     return this.children.map(({ pid }) => pid)
   }
 
-  /** One more, that knows `options.bootstrap` or the first one. */
+  /** Starts another member. Unless `options.bootstrap` is given, it bootstraps from the first member. */
   start(options: Partial<GroupOptions>): Child {
     const child = this.#launcherOf(this.children.length)(this.#row, 'group', { bootstrap: this.#bootstrap, ...options })
     this.children.push(child)
     return child
   }
 
-  /** One more: it listens when this resolves, and says `ready` by itself. */
+  /** Starts another member, and resolves when it listens. It sends `ready` later, once its groups have formed. */
   async add(options: Partial<GroupOptions>): Promise<Child> {
     const child = this.start(options)
     const { addresses } = await child.next<{ addresses: readonly string[] }>('listening', START_MS)
@@ -39,12 +39,12 @@ export class Members implements AsyncDisposable {
     return child
   }
 
-  /** How many groups each leads, once all are formed. */
+  /** Waits until all groups have formed, and returns how many of them each member leads. */
   async led(): Promise<readonly number[]> {
     return (await this.#ready()).map(({ led }) => led)
   }
 
-  /** Who leads (the first of the groups), and who does not. Waits until all are ready. */
+  /** Waits until all members are ready, and returns the leader and one follower of the first group. */
   async roles(): Promise<{ readonly leader: Child; readonly follower: Child }> {
     const ready = await this.#ready()
     const leader = this.children[ready.findIndex(({ leads }) => leads)]
@@ -62,7 +62,7 @@ export class Members implements AsyncDisposable {
   }
 }
 
-/** Three members. `options` of each by its number. */
+/** Starts three members. `options` returns the options of each member, by its number. */
 export async function startMembers(
   row: string,
   options: (n: number) => Partial<GroupOptions> = () => ({}),
