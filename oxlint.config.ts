@@ -1,9 +1,10 @@
 import { defineConfig } from 'oxlint'
 
-// What may import what, and what may touch the machine. `docs/ARCHITECTURE.md` says why; this file is what checks it.
+// This file enforces which packages may import each other, and which code may use the real clock, network and process.
+// `docs/ARCHITECTURE.md` gives the reasons.
 
-/** The floors: what each package may import of ours. Nothing imports `sim` or `bench`. */
-const floors: Record<string, readonly string[]> = {
+/** The Mosaik packages that each layer may import. No layer imports `sim` or `bench`. */
+const layers: Record<string, readonly string[]> = {
   core: [],
   libp2p: ['core'],
   discovery: ['core'],
@@ -17,21 +18,21 @@ const floors: Record<string, readonly string[]> = {
   cli: ['core', 'node'],
 }
 
-/** Globals of the machine, with what takes their place above `core/system` and `libp2p`. */
+/** Globals that only `core/system` and `libp2p` may use, each with its replacement for the other layers. */
 const machine = {
   Date: 'clock.now()',
   performance: 'clock.monotonic()',
   setTimeout: 'clock.after()',
-  clearTimeout: 'what clock.after() returns',
+  clearTimeout: 'the return value of clock.after()',
   setInterval: 'clock.after()',
-  clearInterval: 'what clock.after() returns',
+  clearInterval: 'the return value of clock.after()',
   setImmediate: 'clock.turn()',
   clearImmediate: 'clock.turn()',
   crypto: 'prng; node:crypto to hash and to sign',
   process: 'an option',
   fetch: 'an endpoint',
-  globalThis: 'a name',
-  global: 'a name',
+  globalThis: 'the global by its own name',
+  global: 'the global by its own name',
 }
 
 const machineModules = [
@@ -48,34 +49,34 @@ type Rule = ['error', Record<string, unknown>]
 type Rules = Record<string, unknown>
 
 function oursOnly(allowed: readonly string[]): object {
-  const message = allowed.length === 0 ? 'core stands on nothing of ours.' : `This floor stands on ${allowed.join(', ')}.`
+  const message = allowed.length === 0 ? 'core may not import other Mosaik packages.' : `This layer may import only ${allowed.join(', ')}.`
   return { group: ['@mosaik/*', ...allowed.map((name) => `!@mosaik/${name}`)], message }
 }
 
-const knowsLibp2p = { message: 'Only @mosaik/libp2p knows libp2p.' }
+const knowsLibp2p = { message: 'Only @mosaik/libp2p may import libp2p.' }
 const noLibp2p = { paths: libp2pNames.map((name) => ({ name, ...knowsLibp2p })), patterns: [{ group: libp2pScopes, ...knowsLibp2p }] }
-const noMachine = { group: machineModules, message: 'Only @mosaik/core/system and @mosaik/libp2p touch the machine.' }
-const noRandomness = { name: 'node:crypto', importNames: randomness, message: 'Use prng: one seed, one history.' }
+const noMachine = { group: machineModules, message: 'Only @mosaik/core/system and @mosaik/libp2p may use the operating system.' }
+const noRandomness = { name: 'node:crypto', importNames: randomness, message: 'Use prng, so that a seed determines the run.' }
 const noPlatform = {
   group: ['node:*', 'node:*/**', '**/driver/**', '@mosaik/core/system'],
-  message: 'logic/ is pure: it decides, driver/ does.',
+  message: 'logic/ is pure; do I/O in driver/.',
 }
 
-function floorImports(name: string): Rule {
-  const ours = oursOnly(floors[name] ?? [])
+function layerImports(name: string): Rule {
+  const ours = oursOnly(layers[name] ?? [])
   if (name === 'libp2p') return ['error', { patterns: [ours] }]
   if (name === 'cli') return ['error', { paths: noLibp2p.paths, patterns: [ours, ...noLibp2p.patterns] }]
   return ['error', { paths: [...noLibp2p.paths, noRandomness], patterns: [ours, ...noLibp2p.patterns, noMachine] }]
 }
 
 function logicImports(name: string): Rule {
-  return ['error', { paths: noLibp2p.paths, patterns: [oursOnly(floors[name] ?? []), ...noLibp2p.patterns, noPlatform] }]
+  return ['error', { paths: noLibp2p.paths, patterns: [oursOnly(layers[name] ?? []), ...noLibp2p.patterns, noPlatform] }]
 }
 
 const noMachineGlobals = Object.entries(machine).map(([name, instead]) => ({ name, message: `Use ${instead}.` }))
 const noSecretTimers = [
   'error',
-  { object: 'Math', property: 'random', message: 'Use prng: one seed, one history.' },
+  { object: 'Math', property: 'random', message: 'Use prng, so that a seed determines the run.' },
   { object: 'AbortSignal', property: 'timeout', message: 'Use deadline() with a clock.' },
 ]
 const lines = { skipBlankLines: true, skipComments: true }
@@ -83,7 +84,7 @@ const free: Rules = { 'no-restricted-globals': 'off', 'no-restricted-properties'
 
 const rules: Rules = {
   eqeqeq: 'error',
-  'import/no-cycle': 'error',
+  'import/no-cycle': ['error', { ignoreTypes: false }],
   'import/no-default-export': 'error',
   'max-lines': ['error', { max: 600, ...lines }],
   'no-unused-vars': [
@@ -101,7 +102,8 @@ const rules: Rules = {
   'typescript/switch-exhaustiveness-check': ['error', { considerDefaultExhaustiveForUnions: true }],
   'vitest/no-disabled-tests': 'error',
   'vitest/no-focused-tests': 'error',
-  // Interfaces of plain functions are handed around unbound, iterating over a copy is meant, and vitest takes messages in `expect`.
+  // These rules conflict with the code's style: it passes the functions of interfaces unbound, iterates over copies on
+  // purpose, and gives `expect` a message.
   'typescript/unbound-method': 'off',
   'typescript/no-base-to-string': 'off',
   'typescript/restrict-template-expressions': 'off',
@@ -114,7 +116,7 @@ const rules: Rules = {
   'vitest/valid-title': 'off',
 }
 
-/** Later entries win over earlier ones, rule by rule. */
+/** For each rule, later entries override earlier ones. */
 const overrides: { files: string[]; rules: Rules }[] = [
   { files: ['tools/test/released/*.ts'], rules: { 'max-lines': 'off' } }, // generated lists of names
   {
@@ -127,8 +129,8 @@ const overrides: { files: string[]; rules: Rules }[] = [
       'no-restricted-properties': noSecretTimers,
     },
   },
-  ...Object.keys(floors).map((name) => ({ files: [`packages/${name}/src/**`], rules: { 'no-restricted-imports': floorImports(name) } })),
-  ...Object.keys(floors).map((name) => ({
+  ...Object.keys(layers).map((name) => ({ files: [`packages/${name}/src/**`], rules: { 'no-restricted-imports': layerImports(name) } })),
+  ...Object.keys(layers).map((name) => ({
     files: [`packages/${name}/src/**/logic/**`],
     rules: { 'no-restricted-imports': logicImports(name) },
   })),
@@ -155,16 +157,17 @@ const overrides: { files: string[]; rules: Rules }[] = [
     },
   },
   {
-    // A kind of message, effect, event or entry that is new must be handled wherever kinds are told apart: `default` is no answer.
+    // Every switch must handle a new kind of message, effect, event or entry explicitly. A `default` case does not
+    // count.
     files: ['raft', 'collections', 'discovery', 'streams', 'inspect'].map((name) => `packages/${name}/src/**`),
     rules: { 'typescript/switch-exhaustiveness-check': ['error', { considerDefaultExhaustiveForUnions: false }] },
   },
   { files: ['apps/**', 'bench/**', 'examples/**', 'packages/*/test/**'], rules: { 'no-restricted-imports': ['error', noLibp2p] } },
   { files: ['packages/libp2p/test/**', 'bench/**'], rules: { 'no-restricted-imports': 'off' } },
   { files: ['packages/sim/**'], rules: { 'no-console': 'off' } },
-  // It imports built packages, whose types are missing before the first build.
+  // These programs import built packages, whose types are missing before the first build.
   { files: ['tools/consumer/**'], rules: { 'typescript/no-redundant-type-constituents': 'off' } },
-  // Nobody awaits the tests of node:test.
+  // The promises that `test()` of node:test returns need not be awaited.
   { files: ['examples/testing/**'], rules: { 'typescript/no-floating-promises': 'off' } },
   { files: ['*.config.ts', 'packages/*/*.config.ts', 'vitest.workspace.ts', 'site/.vitepress/**'], rules: { 'import/no-default-export': 'off' } },
 ]

@@ -2,11 +2,13 @@ packages: [packages/*, apps/*, bench, site, tools]
 nodeVersion: 26.10.0 # engine checks use the Node that scripts really run on
 allowBuilds:
   node: true # its preinstall takes the platform's binary from the npm registry
-  cbor-extract: false # optional native part of cbor-x; it gives no speed and is bundled away in what we publish
+  cbor-extract: false # cbor-x's optional native addon is no faster, and the published bundles leave it out
   esbuild: false # VitePress's bundler; its binary is an optional dependency, which needs no script
 overrides:
   typedoc>typescript: 6.0.3 # TypeDoc needs the compiler's JavaScript API, which TypeScript 7 does not have
-publicHoistPattern: ['*'] # npm reads the root's package.json when it installs from git, and knows no catalogs: tools has what the root uses
+# npm reads the root's package.json when it installs from git, and does not support catalogs. So `tools` declares the
+# programs that the root's scripts use, and hoisting makes them available there.
+publicHoistPattern: ['*']
 catalog:
   '@arethetypeswrong/cli': 0.18.5
   '@changesets/cli': 3.0.3

@@ -22,7 +22,7 @@ const env = {
   MOSAIK_ZERO_CONFIG: 'machine',
 }
 
-/** A project that runs one file at a time, after the projects with a lower `groupOrder`. */
+/** Returns a project that runs one file at a time, after the projects with a lower `groupOrder`. */
 function serial(name: string, include: string[], groupOrder: number, variables: Record<string, string> = {}) {
   return { test: { ...shared, name, include, env: { ...env, ...variables }, maxWorkers: 1, sequence: { groupOrder } } }
 }

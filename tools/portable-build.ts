@@ -1,4 +1,7 @@
-/** What every published build shares, so that it survives other bundlers and tells users of other runtimes what it needs. */
+/**
+ * Settings that all published builds share. They let the output work in users' bundlers, and report a clear error on an
+ * unsupported runtime.
+ */
 import type { InputOptions, OutputOptions, Plugin } from 'rolldown'
 import manifest from '../package.json' with { type: 'json' }
 
@@ -14,7 +17,7 @@ const LAZY_BUILTIN_IMPORT = /^import \{ (.+) \} from "node:(fs\/promises|tls|zli
 
 /** Replacements in the dependencies that are bundled. */
 const PATCHES: readonly { readonly file: string; readonly from: string; readonly to: string }[] = [
-  // It reads a manifest for its user agent, and a user's bundle has no such file.
+  // This module reads its package.json for its user agent, and a user's bundle has no such file.
   {
     file: '@achingbrain/ssdp/dist/src/ssdp.js',
     from: "req('../../package.json')",
@@ -70,7 +73,10 @@ export function launcher(program: string): string {
   return `#!/usr/bin/env node\n${runtimeCheck('console.error(message); process.exit(1)')}\nawait import('${program}')\n`
 }
 
-/** Returns code that runs `refuse`, with `message` in scope, on Bun and on an older Node. The Node version that Deno reports says little. */
+/**
+ * Returns code that runs `refuse`, with `message` in scope, on Bun and on an older Node. Deno is exempt, because the
+ * Node version that it reports says little about its features.
+ */
 function runtimeCheck(refuse: string): string {
   return `{
   const { bun, deno, node } = (globalThis.process || {}).versions || {}
@@ -85,7 +91,8 @@ function runtimeCheck(refuse: string): string {
 function portableChunks(): Plugin {
   return {
     name: 'portable-chunks',
-    // Every chunk checks: with `sideEffects: false`, a user's bundler skips entry files and drops imports that bind no name.
+    // Every chunk checks the runtime: with `sideEffects: false`, a user's bundler skips entry files and drops imports
+    // that bind no name.
     intro: runtimeCheck('throw new Error(message)'),
     renderChunk(code) {
       const portableCode = code
@@ -99,12 +106,15 @@ function portableChunks(): Plugin {
         )
         // `import.meta` is empty in a CommonJS bundle.
         .replaceAll('createRequire(import.meta.url)', 'createRequire(import.meta.url ?? __filename)')
-      return { code: portableCode, map: null } // every line keeps its number
+      return { code: portableCode, map: null } // No source map is needed, because every line keeps its number.
     },
   }
 }
 
-/** Returns one line that defines `names`, an import list, from `module`, which `variable` holds once it is loaded. */
+/**
+ * Returns one line of code that defines the import list `names` from `module`. The module is loaded at its first use,
+ * and cached in `variable`.
+ */
 function lazyImports(names: string, module: string, variable: string): string {
   const definitions = names.split(', ').map((each) => {
     const [name = '', local = name] = each.split(' as ')

@@ -1,12 +1,13 @@
 /**
- * Builds the package `mosaik` in the clone that npm makes to install this repository from git. npm reads no workspace, so pnpm installs what the
- * build needs, by the lockfile. pnpm itself runs `prepack` for that. In a checkout there is nothing to prepare. It is JavaScript, so that an
- * older Node can say what is missing.
+ * Builds the package `mosaik` in the clone that npm makes to install this repository from git. npm does not understand
+ * the workspace, so this script has pnpm install the build's dependencies from the lockfile. When pnpm installs from
+ * git, it runs `prepack` instead. In an ordinary checkout the script does nothing. It is plain JavaScript, so that an
+ * older Node can run it and report its version.
  */
 import { execSync } from 'node:child_process'
 import { readFileSync, rmSync } from 'node:fs'
 
-// npm sets it while it installs in such a clone.
+// npm sets this variable while it installs in such a clone.
 if (process.env['_PACOTE_NO_PREPARE_'] !== undefined) {
   const { engines } = JSON.parse(readFileSync('package.json', 'utf8'))
   const oldest = Number(engines.node.replace('>=', ''))
@@ -16,8 +17,8 @@ if (process.env['_PACOTE_NO_PREPARE_'] !== undefined) {
   }
   const run = (command) => execSync(command, { stdio: 'inherit' })
   rmSync('node_modules', { recursive: true, force: true })
-  // Not `npx pnpm`: within `npx --package=git+…` that would take the outer package.
+  // `npx pnpm` would not work: inside `npx --package=git+…`, it looks for pnpm in the outer command's package.
   run('npm exec --yes --package=pnpm@12 -- pnpm install --frozen-lockfile --ignore-scripts --filter=!@mosaik/tools --filter=!@mosaik/site')
   run('npm run prepack')
-  run('npm pkg delete scripts') // an archive that `npm pack` makes of this has nothing to run, and npm nothing to warn of
+  run('npm pkg delete scripts') // Without scripts, npm has no reason to warn when it installs an archive of this build.
 }

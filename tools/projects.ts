@@ -1,4 +1,4 @@
-/** Empty projects in a temporary folder, and what users type there: nothing of the workspace reaches them. */
+/** Creates empty projects in a temporary folder and runs users' commands in them, isolated from the workspace. */
 import { execFile } from 'node:child_process'
 import { cpSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -8,14 +8,17 @@ import { promisify } from 'node:util'
 import { TIME_FACTOR } from './test/time.ts'
 
 const ROOT = join(import.meta.dirname, '..')
-/** Shown in docs/installing.md: two nodes exchange an item and share a Map. */
+/** The program of docs/installing.md, in which two nodes exchange an item and share a Map. */
 const FIRST = join(ROOT, 'examples/first.ts')
 const FIRST_PRINTS = 'bob received 7\nbob reads 3200\n'
 const LIMIT_MS = 240_000 * TIME_FACTOR
 
 export interface Project {
   readonly path: string
-  /** Resolves with all that the command prints; rejects with that when it fails. It runs on `node`. */
+  /**
+   * Runs a command in the project, with the project's Node first on the PATH. Resolves with the command's output. If
+   * the command fails, the error contains the output.
+   */
   run(command: string, ...args: readonly string[]): Promise<string>
   /** Runs `examples/first.ts`, and rejects when it prints something else. */
   runFirst(): Promise<void>
@@ -23,9 +26,9 @@ export interface Project {
 
 export interface Projects extends Disposable {
   readonly path: string
-  /** An ES module project without dependencies. `node` is what its commands run on. */
+  /** Creates an ES module project without dependencies. `node` is the executable that its commands use. */
   create(name: string, node?: string): Project
-  /** A git URL of the sources as they are, committed or not. */
+  /** Copies the working tree, with uncommitted changes, to a temporary git repository, and returns its URL. */
   repository(): Promise<string>
 }
 
@@ -54,7 +57,8 @@ export function createProjects(): Projects {
 
 function projectAt(path: string, node: string): Project {
   mkdirSync(path, { recursive: true })
-  // What a package manager that has started this tells its scripts is not for another one; how to reach the registry is.
+  // The variables that the calling package manager sets would confuse another one. Only those that locate the registry
+  // and the cache are kept.
   const kept = Object.entries(process.env).filter(([name]) => !/^p?npm_/i.test(name) || /registry|cache|userconfig|cafile/i.test(name))
   const env = {
     ...Object.fromEntries(kept),

@@ -6,9 +6,9 @@ import { plan } from './plan.ts'
 import { minutesOf } from './summary.ts'
 
 export const HELP = `pnpm campaign [--minutes 60] [--only PART,…] [--seed N]\nparts: ${PARTS.map(({ name }) => name).join(', ')}`
-/** fast-check takes a seed of 32 bits with a sign. */
+/** fast-check takes a signed 32-bit seed. */
 const MAX_SEED = 2 ** 31 - 1
-/** Keeps the limit on a hanging part within the range of a timer. */
+/** This maximum keeps the timeout for a hanging part within the range of a timer. */
 const MAX_MINUTES = 7 * 24 * 60
 
 export interface Wanted {

@@ -9,14 +9,17 @@ export interface Command {
 export interface Part extends Need {
   readonly name: string
   command(seconds: number, seed: number): Command
-  /** Finds the description of what was covered in the command's output, as the first group. */
+  /** Pattern for the command's output. Its first group describes what the run covered. */
   readonly covered: RegExp
 }
 
-/** One more kill costs about this in the three runs of the raft program together, and their starts and ends cost `RAFT_OVERHEAD_S`. */
+/**
+ * Seconds that one more kill adds to the three runs of raft's kill test together. Starting and ending those runs takes
+ * `RAFT_OVERHEAD_S`.
+ */
 const RAFT_KILL_S = 12
 const RAFT_OVERHEAD_S = 36
-/** Start and final comparison of the collections program. */
+/** Seconds that the kill test of collections needs for its start and its final comparison. */
 const COLLECTIONS_OVERHEAD_S = 15
 const TESTS = /^\s*Tests\s+(.+)$/m
 
@@ -39,7 +42,10 @@ function world(name: string, weight: number): Part {
   }
 }
 
-/** In the order in which they are admitted when time is short. With these weights an hour gives the soak its 20 minutes. */
+/**
+ * The parts, in the order in which they are admitted when time is short. With these weights, the soak test gets its 20
+ * minutes in a campaign of an hour.
+ */
 export const PARTS: readonly Part[] = [
   world('groups', 10),
   world('collections', 6),
@@ -99,7 +105,7 @@ export const PARTS: readonly Part[] = [
   },
 ]
 
-/** The command as a user types it in the repository's root. */
+/** Returns the command as a user types it in the repository's root. */
 export function textOf({ program, args, env = {} }: Command): string {
   const variables = Object.entries(env).map(([name, value]) => `${name}=${value}`)
   return [...variables, program === 'node' ? 'node' : 'pnpm exec vitest', ...args].join(' ')

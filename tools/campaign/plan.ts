@@ -1,6 +1,9 @@
 /** The time that a part of the campaign needs. */
 export interface Need {
-  /** Seconds below which the part does not run. For a part with a fixed amount of work, its estimated duration on two cores. */
+  /**
+   * Minimum duration in seconds; with less time the part does not run. For a part with a fixed amount of work, its
+   * estimated duration on two cores.
+   */
   readonly least: number
   /** The part's relative share of the spare time; 0 for a fixed amount of work. */
   readonly weight: number

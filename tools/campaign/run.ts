@@ -7,7 +7,7 @@ import type { Command } from './parts.ts'
 const ROOT = new URL('../../', import.meta.url)
 const PROGRAMS = { node: process.execPath, vitest: fileURLToPath(new URL('node_modules/.bin/vitest', ROOT)) }
 const KEPT_LINES = 2_000
-/** Wait for a command to end after SIGTERM, and for its pipes to close after it has ended. */
+/** Time that a command gets to end after SIGTERM, and that its pipes get to close after it has ended. */
 const GRACE_MS = 5_000
 
 export interface Result {

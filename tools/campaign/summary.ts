@@ -12,7 +12,7 @@ export function minutesOf(seconds: number): string {
   return `${(seconds / 60).toFixed(1)} min`
 }
 
-/** One line for each part, and below a failed part the commands that replay the failure. */
+/** Returns one line for each part, and below a failed part the commands that replay the failure. */
 export function summaryOf(done: readonly Done[], omitted: readonly Part[]): string[] {
   return [...done.flatMap(linesOf), ...omitted.map(({ name, least }) => `not run  ${name}: needs ${minutesOf(least)}`)]
 }

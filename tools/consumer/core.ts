@@ -1,4 +1,5 @@
-// Programs as users write them, compiled against the built packages with `skipLibCheck: false`: declarations must stand alone.
+// These programs use the API as users do. They are compiled against the built packages with `skipLibCheck: false`,
+// which checks that the declarations are self-contained.
 import {
   cbor,
   createMetrics,
@@ -94,9 +95,9 @@ export const metrics: Metrics = createMetrics()
 export const text: string = metrics.text()
 export const logger: Logger = systemLogger
 export const spans: readonly Duration[] = [5, '5ms', '1.5s', '2m']
-// @ts-expect-error an hour is 60m
+// @ts-expect-error durations have no unit for hours; write '60m'
 export const hour: Duration = '1h'
-// @ts-expect-error text is no id: only uniqueId makes one
+// @ts-expect-error a plain string is not an id; uniqueId() creates one
 export const forged: UniqueId = 'ab'.repeat(32)
 
 export async function look(watch: Watch<number>, options: WaitOptions): Promise<number> {

@@ -30,7 +30,7 @@ interface Trade {
 
 const peers: PeerCondition = { minimumOf: 2, tags: ['a', 'b'], where: (peer: PeerView) => (peer.rtt ?? 0) < 5 && peer.hasTag('x') }
 
-/** Every option of every floor, under its name. */
+/** Uses the options of the endpoint, discovery and streams, so that a renamed option fails to compile. */
 export async function everyOption(logger: Logger, metrics: Metrics, signal: AbortSignal, validator: TicketValidator): Promise<Streams> {
   const listening: EndpointOptions = {
     secretKey: generateSecretKey(),

@@ -17,9 +17,9 @@ export async function main(signal: AbortSignal): Promise<void> {
   await network.local.online({ signal })
   const consumer = network.streams.consume(Ticks, { where: { n: { gt: 3 } } })
   await network.streams.produce(Ticks).send({ n: network.local.addresses.length + network.id.length + network.local.id.length })
-  // @ts-expect-error a consumer of numbers does not give text
+  // @ts-expect-error a consumer of numbers does not return strings
   const text: string = (await consumer.receive()).n
-  // @ts-expect-error what a stream carries is typed
+  // @ts-expect-error a stream's items are typed
   network.streams.produce(Ticks).trySend({ n: text })
   await network.discovery.syncWith(network.local.addresses[0] ?? '')
   await network.close({ timeout: '5s' })

@@ -1,4 +1,4 @@
-// Two nodes with the three lowest floors only, and nothing of the workspace: what an empty project has after `npm install`.
+// Two nodes that use only the three lowest layers. This program runs in an empty project, outside the workspace.
 import { createDiscovery } from '@mosaik/discovery'
 import { createEndpoint } from '@mosaik/libp2p'
 import { createStreams, defineStream } from '@mosaik/streams'

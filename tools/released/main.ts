@@ -1,10 +1,11 @@
 /**
- * Writes down what a release has promised, which `tools/test/released.test.ts` and the type check hold later versions to:
+ * Records the public names of a release. `tools/test/released.test.ts` and the type check then fail if a later version
+ * lacks one of them.
  *
  *     node tools/released/main.ts COMMIT
  *
- * `COMMIT.ts` has all that can be imported, `COMMIT.json` flags, variables, metrics and so on, and `COMMIT/` programs of its pages, as they were,
- * unless another release has the same ones.
+ * `COMMIT.ts` lists everything that can be imported, and `COMMIT.json` the flags, variables, metrics, events and codes.
+ * `COMMIT/` gets copies of the release's example programs, unless another release has the same ones.
  */
 import { execFileSync } from 'node:child_process'
 import { cpSync, existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
@@ -12,7 +13,7 @@ import { tmpdir } from 'node:os'
 import { basename, dirname, join } from 'node:path'
 import { typesOf } from './types.ts'
 
-/** Programs that end by themselves and use much of the product. */
+/** Example programs that end by themselves and use much of the API. */
 const PROGRAMS = [
   'examples/composing/layers.ts',
   'examples/composing/protocol.ts',
@@ -25,7 +26,7 @@ const PROGRAMS = [
 ]
 
 const [commit] = process.argv.slice(2)
-if (commit === undefined) throw new Error('name the commit of the release')
+if (commit === undefined) throw new Error('no commit was given; run node tools/released/main.ts COMMIT')
 const released = join(import.meta.dirname, '../test/released')
 const folder = mkdtempSync(join(tmpdir(), 'released-'))
 const tree = join(folder, 'tree')
@@ -46,7 +47,7 @@ try {
 
   const programs = new Map<string, string>()
   for (const path of PROGRAMS) {
-    // The package `mosaik` cannot be imported from `tools`; its entries are the scoped packages.
+    // `tools` cannot import the package `mosaik`, so the copies import the scoped packages behind its entry points.
     const program = readFileSync(join(tree, path), 'utf8')
     programs.set(basename(path), program.replaceAll("from 'mosaik'", "from '@mosaik/node'").replaceAll("from 'mosaik/", "from '@mosaik/"))
     const prints = run(process.execPath, '--conditions=@mosaik/source', path)

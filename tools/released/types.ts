@@ -9,11 +9,11 @@ const HEAD = `/**
  */
 // oxlint-disable typescript/no-explicit-any
 type Keys<T> = T extends unknown ? keyof T : never
-/** T, or one of its alternatives, has these. */
+/** Compiles if T, or one of its union members, has the keys K. */
 type Has<T, K extends Keys<T>> = K
-/** What an option holds. */
+/** The type of the option K. */
 type At<T, K> = T extends unknown ? (K extends keyof T ? NonNullable<T[K]> : never) : never
-/** These are still values of T. */
+/** Compiles if V is assignable to T. */
 type Takes<T, V extends T> = V
 /** T with only the fields K. It is a value of T unless another field is required. */
 type Only<T, K> = T extends object ? Pick<T, K & keyof T> : T
@@ -28,14 +28,14 @@ const WRITTEN: ReadonlySet<string> = new Set([
   'SnapshotReceiver', 'SnapshotSource', 'StoredSnapshot', 'SuiteRunner', 'Ticket', 'TicketValidator', 'TsmFiles',
 ]) // prettier-ignore
 
-interface Door {
-  /** `@mosaik/core/jwt` */
+interface EntryPoint {
+  /** The name to import, such as `@mosaik/core/jwt`. */
   readonly name: string
   readonly source: string
 }
 
-/** The doors of the packages that are published. */
-function doorsOf(root: string): readonly Door[] {
+/** Returns the entry points of the published packages. */
+function entryPointsOf(root: string): readonly EntryPoint[] {
   return globSync('packages/*/package.json', { cwd: root })
     .toSorted()
     .flatMap((path) => {
@@ -45,44 +45,44 @@ function doorsOf(root: string): readonly Door[] {
         readonly exports?: Readonly<Record<string, string | Readonly<Record<string, string>>>>
       }
       if (about.private === true) return []
-      return Object.entries(about.exports ?? {}).flatMap(([door, to]) =>
-        typeof to === 'string' ? [] : [{ name: about.name + door.slice(1), source: join(root, path, '..', to['@mosaik/source'] ?? '') }],
+      return Object.entries(about.exports ?? {}).flatMap(([entryPoint, to]) =>
+        typeof to === 'string' ? [] : [{ name: about.name + entryPoint.slice(1), source: join(root, path, '..', to['@mosaik/source'] ?? '') }],
       )
     })
 }
 
-/** The text of a file that compiles while everything that can be imported from the sources below `root` is there. */
+/** Returns the text of a file that compiles only as long as every current export of the sources below `root` exists. */
 export function typesOf(root: string): string {
-  const doors = doorsOf(root)
+  const entryPoints = entryPointsOf(root)
   const config = join(root, 'tsconfig.released.json')
-  const paths = Object.fromEntries(doors.map(({ name, source }) => [name, [source]]))
+  const paths = Object.fromEntries(entryPoints.map(({ name, source }) => [name, [source]]))
   writeFileSync(
     config,
-    JSON.stringify({ extends: './tsconfig.base.json', compilerOptions: { noEmit: true, paths }, files: doors.map(({ source }) => source) }),
+    JSON.stringify({ extends: './tsconfig.base.json', compilerOptions: { noEmit: true, paths }, files: entryPoints.map(({ source }) => source) }),
   )
   const api = new API({ cwd: root })
   try {
     const [project] = api.updateSnapshot({ openProjects: [config] }).getProjects()
     const { checker, program } = project!
     const listed = new Set<Name>()
-    const parts = doors.map(({ name, source }) => {
+    const parts = entryPoints.map(({ name, source }) => {
       const module = checker.getSymbolAtLocation(program.getSourceFile(source)!)!
       return partOf(checker, name, module, listed)
     })
-    return [HEAD, ...doors.map(({ name }) => `import type * as ${aliasOf(name)} from '${name}'\n`), ...parts].join('')
+    return [HEAD, ...entryPoints.map(({ name }) => `import type * as ${aliasOf(name)} from '${name}'\n`), ...parts].join('')
   } finally {
     api.close()
     rmSync(config)
   }
 }
 
-/** `@mosaik/core/jwt` is `core_jwt`. */
-function aliasOf(door: string): string {
-  return door.replace('@mosaik/', '').replaceAll(/\W/g, '_')
+/** Returns an identifier for an entry point: `core_jwt` for `@mosaik/core/jwt`. */
+function aliasOf(entryPoint: string): string {
+  return entryPoint.replace('@mosaik/', '').replaceAll(/\W/g, '_')
 }
 
-function partOf(checker: Checker, door: string, module: Name, listed: Set<Name>): string {
-  const alias = aliasOf(door)
+function partOf(checker: Checker, entryPoint: string, module: Name, listed: Set<Name>): string {
+  const alias = aliasOf(entryPoint)
   const [values, plain, members]: [string[], string[], string[]] = [[], [], []]
   for (const exported of checker.getExportsOfModule(module).toSorted((a, b) => (a.name < b.name ? -1 : 1))) {
     const name = `${alias}.${exported.name}`
@@ -107,7 +107,7 @@ function argumentsOf(type: Type, symbol: Name): string {
   return count === 0 ? '' : `<${Array(count).fill('any').join(', ')}>`
 }
 
-/** What a type has, one level of nested options included. */
+/** Returns type-level checks for the members of a type, including one level of nested options. */
 function checksOf(checker: Checker, name: string, type: Type, isNested = false): readonly string[] {
   const alternatives = type.isUnionType() ? type.getTypes() : [type]
   const literals = alternatives.filter((one) => one.isStringLiteralType()).map(({ value }) => `'${String(value)}'`)
@@ -140,7 +140,7 @@ function isWritten(name: string): boolean {
   return name.includes('Parameters<') || WRITTEN_ENDING.test(own) || WRITTEN.has(own)
 }
 
-/** Parameters of a function whose types have no name of their own. */
+/** Returns checks for those parameters of a function whose types are anonymous. */
 function parametersOf(checker: Checker, name: string, symbol: Name): readonly string[] {
   const type = checker.getTypeOfSymbol(symbol)
   const [signature, ...overloads] = type === undefined ? [] : checker.getSignaturesOfType(type, SignatureKind.Call)
@@ -151,24 +151,24 @@ function parametersOf(checker: Checker, name: string, symbol: Name): readonly st
   })
 }
 
-/** A property's key as a type. The checker calls `Symbol.iterator` `__@iterator@12`. */
+/** Returns a property's key as a type. The checker's name for `Symbol.iterator` has the form `__@iterator@12`. */
 function keyOf({ name }: Name): string {
   const [, symbol] = /^__@(\w+)@/.exec(name) ?? []
   return symbol === undefined ? `'${name}'` : `typeof Symbol.${symbol}`
 }
 
-/** Options within options, and choices: they have no name of their own. */
+/** Whether a type is anonymous, as nested options and unions of literals are. */
 function isPlain(type: Type): boolean {
   const alternatives = type.isUnionType() ? type.getTypes() : [type]
   return alternatives.every((one) => one.getAliasSymbol() === undefined && (!one.isObjectType() || one.getSymbol()?.name === '__type'))
 }
 
-/** Not of the language, as the methods of text or arrays are. */
+/** Whether Mosaik declares this property. The methods of strings and arrays, for example, are not Mosaik's. */
 function isOurs({ name, declarations }: Name): boolean {
   return !name.startsWith('__') && declarations.every(({ path }) => !path.includes('node_modules') && !path.startsWith('bundled:'))
 }
 
-/** As many a line as fit. */
+/** Joins the items, with as many on each line as fit. */
 function lines(items: readonly string[]): string {
   let text = ''
   let line = ' '

@@ -10,11 +10,11 @@ import { matcherCommand } from '../../apps/orderbook/src/commands/matcher.ts'
 import { observerCommand } from '../../apps/orderbook/src/commands/observer.ts'
 import { traderCommand } from '../../apps/orderbook/src/commands/trader.ts'
 
-// Runs in the sources of a release, too, where `main.ts` puts a copy of this file.
+// `main.ts` also copies this file into the checkout of a release, and runs it there.
 
 const ROOT = join(import.meta.dirname, '../..')
 
-/** What scripts and dashboards of others rely on, by what it is. */
+/** Returns the names that users' scripts and dashboards rely on, by category. */
 export async function words(): Promise<Readonly<Record<string, readonly string[]>>> {
   const sources = read('{packages,apps}/*/src/**/*.ts')
   const pages = read('{packages,apps}/*/README.md')
@@ -42,18 +42,18 @@ function found(text: string, pattern: RegExp): readonly string[] {
   return [...new Set(text.match(pattern))].toSorted()
 }
 
-/** As its help lists them. */
+/** Returns the flags and variables that a program's `--help` lists. */
 function flagsOf(line: Parameters<typeof parseProgram>[0]): readonly string[] {
   let help = ''
   try {
     parseProgram(line, ['--help'], {}, (command) => command.exitOverride().configureOutput({ writeOut: (text) => void (help += text) }))
   } catch {
-    // Help ends a program.
+    // The parser throws after it has printed the help.
   }
   return found(help, /(?<![\w-])(?:--?[a-z][\w-]*|MOSAIK_\w+)/g)
 }
 
-/** Those of a node that uses everything, with their kinds. */
+/** Returns the names and kinds of the metrics of a node that uses every layer. */
 async function metrics(): Promise<readonly string[]> {
   const listen = ['/ip4/127.0.0.1/tcp/0']
   const kept = createMetrics()
@@ -73,7 +73,7 @@ async function send(from: Network, to: Network): Promise<void> {
   await consumer.receive()
 }
 
-/** What pages list in tables with this heading. */
+/** Returns the first column of all tables whose first heading is `heading`. */
 function firstCells(pages: string, heading: string): readonly string[] {
   const tables = pages.split(/\n(?!\|)/).filter((part) => part.trimStart().startsWith(`| ${heading} |`))
   const rows = tables.flatMap((table) => table.trimStart().split('\n').slice(2))

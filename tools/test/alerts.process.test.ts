@@ -71,7 +71,7 @@ function fired(at: string, window: string, ...alerts: readonly (readonly [string
   }
 }
 
-/** One unit test of promtool for each of the two texts. */
+/** Returns one promtool unit test for each text format: Prometheus and OpenMetrics. */
 function inBothTexts(samples: Samples, ...checks: readonly object[]): object[] {
   return ['', '_total'].map((suffix) => ({
     input_series: Object.entries(samples).map(([series, values]) => ({ series: series.replace('*', suffix), values })),
@@ -137,7 +137,10 @@ interface Replica {
   readonly invoices: MapWriter<string, string>
 }
 
-/** Replaces three replicas one by one, then cuts one off while both sides write. Records both texts every 15 s of simulated time. */
+/**
+ * Replaces three replicas one by one, then cuts one off while both sides write. Records the metrics in both formats
+ * every 15 s of simulated time.
+ */
 async function scrapeReleaseAndFork(): Promise<{ rounds: { released: number; all: number }; tests: object[] }> {
   await using world = simWorld({ seed: 'alerts' })
   const Invoices = defineMap<string, string>('invoices')

@@ -11,17 +11,17 @@ import type { Terminal } from './terminal.ts'
 
 vi.setConfig({ maxConcurrency: 2, testTimeout: 120_000 * TIME_FACTOR, hookTimeout: 20_000 * TIME_FACTOR })
 
-const room = mkdtempSync(join(tmpdir(), 'mosaik-commands-'))
-vi.stubEnv('TMPDIR', room) // what they leave there is not for the next run
-// Programs that pages start without saying where to listen stay on this machine.
+const directory = mkdtempSync(join(tmpdir(), 'mosaik-commands-'))
+vi.stubEnv('TMPDIR', directory) // The commands' temporary files are deleted with this directory.
+// These variables keep the pages' programs on loopback, unless a page gives its own addresses.
 vi.stubEnv('MOSAIK_LISTEN', '/ip4/127.0.0.1/udp/0/quic-v1')
 vi.stubEnv('MOSAIK_CHAT_NO_MDNS', 'true')
 afterAll(() => {
   killAll()
-  rmSync(room, { recursive: true, maxRetries: 10 })
+  rmSync(directory, { recursive: true, maxRetries: 10 })
 })
 
-/** What readers put an address for. */
+/** Matches the placeholders that a reader replaces with an address. */
 const PLACE = /<[a-z ]+>|\bADDRESS\b/
 
 interface Typed {
@@ -41,8 +41,8 @@ for (const block of sessions) {
 }
 
 it.concurrent.each(started.map(({ at, all }) => [at, all] as const))('the commands of %s do what they should', async (_, all) => {
-  // Networks of one name meet within a block, not across blocks.
-  const env = { MOSAIK_MACHINE_DIR: mkdtempSync(join(room, 'machine-')) }
+  // Each block has its own directory, so nodes with the same network name find each other only within a block.
+  const env = { MOSAIK_MACHINE_DIR: mkdtempSync(join(directory, 'machine-')) }
   const terminals: { readonly how: Command; readonly terminal: Terminal }[] = []
   for (const { how, typed } of all) {
     if (how.before !== undefined) terminals.push({ how: { command: how.before }, terminal: type(how.before, env) })

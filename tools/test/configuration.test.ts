@@ -3,7 +3,7 @@ import { files, read } from './workspace.ts'
 
 const page = read('docs/reference/configuration.md')
 
-/** The interface whose options a section of the page lists. */
+/** The sections of the page, each with the interface whose options it lists. */
 const SECTIONS: readonly (readonly [heading: string, name: string, source: string])[] = [
   ['Network', 'NetworkOptions', 'packages/node/src/types.ts'],
   ['Discovery', 'DiscoveryOptions', 'packages/discovery/src/types.ts'],
@@ -53,13 +53,13 @@ it('lists every variable that the library reads', () => {
   expect(variables.filter((variable) => !page.includes(`\`${variable}\``))).toEqual([])
 })
 
-/** Its text up to the next heading. */
+/** Returns the text of a section, up to the next heading. */
 function sectionOf(heading: string): string {
   const [, section] = page.split(new RegExp(`^#+ ${heading}$`, 'm'))
   return section?.split(/^#/m)[0] ?? ''
 }
 
-/** What stands as code in the first column of tables. */
+/** Returns the names in backticks in the first column of the section's tables. */
 function namesIn(section: string): ReadonlySet<string> {
   const cells = Array.from(section.matchAll(/^\| (`.*?) \|/gm), ([, cell = '']) => cell)
   return new Set(cells.flatMap((cell) => Array.from(cell.matchAll(/`([^`]+)`/g), ([, name = '']) => name)))

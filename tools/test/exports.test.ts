@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest'
 
-// What can be imported is a promise. A name that comes or goes shows here, and in a changeset.
+// Every export is a promise to users. An added or removed name changes a snapshot here, and needs a changeset.
 
-const names = async (door: Promise<object>): Promise<string> =>
-  Object.keys(await door)
+const names = async (entryPoint: Promise<object>): Promise<string> =>
+  Object.keys(await entryPoint)
     .toSorted()
     .join('\n')
 

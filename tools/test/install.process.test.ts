@@ -8,7 +8,8 @@ import { createProjects } from '../projects.ts'
 import { describeToolchains } from './toolchains.ts'
 import { manifest, root } from './workspace.ts'
 
-// Two installs and a build. `pnpm check:install` tries other package managers, Node versions and strict types.
+// The setup takes two installs and a build. `pnpm check:install` tries other package managers, Node versions and strict
+// types.
 vi.setConfig({ testTimeout: 60_000 * TIME_FACTOR, hookTimeout: 300_000 * TIME_FACTOR })
 
 const run = promisify(execFile)

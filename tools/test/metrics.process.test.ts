@@ -25,7 +25,8 @@ describe.runIf(canRun('promtool check metrics', missingPromtool))('promtool chec
     network.streams.produce(stream)
     network.streams.consume(stream)
     await network.collections.writer(defineMap('# EOF\n', undefined, { consensus: 'fast' })).insert(1, 2)
-    // Many metrics appear only with a rare event. This also throws if the node uses a metric as another kind.
+    // Many metrics appear only after a rare event, so the test creates them all. That throws if the node has used one
+    // of the names for another kind of metric.
     for (const [name, { kind }] of builtInMetrics) metrics[kind](name, { network: 'other' })
     expect(promtoolProblems(['check', 'metrics'], metrics.text({ format: 'openmetrics' }))).toBeUndefined()
     const problems = promtoolProblems(['check', 'metrics'], metrics.text())?.trim().split('\n')

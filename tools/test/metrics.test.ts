@@ -5,7 +5,7 @@ import { files, read } from './workspace.ts'
 const names = [...builtInMetrics.keys()]
 const matches = (text: string, pattern: RegExp): string[] => Array.from(text.matchAll(pattern), ([, found = '']) => found)
 
-/** Metric names in the sources. A name that is completed with a prefix elsewhere starts with a dot. */
+/** Returns the metric names in the sources. A name that gets its prefix elsewhere starts with a dot. */
 function namesInSources(): string[] {
   return files('packages/*/src/**/*.ts').flatMap((path) => {
     const source = read(path)

@@ -9,10 +9,10 @@ import { exampleOf, hasTestOfItsOwn, programs } from './markdown.ts'
 import type { Block } from './markdown.ts'
 import { root } from './workspace.ts'
 
-// Each is a process that loads all sources, and then mostly waits.
+// Each program is a process that loads all sources, and then mostly waits.
 vi.setConfig({ maxConcurrency: 2, testTimeout: 120_000 * TIME_FACTOR })
 
-/** Programs that go on until they are told to end, and what they have printed by then. */
+/** Programs that run until they are stopped, each with the output after which the test stops it. */
 const UNTIL: Readonly<Record<string, RegExp>> = { 'packages/cli/README.md': /others can join with/ }
 
 const here = programs.filter((block) => !hasTestOfItsOwn(block))
@@ -47,17 +47,23 @@ async function run(block: Block) {
   return { stdout, stderr, code: code as number | null, signal: signal as string | null }
 }
 
-/** Where it finds what it imports: in the package that its page is of. The facade is above all packages. */
+/**
+ * Returns the directory in which a block's imports resolve: the package that its page belongs to, or the root if the
+ * block imports `@mosaik/node`.
+ */
 function placeOf({ page, code }: Block): string {
   return code.includes("'@mosaik/node'") ? '.' : (/^(?:packages|apps)\/[^/]+/.exec(page)?.[0] ?? '.')
 }
 
-/** This to the letter, but for anything within a line at `…`. */
+/** Returns a matcher for exactly `output`, where `…` matches any text within a line. */
 function likeness(output: string): unknown {
   return expect.stringMatching(`^${RegExp.escape(output).replaceAll('…', '.*')}$`)
 }
 
-/** Comments behind `console.log(…)`, where that is a line of its own or a loop, begin with what it prints. */
+/**
+ * Returns the comments after `console.log(…)` statements that are a line of their own or the body of a loop. Each such
+ * comment begins with the statement's output.
+ */
 function promised(code: string): readonly string[] {
   return Array.from(code.matchAll(/^(?:for .*\) )?console\.log\(.*\) \/\/ (.*)$/gm), ([, said = '']) => said)
 }

@@ -5,7 +5,7 @@ import { root } from './workspace.ts'
 
 const PROMTOOL = join(root, 'node_modules/.cache/promtool/promtool')
 
-/** The prerequisite for `canRun`. */
+/** The argument for `canRun`: a message if promtool is missing, and otherwise undefined. */
 export const missingPromtool: string | undefined = existsSync(PROMTOOL) ? undefined : 'promtool is missing; run tools/system-packages.sh'
 
 /** Runs promtool in the root of the repository. Returns its output if it fails, and `undefined` if it succeeds. */

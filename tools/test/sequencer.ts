@@ -1,7 +1,10 @@
 import { BaseSequencer } from 'vitest/node'
 import type { TestSpecification } from 'vitest/node'
 
-/** The files that take longest. Vitest starts with the largest files, and these are small. */
+/**
+ * The files that take longest. Vitest would start them late, because it starts with the largest files and these are
+ * small.
+ */
 const SLOW = /\/(?:sim\/test\/(?:groups|collections|network)|group\/(?:large|chaos)|storage\/crash|releases\/rolling)\.test\.ts$/
 
 /** Starts the slowest files first, so that no core waits for one of them at the end of the run. */

@@ -1,7 +1,7 @@
 import { setImmediate } from 'node:timers/promises'
 import { afterAll, vi } from 'vitest'
 
-// Deterministic test files share a process, so each must leave it as it found it.
+// Deterministic test files share a process, so each file must restore the process's state.
 afterAll(async () => {
   vi.useRealTimers()
   vi.restoreAllMocks()

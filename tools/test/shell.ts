@@ -3,7 +3,7 @@ import type { Block } from './markdown.ts'
 
 export const sessions: readonly Block[] = blocks.filter(({ language }) => language === 'sh')
 
-/** What is typed, command by command, without comments. What they share, such as an alias, stands in front of each. */
+/** Splits a block into its commands, without comments. In `typed`, the block's aliases precede the command. */
 export function commandsOf({ code }: Block): readonly { readonly command: string; readonly typed: string }[] {
   const lines = code.replaceAll(/<<'(\w+)'\n[^]*?^\1$/gm, (document) => document.replaceAll('\n', '\0')).split('\n')
   const kept = lines.map((line) => line.replaceAll('\0', '\n')).filter((line) => line.trim() !== '' && !line.startsWith('#'))

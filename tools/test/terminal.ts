@@ -8,28 +8,31 @@ import { root } from './workspace.ts'
 /** A command that runs in a terminal of its own, at the root of the repository. */
 export interface Terminal {
   /**
-   * The first that matches in the whole lines printed so far or from now on: its first group, or all of it. Rejects with what was printed when the
-   * command ends without, or does not get there in 100 s.
+   * Waits for the first match in the complete lines of the output, past or future, and returns its first group or else
+   * the whole match. Rejects with the output if the command ends first, or after 100 s × `TIME_FACTOR`.
    */
   first(matches: RegExp): Promise<string>
-  /** The same, behind what was found by `next` before. */
+  /** Like `first`, but searches only after the previous match of `next`. */
   next(matches: RegExp): Promise<string>
   /** Resolves with the exit code. */
   readonly ended: Promise<number | null>
-  /** Ctrl+C: SIGINT for all of its processes. */
+  /** Sends SIGINT to all of the command's processes, as Ctrl+C does. */
   interrupt(): void
   kill(): void
 }
 
-const PATIENCE_MS = 100_000 * TIME_FACTOR
+const TIMEOUT_MS = 100_000 * TIME_FACTOR
 const SHIMS = join(import.meta.dirname, 'bin')
 const open = new Set<ChildProcess>()
 process.once('exit', killAll)
 
-/** Runs what would be typed. `npx -y pnpm@12 script` and `pnpm script` run the script of package.json with this Node, and nothing is installed. */
+/**
+ * Runs a shell command. `npx -y pnpm@12 script` and `pnpm script` run the script of package.json with the current Node,
+ * and install nothing.
+ */
 export function type(command: string, env: NodeJS.ProcessEnv = {}): Terminal {
   const path = [SHIMS, join(root, 'node_modules/.bin'), dirname(process.execPath), process.env['PATH']].join(delimiter)
-  // A process group of its own, so that what it starts ends with it.
+  // The command gets its own process group, so that its children can be killed with it.
   const child = spawn('sh', ['-c', command], { cwd: root, detached: true, env: { ...process.env, ...env, PATH: path } })
   open.add(child)
   let [printed, errors, cursor, isOver] = ['', '', 0, false]
@@ -54,12 +57,12 @@ export function type(command: string, env: NodeJS.ProcessEnv = {}): Terminal {
         checks.delete(look)
         clearTimeout(timer)
         if (found !== null) resolve(found)
-        else reject(new Error(`it ${isOver ? 'has ended' : 'runs on'} without ${String(matches)}: ${command}\n${printed}${errors}`))
+        else reject(new Error(`the command ${isOver ? 'ended' : 'timed out'} without printing ${String(matches)}: ${command}\n${printed}${errors}`))
       }
       const timer = setTimeout(() => {
         isLate = true
         look()
-      }, PATIENCE_MS)
+      }, TIMEOUT_MS)
       checks.add(look)
       look()
     })
@@ -81,7 +84,7 @@ export function start(program: string, ...args: readonly string[]): Terminal {
   return type(['exec node --conditions=@mosaik/source', program, ...args].join(' '))
 }
 
-/** Where others can join what runs there. */
+/** Waits for the first address that the command prints. */
 export function addressOf(terminal: Terminal): Promise<string> {
   return terminal.first(/\/ip4\/\S+\/p2p\/\w+/)
 }

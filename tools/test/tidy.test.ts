@@ -4,10 +4,12 @@ import { describe, expect, it } from 'vitest'
 import { files, imported, manifest, packages, read, root } from './workspace.ts'
 
 const MAX_LINES = 600
-const MAX_MEDIAN = 130
 
-/** What a package's build puts into its own `dist`: development dependencies. */
+/** The imports that each package's build bundles into its `dist`. They are development dependencies. */
 const bundled: Readonly<Record<string, RegExp>> = { '@mosaik/core': /^cbor-x$/, '@mosaik/libp2p': /^(?!@mosaik\/)/ }
+
+/** Names that two entry points of a release export with different meanings. Renaming either would break programs. */
+const RELEASED_TWICE: Readonly<Record<string, readonly string[]>> = {}
 
 describe('sizes', () => {
   it(`no source above ${MAX_LINES} lines`, () => {
@@ -16,18 +18,22 @@ describe('sizes', () => {
       'apps/*/{src,test}/**/*.ts',
       'bench/src/**/*.ts',
       'examples/**/*.ts',
+      'site/src/*.ts',
       'tools/**/*.ts',
     )
     const written = sources.filter((path) => !path.startsWith('tools/test/released/'))
     expect(written.filter((path) => lines(path) > MAX_LINES)).toEqual([])
   })
+})
 
-  it.each(packages)(`%s: the median source has at most ${MAX_MEDIAN} lines`, (folder) => {
-    const sizes = files(`${folder}/src/**/*.ts`)
-      .map(lines)
-      .toSorted((a, b) => a - b)
-    expect(sizes[sizes.length >> 1]).toBeLessThanOrEqual(MAX_MEDIAN)
-  })
+it('no exported name is declared twice', () => {
+  const declaration = /^export (?:declare |abstract |async )*(?:function\*?|class|interface|type|const|let) ([\w$]+)/gm
+  const places = new Map<string, Set<string>>()
+  for (const path of files('{packages,apps}/*/src/**/*.ts')) {
+    for (const [, name = ''] of read(path).matchAll(declaration)) places.set(name, (places.get(name) ?? new Set<string>()).add(path))
+  }
+  const twice = [...places].filter(([, paths]) => paths.size > 1).map(([name, paths]) => [name, [...paths]])
+  expect(Object.fromEntries(twice), 'rename one of each pair, or share one declaration').toEqual(RELEASED_TWICE)
 })
 
 describe.each(packages)('%s', (folder) => {
@@ -38,7 +44,7 @@ describe.each(packages)('%s', (folder) => {
     expect(Object.keys(about.dependencies ?? {}).toSorted()).toEqual(needed.toSorted())
   })
 
-  it('names what its tests import', () => {
+  it('declares the packages that its tests import', () => {
     const known = [about.name, ...Object.keys({ ...about.dependencies, ...about.devDependencies, ...manifest('tools').devDependencies })]
     expect([...imported(files(`${folder}/{src,test}/**/*.ts`))].filter((name) => !known.includes(name))).toEqual([])
     const used = imported(files(`${folder}/{src,test}/**/*.ts`, `${folder}/*.ts`))
@@ -54,16 +60,16 @@ describe.each(packages)('%s', (folder) => {
     expect(read(`${folder}/README.md`)).toContain(`# ${about.name}`)
   })
 
-  it('has a source, a declaration and a module behind every door', () => {
-    for (const [door, target] of Object.entries(about.exports ?? {})) {
+  it('has a source, a declaration and a module behind every entry point', () => {
+    for (const [entryPoint, target] of Object.entries(about.exports ?? {})) {
       if (typeof target === 'string') continue
       const source = target['@mosaik/source'] ?? ''
       const bundled = folder === 'packages/libp2p' ? ['@mosaik/bundled'] : []
-      expect(Object.keys(target), door).toEqual([...bundled, '@mosaik/source', 'types', 'default'])
-      expect(existsSync(join(root, folder, source)), `${door}: ${source}`).toBe(true)
+      expect(Object.keys(target), entryPoint).toEqual([...bundled, '@mosaik/source', 'types', 'default'])
+      expect(existsSync(join(root, folder, source)), `${entryPoint}: ${source}`).toBe(true)
       const built = source.replace('./src/', './dist/').replace(/\.ts$/, '')
       expect(target).toMatchObject({ types: `${built}.d.ts`, default: `${built}.js` })
-      expect(read(join(folder, source)), `${door} starts with a module comment`).toMatch(/^\/\*\*[^]*?```ts[^]*?@module\s*\n? \*\//)
+      expect(read(join(folder, source)), `${entryPoint} starts with a module comment`).toMatch(/^\/\*\*[^]*?```ts[^]*?@module\s*\n? \*\//)
     }
   })
 })
@@ -71,22 +77,22 @@ describe.each(packages)('%s', (folder) => {
 describe('the package mosaik', () => {
   const about = manifest('.')
 
-  it('has every door of every package, and their version', () => {
-    const doors = packages.flatMap((folder) =>
-      Object.entries(manifest(folder).exports ?? {}).flatMap(([door, target]) => {
+  it('has every entry point of every package, and their version', () => {
+    const entryPoints = packages.flatMap((folder) =>
+      Object.entries(manifest(folder).exports ?? {}).flatMap(([entryPoint, target]) => {
         if (typeof target === 'string') return []
-        const path = posix.join(folder.replace(/^packages\//, '').replace(/^node$/, '.'), door)
+        const path = posix.join(folder.replace(/^packages\//, '').replace(/^node$/, '.'), entryPoint)
         return [[path === '.' ? path : `./${path}`, `./${posix.join(folder, target['@mosaik/source'] ?? '')}`]]
       }),
     )
-    const sources = Object.entries(about.exports ?? {}).flatMap(([door, to]) =>
-      typeof to === 'string' ? [] : [[door, to['@mosaik/source']]],
+    const sources = Object.entries(about.exports ?? {}).flatMap(([entryPoint, to]) =>
+      typeof to === 'string' ? [] : [[entryPoint, to['@mosaik/source']]],
     )
-    expect(Object.fromEntries(sources)).toEqual(Object.fromEntries(doors))
+    expect(Object.fromEntries(sources)).toEqual(Object.fromEntries(entryPoints))
     expect(about.version).toBe(manifest('packages/core').version)
   })
 
-  it('says its version to other nodes as its manifest gives it', () => {
+  it('reports the version in its manifest to other nodes', () => {
     expect(read('packages/core/src/version.ts')).toContain(`VERSION = '${about.version}'`)
   })
 
@@ -113,7 +119,7 @@ describe('the package mosaik', () => {
 describe('the whole repository', () => {
   const texts = files('**/*.{ts,js,json,md,yaml,yml,txt}', '.*/**/*', '.ci/run', 'LICENSE').filter(isText)
 
-  it('says nothing of the machine it was written on, nor of any registry', () => {
+  it('contains no local path, registry host or note of unfinished work', () => {
     const forbidden = [
       String.raw`/(?:work|root|Users|home/[a-z]+)/`,
       String.raw`/tmp/(?!\W)`,

@@ -12,7 +12,7 @@ export const PROJECTS: Readonly<Record<'deterministic' | 'isolated' | 'smoke' | 
   system: named(/\.(?:net|process|nat)\.test\.ts$/),
 }
 
-/** Files of the other projects that hold bounds on real time. The campaign runs them again, with the bounds checked. */
+/** Returns the test files that contain bounds on real time. The campaign runs them again, with the bounds checked. */
 export function filesWithLatencyBounds(): string[] {
   return tests.filter((path) => /^import .*\b(?:latencyBound|CHECKS_LATENCY)\b/m.test(read(path)))
 }

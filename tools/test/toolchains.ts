@@ -16,7 +16,10 @@ const TOOLS = join(root, 'node_modules/.cache/toolchains/node_modules')
 const BINS = { deno: '@deno/linux-x64-glibc/deno', esbuild: 'esbuild/bin/esbuild', jest: 'jest/bin/jest.js' }
 
 const IMPORTS = `import { createNetwork, defineMap } from 'mosaik'`
-/** Two nodes, real or simulated, share a Map. The second dials only the addresses that contain `part`. */
+/**
+ * Source code in which two nodes, real or simulated, share a Map. The second dials only the addresses that contain
+ * `part`.
+ */
 const SHARE = `
 async function share(createNode, part = '') {
   const Prices = defineMap('prices', undefined, { consensus: 'fast' })
@@ -60,7 +63,7 @@ function itBundles(projects: Projects, project: Project): void {
     const elsewhere = projects.create('elsewhere')
     cpSync(join(project.path, bundle), join(elsewhere.path, bundle))
     expect(await elsewhere.run('node', bundle)).toMatch(/^3200 tls\n(?:.*listening without QUIC: .*@chainsafe\/libp2p-quic-.*\n){2}$/)
-    // Only UPnP loads the code that read this file.
+    // Only UPnP would load the code that read this file, so the test searches the bundle's text instead.
     expect(readFileSync(join(project.path, bundle), 'utf8').includes('../../package.json')).toBe(false)
     await expect(project.run(join(TOOLS, 'node-22/bin/node'), bundle)).rejects.toThrow('Error: mosaik needs Node 24 or newer')
   })
@@ -72,7 +75,7 @@ function itRefusesRuntimes(project: Project): void {
     .map((entry) => join('mosaik', entry))
 
   describe.each([
-    ['node-18/bin/node', ['import'], 'Node 18.20.8; upgrade Node'], // its require() loads no ES module at all
+    ['node-18/bin/node', ['import'], 'Node 18.20.8; upgrade Node'], // Node 18 cannot require() an ES module.
     ['node-22/bin/node', ['import', 'require'], 'Node 22.24.0; upgrade Node'],
     ['@oven/bun-linux-x64/bin/bun', ['import', 'require'], 'Bun 1.5.0; run the program with node'],
   ])('%s', (path, loaders, found) => {

@@ -5,7 +5,7 @@ export const root: string = join(import.meta.dirname, '../..')
 
 const skipped = /(?:^|\/)(?:node_modules|dist|coverage|\.git|\.turbo|\.vitest)(?:\/|$)/
 
-/** Paths below the root that match, sorted, nothing generated. */
+/** Returns the sorted paths below the root that match a pattern, without generated and installed files. */
 export function files(...patterns: readonly string[]): readonly string[] {
   return globSync(patterns, { cwd: root, exclude: (path) => skipped.test(path) }).toSorted()
 }
@@ -34,12 +34,15 @@ export function manifest(folder: string): Manifest {
   return JSON.parse(read(join(folder, 'package.json'))) as Manifest
 }
 
-/** Folders of what is published. */
+/** The folders of the published packages. */
 export const packages: readonly string[] = files('packages/*/package.json')
   .map((path) => path.slice(0, -'/package.json'.length))
   .filter((folder) => manifest(folder).private !== true)
 
-/** Names of the packages that files import, by any form of import: `@scope/name` or `name`, own files and `node:` left out. */
+/**
+ * Returns the names of the packages that the files import, statically or dynamically. Relative and `node:` imports are
+ * omitted.
+ */
 export function imported(paths: readonly string[]): ReadonlySet<string> {
   const specifier = /(?:^|[^.\w])(?:from|import)\s*\(?\s*'([^'.\n][^'\n]*)'/gm
   const found = paths.flatMap((path) =>
