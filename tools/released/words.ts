@@ -3,8 +3,8 @@ import { join } from 'node:path'
 import { parseProgram } from '@mosaik/cli'
 import { createMetrics, createNetwork, defineMap, defineStream, groupKey } from '@mosaik/node'
 import type { Network } from '@mosaik/node'
-import { commandLine as bootstrap } from '../../apps/bootstrap/src/options.ts'
-import { commandLine as chat } from '../../apps/chat/src/options.ts'
+import { bootstrapCommand } from '../../apps/bootstrap/src/options.ts'
+import { chatCommand } from '../../apps/chat/src/options.ts'
 import { demoCommand } from '../../apps/orderbook/src/commands/demo.ts'
 import { matcherCommand } from '../../apps/orderbook/src/commands/matcher.ts'
 import { observerCommand } from '../../apps/orderbook/src/commands/observer.ts'
@@ -19,7 +19,7 @@ export async function words(): Promise<Readonly<Record<string, readonly string[]
   const sources = read('{packages,apps}/*/src/**/*.ts')
   const pages = read('{packages,apps}/*/README.md')
   return {
-    ...Object.fromEntries([bootstrap, chat].map((line) => [`flags and variables of ${line.name}`, flagsOf(line)])),
+    ...Object.fromEntries([bootstrapCommand, chatCommand].map((line) => [`flags and variables of ${line.name}`, flagsOf(line)])),
     ...Object.fromEntries(
       [matcherCommand, traderCommand, observerCommand, demoCommand].map((line) => [
         `flags and variables of mosaik-orderbook ${line.name}`,

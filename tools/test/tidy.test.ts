@@ -8,8 +8,14 @@ const MAX_LINES = 600
 /** The imports that each package's build bundles into its `dist`. They are development dependencies. */
 const bundled: Readonly<Record<string, RegExp>> = { '@mosaik/core': /^cbor-x$/, '@mosaik/libp2p': /^(?!@mosaik\/)/ }
 
-/** Names that two entry points of a release export with different meanings. Renaming either would break programs. */
-const RELEASED_TWICE: Readonly<Record<string, readonly string[]>> = {}
+/** Names that several released entry points export with different meanings. Renaming one would break programs. */
+const RELEASED_TWICE: Readonly<Record<string, readonly string[]>> = {
+  Criteria: ['packages/streams/src/types.ts', 'packages/tee/src/types.ts'],
+  Group: ['packages/core/src/testing/sim/world-types.ts', 'packages/node/src/testing/sim-world.ts', 'packages/raft/src/types.ts'],
+  OpenOptions: ['packages/collections/src/collections.ts', 'packages/raft/src/storage/types.ts'],
+  SimWorld: ['packages/core/src/testing/sim/world-types.ts', 'packages/node/src/testing/sim-world.ts'],
+  simWorld: ['packages/core/src/testing/sim/world.ts', 'packages/node/src/testing/sim-world.ts'],
+}
 
 describe('sizes', () => {
   it(`no source above ${MAX_LINES} lines`, () => {

@@ -6,7 +6,7 @@
 import { everyInterface, runProgram } from '@mosaik/cli'
 import type { Output, Run } from '@mosaik/cli'
 import type { Network } from '@mosaik/node'
-import { commandLine } from './options.ts'
+import { bootstrapCommand } from './options.ts'
 import type { BootstrapProgramOptions } from './options.ts'
 
 async function main({ options, signal, output, connect }: Run<BootstrapProgramOptions>): Promise<void> {
@@ -49,4 +49,4 @@ async function reportPeers({ discovery }: Network, output: Output, signal: Abort
   }
 }
 
-await runProgram<BootstrapProgramOptions>({ ...commandLine, main })
+await runProgram<BootstrapProgramOptions>({ ...bootstrapCommand, main })

@@ -9,7 +9,7 @@ export interface BootstrapProgramOptions extends ConnectionOptions {
   readonly relay: boolean
 }
 
-export const commandLine: CommandLine = {
+export const bootstrapCommand: CommandLine = {
   name: 'mosaik-bootstrap',
   description:
     'Runs a node that others dial first: it introduces peers to each other, serves the DHT, and relays for nodes that cannot be dialled.',
@@ -28,5 +28,5 @@ export function parseOptions(
   env: Parameters<typeof parseProgram>[2],
   configure?: Parameters<typeof parseProgram>[3],
 ): BootstrapProgramOptions {
-  return parseProgram(commandLine, argv, env, configure).options as ConnectionOptions as BootstrapProgramOptions
+  return parseProgram(bootstrapCommand, argv, env, configure).options as ConnectionOptions as BootstrapProgramOptions
 }

@@ -1,7 +1,7 @@
 #!/usr/bin/env node
 /** The chat program: enters a room, sends typed lines, and prints the messages of other members. */
 import { type Run, runProgram } from '@mosaik/cli'
-import { type ChatOptions, commandLine } from './options.ts'
+import { type ChatOptions, chatCommand } from './options.ts'
 import { type ChatRoom, enterRoom } from './room.ts'
 import { type ChatScreen, openScreen } from './screen.ts'
 import { piecesOf } from './text.ts'
@@ -51,4 +51,4 @@ function aborted(signal: AbortSignal): Promise<void> {
   })
 }
 
-await runProgram<ChatOptions>({ ...commandLine, main })
+await runProgram<ChatOptions>({ ...chatCommand, main })

@@ -21,7 +21,7 @@ function text(limit: number): (value: string) => string {
   }
 }
 
-export const commandLine: CommandLine = {
+export const chatCommand: CommandLine = {
   name: 'mosaik-chat',
   description:
     'Group chat without a server. Each line that you type is a message. /who lists the members, /quit leaves, /help lists the commands.',

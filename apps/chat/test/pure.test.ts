@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest'
 import { AbsenceTracker } from '../src/presence.ts'
 import type { ChatMessage } from '../src/definitions.ts'
 import { SeenMessages } from '../src/room.ts'
-import { commandLine } from '../src/options.ts'
+import { chatCommand } from '../src/options.ts'
 import { labelOf, MAX_MESSAGE_LENGTH, piecesOf, shortened } from '../src/text.ts'
 
 const message = (id: number): ChatMessage => ({ id: String(id), from: 'p' as ChatMessage['from'], name: 'n', text: 't', at: id })
@@ -35,7 +35,7 @@ it.each([
 ])('refuses %s %j', (flag, value) => {
   const quiet = { writeErr() {}, outputError() {} }
   const argv = ['--room', 'r', '--name', 'n', flag, value]
-  expect(() => parseProgram(commandLine, argv, {}, (command) => command.exitOverride().configureOutput(quiet))).toThrow(CommanderError)
+  expect(() => parseProgram(chatCommand, argv, {}, (command) => command.exitOverride().configureOutput(quiet))).toThrow(CommanderError)
 })
 
 it('distinguishes members with the same name', () => {

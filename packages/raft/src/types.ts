@@ -2,6 +2,8 @@ import type { Datum, Duration, Endpoint, GroupId, NetworkId, PeerId, TicketValid
 import type { Bond } from './bond/types.ts'
 import type { ConsensusOptions, SyncOptions } from './group-id.ts'
 import type { GroupKey } from './group-key.ts'
+import type { Standing } from './logic/effects.ts'
+import type { Preference } from './logic/options.ts'
 import type { Cursor, Index, LineageId, Term } from './logic/types.ts'
 import type { LogStore } from './storage/types.ts'
 
@@ -114,11 +116,7 @@ export interface SnapshotReceiver {
   commit(): void
 }
 
-/**
- * How willing a member is to lead. An `observer` replicates, but never votes or leads. A `reluctant` member waits that
- * many times longer before it starts an election. Not part of the group's id.
- */
-export type Preference = 'normal' | 'observer' | { reluctant: number }
+export type { Preference, Standing }
 
 export interface JoinOptions {
   key: GroupKey
@@ -170,8 +168,6 @@ export interface JoinOptions {
    */
   kind?: string
 }
-
-export type Standing = 'voter' | 'learner' | 'observer'
 
 export interface Member {
   readonly peerId: PeerId

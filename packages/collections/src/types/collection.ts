@@ -1,4 +1,4 @@
-import type { StoreId, TicketValidator, WaitOptions } from '@mosaik/core'
+import type { Lagged, StoreId, TicketValidator, WaitOptions } from '@mosaik/core'
 import type { ConsensusOptions, Group, Index, LineageId, LogStore, SyncOptions } from '@mosaik/raft'
 
 /** The options of a collection's definition. All members need the same ones, except for `storage` and `quorum`. */
@@ -111,8 +111,7 @@ export type Displaced<K = unknown, V = unknown> = {
  */
 export type DisplacingReset<K, V> = Reset & { readonly displaced?: readonly Displaced<K, V>[] }
 
-/** The reader fell behind and has missed this many changes. */
-export type Lagged = { readonly type: 'lagged'; readonly missed: number }
+export type { Lagged }
 
 /**
  * A change of any collection. A `write` has the writer's `method`, its arguments by name and its `result`, and is

@@ -2,7 +2,7 @@ import { check } from '../check/options.ts'
 import type { WaitOptions } from './watch.ts'
 
 /** Replaces the events that a slow reader missed. `missed` is their number. */
-export interface Lagged {
+export type Lagged = {
   readonly type: 'lagged'
   readonly missed: number
 }

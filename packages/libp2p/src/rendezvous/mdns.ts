@@ -46,7 +46,7 @@ export async function createMdnsPeers(host: ServiceHost, open: typeof openMultic
   let multicast: Multicast | undefined
   let cancel = (): void => {}
   const onPacket = (packet: Uint8Array): void => {
-    const message = decodeMessage(service, packet)
+    const message = decodeMdnsMessage(service, packet)
     if (message?.type === 'peer') onPeer(message.id, message.addresses)
     if (message?.type !== 'question') return
     const direct = host.addresses.value.filter((address) => !address.includes('/p2p-circuit'))
@@ -105,7 +105,7 @@ export function encodeResponse(service: string, name: string, addresses: readonl
 }
 
 /** Decodes a packet. Returns undefined if it is malformed or does not concern `service`. */
-export function decodeMessage(service: string, bytes: Uint8Array): MdnsMessage | undefined {
+export function decodeMdnsMessage(service: string, bytes: Uint8Array): MdnsMessage | undefined {
   const packet = decoded(bytes)
   if (packet?.type === 'query') return packet.questions?.some(({ name }) => name === service) === true ? { type: 'question' } : undefined
   const records = [...(packet?.answers ?? []), ...(packet?.additionals ?? [])]

@@ -4,7 +4,7 @@ import { systemClock as clock, systemPrng as prng } from '@mosaik/core/system'
 import { type Answer, encode } from 'dns-packet'
 import { expect, test } from 'vitest'
 import type { ServiceHost } from '../../src/host.ts'
-import { encodeResponse, createMdnsPeers, openMulticast, encodeQuery, decodeMessage, serviceTagOf } from '../../src/rendezvous/mdns.ts'
+import { encodeResponse, createMdnsPeers, openMulticast, encodeQuery, decodeMdnsMessage, serviceTagOf } from '../../src/rendezvous/mdns.ts'
 import type { PeerSource } from '../../src/rendezvous/source.ts'
 
 const ME = '12D3KooWRBy97UB99e3J6hiPesre1MZeuNQvfan4gBziswrRJsNK'
@@ -57,10 +57,10 @@ test('reports the addresses of peers, also to later listeners, but neither this 
 test('a node asks at once, and answers with the addresses that need no relay, private and public', async () => {
   const direct = [at('10.0.0.1', ME), at('11.0.0.1', ME)]
   const { local, sent, hear } = await join(...direct, `${at('11.0.0.9', OTHER)}/p2p-circuit/p2p/${ME}`)
-  expect(sent.map((packet) => decodeMessage(SERVICE, packet))).toEqual([{ type: 'question' }])
+  expect(sent.map((packet) => decodeMdnsMessage(SERVICE, packet))).toEqual([{ type: 'question' }])
   hear(encodeQuery(SERVICE))
   hear(encodeQuery(serviceTagOf(uniqueId('other lan'))))
-  expect(sent.slice(1).map((packet) => decodeMessage(SERVICE, packet))).toEqual([{ type: 'peer', id: ME, addresses: direct }])
+  expect(sent.slice(1).map((packet) => decodeMdnsMessage(SERVICE, packet))).toEqual([{ type: 'peer', id: ME, addresses: direct }])
   await local.close()
 })
 
@@ -83,12 +83,12 @@ test('packets have the format of libp2p, and other packets are ignored', () => {
   const records: Answer[] = [{ name, type: 'TXT', data: [`dnsaddr=${at('10.0.0.1', OTHER)}`, 'else'] }]
   const answers: Answer[] = [{ name: SERVICE, type: 'PTR', data: name }]
   const said = { type: 'peer', id: OTHER, addresses: [at('10.0.0.1', OTHER)] }
-  expect(decodeMessage(SERVICE, encode({ type: 'response', answers: [...answers, ...records] }))).toEqual(said)
-  expect(decodeMessage(SERVICE, encode({ type: 'response', answers, additionals: records }))).toEqual(said)
-  expect(decodeMessage(SERVICE, encode({ type: 'response', answers: records }))).toBeUndefined()
-  expect(decodeMessage(SERVICE, new Uint8Array([1, 2, 3]))).toBeUndefined()
+  expect(decodeMdnsMessage(SERVICE, encode({ type: 'response', answers: [...answers, ...records] }))).toEqual(said)
+  expect(decodeMdnsMessage(SERVICE, encode({ type: 'response', answers, additionals: records }))).toEqual(said)
+  expect(decodeMdnsMessage(SERVICE, encode({ type: 'response', answers: records }))).toBeUndefined()
+  expect(decodeMdnsMessage(SERVICE, new Uint8Array([1, 2, 3]))).toBeUndefined()
   const long = `/dns4/${'a'.repeat(250)}/udp/1/quic-v1/p2p/${OTHER}`
-  expect(decodeMessage(SERVICE, encodeResponse(SERVICE, 'a', [long, at('10.0.0.1', OTHER)]))).toEqual(said)
+  expect(decodeMdnsMessage(SERVICE, encodeResponse(SERVICE, 'a', [long, at('10.0.0.1', OTHER)]))).toEqual(said)
 })
 
 test('every packet leaves by each interface, whatever the default route', async () => {

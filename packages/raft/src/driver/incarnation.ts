@@ -13,7 +13,7 @@ import { canQuiesce } from '../logic/quiescence.ts'
 import type { State } from '../logic/state.ts'
 import type { MemberId } from '../logic/types.ts'
 import { encodeMessage, isBulk, readMessage } from '../wire/message-codec.ts'
-import { incarnationShape, record } from '../wire/shape.ts'
+import { incarnationShape, struct } from '../wire/shape.ts'
 import { isSnapshotFrame } from '../wire/snapshot-frames.ts'
 import { decodeStatus, encodeStatus } from '../wire/status.ts'
 import type { PendingProposals } from './calls/pending-proposals.ts'
@@ -24,7 +24,7 @@ import { LogWriter } from './log-writer.ts'
 import { Runner } from './runner.ts'
 import type { SnapshotManager } from './snapshot/manager.ts'
 
-const helloShape = record<{ incarnation: string }>({ incarnation: incarnationShape })
+const helloShape = struct<{ incarnation: string }>({ incarnation: incarnationShape })
 /**
  * Time between ticks of a quiescent group, in heartbeat intervals. The first value applies while all bonds are healthy,
  * the second otherwise. Both are slightly below a whole number because timers may fire early.

@@ -6,7 +6,7 @@ import type { SnapshotMeta } from '../logic/snapshot-meta.ts'
 import type { LogEntry, LogStore, NewSnapshot, Opened, OpenOptions } from '../storage/types.ts'
 import { decodeEntryData, lineageShape, memberShape } from '../wire/entry-codec.ts'
 import { snapshotShape } from '../wire/message-codec.ts'
-import { count, incarnationShape, maybe, record, type Shape, toCanonical, UnsupportedError } from '../wire/shape.ts'
+import { count, incarnationShape, maybe, struct, type Shape, toCanonical, UnsupportedError } from '../wire/shape.ts'
 
 /** Time for which a stopping member waits for its store to finish opening and to close, ms. */
 const CLOSE_MS = 3_000
@@ -119,7 +119,7 @@ export interface StoredState extends HardState {
   readonly incarnation: string
 }
 
-const storedStateShape: Shape<StoredState> = record<StoredState>({
+const storedStateShape: Shape<StoredState> = struct<StoredState>({
   incarnation: incarnationShape,
   lineage: maybe(lineageShape),
   term: count,
@@ -132,7 +132,7 @@ export const decodeStoredState = (bytes: Uint8Array): StoredState => decodeStore
 
 export const encodeStoredState = (state: StoredState): Uint8Array => canonical(toCanonical(state))
 
-const storedSnapshotShape = record<{ incarnation: string; snapshot: SnapshotMeta }>({
+const storedSnapshotShape = struct<{ incarnation: string; snapshot: SnapshotMeta }>({
   incarnation: incarnationShape,
   snapshot: snapshotShape,
 })

@@ -5,7 +5,7 @@ import type { SnapshotMeta } from '../logic/snapshot-meta.ts'
 import type { LogEntry, SnapshotMark } from '../storage/types.ts'
 import { decodeEntryData } from '../wire/entry-codec.ts'
 import { snapshotShape } from '../wire/message-codec.ts'
-import { incarnationShape, record, type Shape } from '../wire/shape.ts'
+import { incarnationShape, struct, type Shape } from '../wire/shape.ts'
 
 export type { Configuration, Voter } from '../logic/configuration.ts'
 export type { EntryData } from '../logic/entry.ts'
@@ -18,7 +18,7 @@ export interface StoredSnapshot {
   readonly snapshot: SnapshotMeta
 }
 
-const snapshotMark: Shape<StoredSnapshot> = record<StoredSnapshot>({ incarnation: incarnationShape, snapshot: snapshotShape })
+const snapshotMark: Shape<StoredSnapshot> = struct<StoredSnapshot>({ incarnation: incarnationShape, snapshot: snapshotShape })
 
 /** Decodes an entry from a group's store. Throws `ERR_PROTOCOL`. */
 export function readStoredEntry({ bytes }: Pick<LogEntry, 'bytes'>): EntryData {

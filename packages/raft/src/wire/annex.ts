@@ -3,7 +3,7 @@ import type { StampRange } from '../logic/lineage/coverage.ts'
 import type { BatchName } from '../logic/lineage/unmerged.ts'
 import type { SnapshotItem, SnapshotSource } from '../types.ts'
 import { sectionOf } from './chunks.ts'
-import { count, flag, listOf, malformed, optional, toCanonical, record, type Shape, text, UnsupportedError } from './shape.ts'
+import { count, flag, listOf, malformed, optional, toCanonical, struct, type Shape, text, UnsupportedError } from './shape.ts'
 
 // The annex of a snapshot holds the metadata that merging states requires. The snapshot's root hash does not cover it,
 // so members of older versions compute the same root.
@@ -61,15 +61,15 @@ interface Head {
   readonly staged: readonly { readonly id: string; readonly coverage: number; readonly entries: number }[]
 }
 
-const headShape: Shape<Head> = record<Head>({
+const headShape: Shape<Head> = struct<Head>({
   hasStamps: flag,
   merged: listOf(text, MAX_IDS),
-  staged: listOf(record<Head['staged'][number]>({ id: text, coverage: count, entries: count }), MAX_IDS),
+  staged: listOf(struct<Head['staged'][number]>({ id: text, coverage: count, entries: count }), MAX_IDS),
 })
-const contributionShape = record<Omit<Contribution, keyof Records> & { coverage: number }>({
+const contributionShape = struct<Omit<Contribution, keyof Records> & { coverage: number }>({
   id: text,
   lineages: listOf(text, MAX_IDS),
-  lastWrite: optional(record<BatchName>({ session: text, number: count })),
+  lastWrite: optional(struct<BatchName>({ session: text, number: count })),
   coverage: count,
 })
 

@@ -19,7 +19,7 @@ import {
   optional,
   peerIdShape,
   toCanonical,
-  record,
+  struct,
   type Shape,
   text,
   uniqueIdShape,
@@ -33,7 +33,7 @@ const MAX_LINEAGES = 64
 const MAX_TERMS = 4_096
 /** Maximum number of voters in an `absences` message, the same as in a configuration. */
 const MAX_ABSENT = 255
-const factsShape: Shape<LineageFacts> = record<LineageFacts>({
+const factsShape: Shape<LineageFacts> = struct<LineageFacts>({
   id: uniqueIdShape,
   parent: optional(uniqueIdShape),
   fork: optional(cursorShape),
@@ -43,16 +43,16 @@ const factsShape: Shape<LineageFacts> = record<LineageFacts>({
   quorum: flag,
 })
 
-const summaryShape: Shape<LineageSummary> = record<LineageSummary>({
+const summaryShape: Shape<LineageSummary> = struct<LineageSummary>({
   id: uniqueIdShape,
   ancestors: listOf(uniqueIdShape, MAX_LINEAGES),
   took: listOf(uniqueIdShape, MAX_LINEAGES),
   commands: count,
   durable: flag,
-  handover: optional(record<Handover>({ mergesStates: flag, first: count, forks: listOf(count, MAX_LINEAGES) })),
+  handover: optional(struct<Handover>({ mergesStates: flag, first: count, forks: listOf(count, MAX_LINEAGES) })),
 })
 
-export const snapshotShape: Shape<SnapshotMeta> = record<SnapshotMeta>({
+export const snapshotShape: Shape<SnapshotMeta> = struct<SnapshotMeta>({
   lineage: lineageShape,
   index: count,
   term: count,
@@ -61,14 +61,14 @@ export const snapshotShape: Shape<SnapshotMeta> = record<SnapshotMeta>({
   commands: count,
   configuration: configurationShape,
   configurationIndex: count,
-  meets: listOf(record<Meet>({ other: uniqueIdShape, facts: factsShape }), MAX_LINEAGES),
+  meets: listOf(struct<Meet>({ other: uniqueIdShape, facts: factsShape }), MAX_LINEAGES),
   ancestors: optional(listOf(lineageShape, MAX_LINEAGES)),
   terms: optional(listOf(cursorShape, MAX_TERMS)),
 })
 
 const preferenceShape: Shape<Preference> = (value, what) => {
   if (value === 'normal' || value === 'observer') return value
-  const { reluctant } = record<{ reluctant: number }>({ reluctant: number })(value, what)
+  const { reluctant } = struct<{ reluctant: number }>({ reluctant: number })(value, what)
   return { reluctant }
 }
 
@@ -79,7 +79,7 @@ const number: Shape<number> = (value, what) => {
 
 /** An entry in a `fetched` message. Appends use the faster encoding in `replication-codec.ts`. */
 const entryShape: Shape<Entry> = (value, what) => {
-  const { index, term, data } = record<{ index: number; term: number; data: Uint8Array }>({ index: count, term: count, data: bytes })(
+  const { index, term, data } = struct<{ index: number; term: number; data: Uint8Array }>({ index: count, term: count, data: bytes })(
     value,
     what,
   )
@@ -89,7 +89,7 @@ const entryShape: Shape<Entry> = (value, what) => {
 type Of<K extends MessageBody['type']> = Omit<Extract<MessageBody, { type: K }>, 'type'>
 
 const SHAPES: { readonly [K in Exclude<MessageBody['type'], ReplicationType>]: Shape<Of<K>> } = {
-  hello: record<Of<'hello'>>({
+  hello: struct<Of<'hello'>>({
     preference: preferenceShape,
     durable: flag,
     origin: maybe(factsShape),
@@ -98,30 +98,30 @@ const SHAPES: { readonly [K in Exclude<MessageBody['type'], ReplicationType>]: S
     led: flag,
     configuration: configurationShape,
   }),
-  vote: record<Of<'vote'>>({ pre: flag, campaign: count, last: cursorShape, transfer: flag }),
-  'vote-answer': record<Of<'vote-answer'>>({ pre: flag, campaign: count, verdict: oneOf('granted', 'denied', 'abstained') }),
-  transfer: record<Of<'transfer'>>({ to: maybe(peerIdShape) }),
-  'timeout-now': record<Of<'timeout-now'>>({}),
-  'snapshot-offer': record<Of<'snapshot-offer'>>({ snapshot: snapshotShape, fetched: optional(flag) }),
-  'snapshot-report': record<Of<'snapshot-report'>>({ mark: count, root: text }),
-  departure: record<Of<'departure'>>({ isLeaving: flag }),
-  'departure-answer': record<Of<'departure-answer'>>({}),
-  absences: record<Of<'absences'>>({
+  vote: struct<Of<'vote'>>({ pre: flag, campaign: count, last: cursorShape, transfer: flag }),
+  'vote-answer': struct<Of<'vote-answer'>>({ pre: flag, campaign: count, verdict: oneOf('granted', 'denied', 'abstained') }),
+  transfer: struct<Of<'transfer'>>({ to: maybe(peerIdShape) }),
+  'timeout-now': struct<Of<'timeout-now'>>({}),
+  'snapshot-offer': struct<Of<'snapshot-offer'>>({ snapshot: snapshotShape, fetched: optional(flag) }),
+  'snapshot-report': struct<Of<'snapshot-report'>>({ mark: count, root: text }),
+  departure: struct<Of<'departure'>>({ isLeaving: flag }),
+  'departure-answer': struct<Of<'departure-answer'>>({}),
+  absences: struct<Of<'absences'>>({
     voters: listOf(
-      record<AbsenceReport>({ peerId: peerIdShape, incarnation: incarnationShape, silence: count, isForGood: flag }),
+      struct<AbsenceReport>({ peerId: peerIdShape, incarnation: incarnationShape, silence: count, isForGood: flag }),
       MAX_ABSENT,
     ),
   }),
-  founding: record<Of<'founding'>>({ lineageToBe: uniqueIdShape, parent: maybe(uniqueIdShape), last: cursorShape, forced: optional(flag) }),
-  'founding-answer': record<Of<'founding-answer'>>({
+  founding: struct<Of<'founding'>>({ lineageToBe: uniqueIdShape, parent: maybe(uniqueIdShape), last: cursorShape, forced: optional(flag) }),
+  'founding-answer': struct<Of<'founding-answer'>>({
     lineageToBe: uniqueIdShape,
     granted: flag,
     last: cursorShape,
     committed: cursorShape,
   }),
-  audit: record<Of<'audit'>>({ index: count, hash: count, answer: flag }),
-  meet: record<Of<'meet'>>({ other: uniqueIdShape, facts: factsShape }),
-  merge: record<Of<'merge'>>({
+  audit: struct<Of<'audit'>>({ index: count, hash: count, answer: flag }),
+  meet: struct<Of<'meet'>>({ other: uniqueIdShape, facts: factsShape }),
+  merge: struct<Of<'merge'>>({
     to: uniqueIdShape,
     claim: summaryShape,
     stance: oneOf('free', 'takes', 'busy', 'yields'),
@@ -129,18 +129,18 @@ const SHAPES: { readonly [K in Exclude<MessageBody['type'], ReplicationType>]: S
     echo: count,
     hops: count,
   }),
-  sighting: record<Of<'sighting'>>({ other: uniqueIdShape }),
-  'state-request': record<Of<'state-request'>>({}),
-  'state-offer': record<Of<'state-offer'>>({
+  sighting: struct<Of<'sighting'>>({ other: uniqueIdShape }),
+  'state-request': struct<Of<'state-request'>>({}),
+  'state-offer': struct<Of<'state-offer'>>({
     line: listOf(lineageShape, MAX_LINEAGES),
     terms: listOf(cursorShape, MAX_TERMS),
     snapshot: snapshotShape,
   }),
-  fetch: record<Of<'fetch'>>({ previous: cursorShape }),
-  fetched: record<Of<'fetched'>>({ previous: cursorShape, entries: listOf(entryShape, MAX_FRAME_ENTRIES) }),
+  fetch: struct<Of<'fetch'>>({ previous: cursorShape }),
+  fetched: struct<Of<'fetched'>>({ previous: cursorShape, entries: listOf(entryShape, MAX_FRAME_ENTRIES) }),
 }
 
-const envelopeShape: Shape<Envelope & { type: string; content: unknown }> = record<Envelope & { type: string; content: unknown }>({
+const envelopeShape: Shape<Envelope & { type: string; content: unknown }> = struct<Envelope & { type: string; content: unknown }>({
   lineage: maybe(uniqueIdShape),
   term: count,
   incarnation: incarnationShape,

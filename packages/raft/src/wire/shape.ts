@@ -94,7 +94,7 @@ type Fields<T> = { readonly [K in keyof T]-?: Shape<T[K]> }
  * information. Anything that affects the replicated state must instead be a new kind of entry or a new section of the
  * state.
  */
-export function record<T extends object>(fields: Fields<T>): Shape<T> {
+export function struct<T extends object>(fields: Fields<T>): Shape<T> {
   const names = Object.keys(fields) as (keyof T & string)[]
   return (value, what) => {
     if (typeof value !== 'object' || value === null || Array.isArray(value) || value instanceof Uint8Array) throw malformed(what)

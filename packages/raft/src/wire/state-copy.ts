@@ -1,7 +1,7 @@
 import { canonical, decodeCanonical } from '@mosaik/core'
 import type { Index, LineageId } from '../logic/types.ts'
 import type { SnapshotItem } from '../types.ts'
-import { count, maybe, toCanonical, record, uniqueIdShape } from './shape.ts'
+import { count, maybe, toCanonical, struct, uniqueIdShape } from './shape.ts'
 
 /** Maximum bytes of items in one message. */
 const PIECE_BYTES = 256 * 1024
@@ -18,7 +18,7 @@ export interface StateHead {
   readonly count: number
 }
 
-const HEAD = record<StateHead>({ lineage: maybe(uniqueIdShape), index: count, count })
+const HEAD = struct<StateHead>({ lineage: maybe(uniqueIdShape), index: count, count })
 
 export const encodeStateHead = (head: StateHead): Uint8Array => canonical(toCanonical(head))
 

@@ -1,7 +1,7 @@
 import { blake3 } from '@noble/hashes/blake3.js'
 import { canonical, decodeCanonical } from '@mosaik/core'
 import type { CloseReason, GroupId, NetworkId, PeerId } from '@mosaik/core'
-import { malformed, maybe, oneOf, peerIdShape, toCanonical, record, uniqueIdShape } from './shape.ts'
+import { malformed, maybe, oneOf, peerIdShape, toCanonical, struct, uniqueIdShape } from './shape.ts'
 
 /**
  * The protocol with which a node outside a group sends one request to a member. The close frame is the response, except
@@ -25,7 +25,7 @@ export interface SteerRequest extends SteerInstruction {
   readonly proof: Uint8Array
 }
 
-const REQUEST = record<SteerRequest>({
+const REQUEST = struct<SteerRequest>({
   group: uniqueIdShape,
   action: oneOf(...STEER_ACTIONS, ...READ_ACTIONS),
   to: maybe(peerIdShape),

@@ -20,7 +20,6 @@ import { KEEP_MS, MAX_CREDIT_ITEMS, WINDOW_BYTES } from '../../wire/protocol.ts'
 import { Channel } from '../channel.ts'
 import type { StreamsContext } from '../context.ts'
 import { type ProducerMetrics, BatchedCounter } from '../metrics.ts'
-import type { HasRoom } from './fanout.ts'
 import { GracePeriod } from './grace-period.ts'
 
 /** The producer that owns a `Downstream`. */
@@ -59,7 +58,7 @@ export interface DownstreamOptions {
  * Under `lagging: 'wait'` the subscription outlives its link. It keeps the items that the consumer node has not
  * confirmed, and that node can resume it for `KEEP_MS` after a lost connection.
  */
-export class Downstream implements HasRoom, Countable {
+export class Downstream implements Countable {
   readonly channel: Channel
   readonly key: string
   readonly matches: Matcher | undefined
