@@ -2,7 +2,13 @@ import { editDistance } from '@mosaik/core'
 
 const MAX_EDITS = 2
 
-/** Returns the candidate with the smallest edit distance from `word`, or undefined if none is within two edits. */
+/**
+ * Returns the candidate with the smallest edit distance from `word`, or undefined if none is within two edits.
+ *
+ * Internal: shared by Mosaik's packages; programs should not need it.
+ *
+ * @category Internal
+ */
 export function nearest(word: string, candidates: Iterable<string>): string | undefined {
   const all = Array.from(candidates, (candidate) => ({ candidate, edits: editDistance(word, candidate) }))
   const [best] = all.filter(({ edits }) => edits <= MAX_EDITS).sort((a, b) => a.edits - b.edits)

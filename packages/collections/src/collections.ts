@@ -39,7 +39,13 @@ export interface OpenOptions {
   readonly quorum?: number
 }
 
-/** The current state of an open collection, for monitoring. */
+/**
+ * The current state of an open collection, for monitoring.
+ *
+ * Internal: shared by Mosaik's packages; programs should not need it.
+ *
+ * @category Internal
+ */
 export interface CollectionDescription {
   readonly id: StoreId
   readonly name: string

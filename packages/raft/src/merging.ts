@@ -3,6 +3,10 @@ import type { ApplyContext, KeyedStateMachine, SnapshotItem, SnapshotReceiver, S
 /**
  * The set of writes that a state has applied or merged, identified by their stamps. A stamp is the caller's client
  * session and the command's number in that session, and identifies the write in every lineage.
+ *
+ * Internal: shared by Mosaik's packages; programs should not need it.
+ *
+ * @category Internal
  */
 export interface Coverage {
   has(session: string, number: number): boolean
@@ -10,7 +14,13 @@ export interface Coverage {
   add(session: string, number: number): void
 }
 
-/** The coverages that take part in a merge. */
+/**
+ * The coverages that take part in a merge.
+ *
+ * Internal: shared by Mosaik's packages; programs should not need it.
+ *
+ * @category Internal
+ */
 export interface MergeCoverages {
   /** Coverage of the local state, into which the other state is merged. */
   readonly ours: Pick<Coverage, 'has'>
@@ -23,7 +33,13 @@ export interface MergeCoverages {
   readonly merged: Pick<Coverage, 'add'>
 }
 
-/** A merged state that has been built beside the current one. */
+/**
+ * A merged state that has been built beside the current one.
+ *
+ * Internal: shared by Mosaik's packages; programs should not need it.
+ *
+ * @category Internal
+ */
 export interface PreparedMerge {
   /** Whether the merge changes the local state's entries, their order or their stamps. */
   readonly isChanged: boolean
@@ -34,6 +50,10 @@ export interface PreparedMerge {
 /**
  * Long-running work as a generator. It must yield every few milliseconds, and must leave the state unchanged if it is
  * abandoned at any yield.
+ *
+ * Internal: shared by Mosaik's packages; programs should not need it.
+ *
+ * @category Internal
  */
 export type Steps<Result> = Generator<void, Result, void>
 
@@ -41,6 +61,10 @@ export type Steps<Result> = Generator<void, Result, void>
  * The methods with which a machine merges the states of two lineages. Every method must be deterministic: members with
  * the same entries and stamps produce the same bytes and make the same calls to a coverage in the same order, whether
  * they applied the log or installed a snapshot.
+ *
+ * Internal: shared by Mosaik's packages; programs should not need it.
+ *
+ * @category Internal
  */
 export interface StateMerging<Command, Reply> {
   /**
@@ -78,6 +102,10 @@ export interface StateMerging<Command, Reply> {
 /**
  * A state machine that merges the states of two lineages instead of resubmitting commands. All collections are such
  * machines.
+ *
+ * Internal: shared by Mosaik's packages; programs should not need it.
+ *
+ * @category Internal
  */
 export interface MergingStateMachine<Command, Query, Result, Reply> extends KeyedStateMachine<Command, Query, Result, Reply> {
   readonly merging: StateMerging<Command, Reply>

@@ -199,7 +199,13 @@ export interface GroupStatus {
   readonly missing: string | undefined
 }
 
-/** The current status and details of one of this node's groups, for display. */
+/**
+ * The current status and details of one of this node's groups, for display.
+ *
+ * Internal: shared by Mosaik's packages; programs should not need it.
+ *
+ * @category Internal
+ */
 export interface GroupDescription extends GroupStatus {
   readonly id: GroupId
   /** The `name` from `JoinOptions`. */

@@ -298,13 +298,25 @@ export interface Consumer<T> extends End, AsyncIterable<T> {
   readonly readable: ReadableStream<T>
 }
 
-/** A channel with extra information for monitoring. */
+/**
+ * A channel with extra information for monitoring.
+ *
+ * Internal: shared by Mosaik's packages; programs should not need it.
+ *
+ * @category Internal
+ */
 export interface ChannelDescription extends ChannelInfo {
   /** Number of items queued on this node: unsent ones at a producer, unread ones at a consumer. */
   readonly queued: number
 }
 
-/** The current state of a producer or consumer, for monitoring. */
+/**
+ * The current state of a producer or consumer, for monitoring.
+ *
+ * Internal: shared by Mosaik's packages; programs should not need it.
+ *
+ * @category Internal
+ */
 export interface StreamDescription {
   readonly id: StreamId
   readonly name: string

@@ -7,7 +7,13 @@ const MAX_SHOWN = 5
 const MAX_TEXT = 100
 const FORMAT = { breakLength: Number.POSITIVE_INFINITY, compact: true, maxArrayLength: 20, maxStringLength: MAX_TEXT }
 
-/** A value that a merge displaced, as text for display. Each part is cut to 100 characters. */
+/**
+ * A value that a merge displaced, as text for display. Each part is cut to 100 characters.
+ *
+ * Internal: shared by Mosaik's packages; programs should not need it.
+ *
+ * @category Internal
+ */
 export interface DisplacedText {
   /** The entry's key. Undefined in a Cell or Once. */
   readonly key: string | undefined
@@ -16,7 +22,13 @@ export interface DisplacedText {
   readonly value: string
 }
 
-/** The values that merges have displaced on a node since it opened the collection. */
+/**
+ * The values that merges have displaced on a node since it opened the collection.
+ *
+ * Internal: shared by Mosaik's packages; programs should not need it.
+ *
+ * @category Internal
+ */
 export interface DisplacedSummary {
   readonly count: number
   /** The last five displaced values, oldest first. Empty for a collection with a secret or tickets. */

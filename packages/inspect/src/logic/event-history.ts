@@ -3,7 +3,13 @@ import type { PeerEntry } from '@mosaik/discovery'
 import type { GroupTransition } from '@mosaik/raft'
 import type { GroupEventReport, HistoryEvent, NodeEventReport } from '../report.ts'
 
-/** Tag of nodes that only visit a network, such as the program `mosaik`. A report's `history` omits them. */
+/**
+ * Tag of nodes that only visit a network, such as the program `mosaik`. A report's `history` omits them.
+ *
+ * Internal: shared by Mosaik's packages; programs should not need it.
+ *
+ * @category Internal
+ */
 export const VISITOR_TAG = 'mosaik-visitor'
 
 /**
