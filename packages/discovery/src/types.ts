@@ -105,7 +105,7 @@ export interface PeerEntry {
    */
   readonly hints?: ReadonlyMap<GroupId, string>
   readonly tickets: readonly Ticket[]
-  /** Label, versions and names. Missing for nodes of the first release, and in entries added with `insert`. */
+  /** Label, versions and names. Missing for nodes of release 0.1.0, and in entries added with `insert`. */
   readonly about?: About
   /**
    * Since when the node has been unreachable, in ms since the epoch by the clock of the peer that noticed. Missing

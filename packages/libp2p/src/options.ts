@@ -92,7 +92,7 @@ export interface EndpointOptions {
    */
   quic?: 'own' | 'stock'
   /**
-   * Encryption of Unix-socket and memory connections, and of TCP connections to nodes of the first release. Both ends
+   * Encryption of Unix-socket and memory connections, and of TCP connections to nodes of release 0.1.0. Both ends
    * must use the same value. Default `'noise'`.
    */
   encryption?: 'noise' | 'tls'

@@ -12,7 +12,7 @@ import { scanCbor } from './scan.ts'
 /** Options of `cbor`. */
 export interface CborOptions {
   /**
-   * Reads and writes exactly as Mosaik's first release did. Use it for bytes stored with that release, and for state
+   * Reads and writes exactly as release 0.1.0 did. Use it for bytes stored with that release, and for state
    * that members of both versions compare. Default: false.
    *
    * In this mode, 64-bit integers from 2³² to 2⁵³ decode as bigints, and values that would change in transit
@@ -84,7 +84,7 @@ function codecOf(
 }
 
 /**
- * Encodes byte for byte as the first release did. A value that it rejected is rejected with the current error message.
+ * Encodes byte for byte as release 0.1.0 did. A value that it rejected is rejected with the current error message.
  */
 function encodeAsFirst(value: unknown): Uint8Array {
   try {

@@ -89,7 +89,7 @@ function schemaCodec<T>(schema: StandardSchemaV1<unknown, T>, general: Codec<unk
 }
 
 /**
- * Decodes again in compatible mode, because bigints written by the first release can look like numbers. Returns
+ * Decodes again in compatible mode, because bigints written by release 0.1.0 can look like numbers. Returns
  * undefined if the schema rejects that result too.
  */
 function asBigints<T>(schema: StandardSchemaV1<unknown, T>, received: Uint8Array): T | undefined {

@@ -3,7 +3,7 @@ const LEAST = 2n ** 32n
 
 /**
  * Returns true if this 64-bit integer is ambiguous: other encoders write numbers from 2³² upwards in this form, and
- * Mosaik's first release wrote bigints in it.
+ * release 0.1.0 wrote bigints in it.
  */
 export function mayBeNumber(value: bigint): boolean {
   return (value < 0n ? -1n - value : value) >= LEAST && Number.isSafeInteger(Number(value))

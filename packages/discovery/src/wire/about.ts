@@ -4,7 +4,7 @@ import { aboutOf, MAX_KIND, aboutText } from '../logic/catalog/about.ts'
 import type { About, ReadableName } from '../types.ts'
 
 /**
- * Class of the ticket that carries `About`. Nodes of the first release refuse entries with new fields, but accept any
+ * Class of the ticket that carries `About`. Nodes of release 0.1.0 refuse entries with new fields, but accept any
  * ticket.
  */
 export const ABOUT: UniqueId = uniqueId('mosaik/about')

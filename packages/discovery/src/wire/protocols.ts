@@ -11,7 +11,7 @@ export function announceTopic(networkId: NetworkId): string {
 }
 
 /**
- * Returns the gossip topic for suspicions. It is separate from announcements, because nodes of the first release would
+ * Returns the gossip topic for suspicions. It is separate from announcements, because nodes of release 0.1.0 would
  * reject suspicions there and penalize the peer that forwarded them.
  */
 export function lossTopic(networkId: NetworkId): string {

@@ -36,7 +36,7 @@ export interface Credit {
 
 /**
  * A zero credit, which a consumer node sends right after the `start` of a `wait` producer to say that it can resume
- * after a lost connection. Producers of the first release treat it as an ordinary credit, and consumers of that release
+ * after a lost connection. Producers of release 0.1.0 treat it as an ordinary credit, and consumers of that release
  * never send it.
  */
 export const CAN_RESUME: Credit = Object.freeze({ items: 0, bytes: 0 })

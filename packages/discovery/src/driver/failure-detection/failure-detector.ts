@@ -135,7 +135,7 @@ export class PeerFailureDetector {
     const { endpoint, state } = this.#node
     const key = keyOf(peer)
     const now = this.#now()
-    // `#latest` is undefined for nodes of the first release, which cannot refute a suspicion.
+    // `#latest` is undefined for nodes of release 0.1.0, which cannot refute a suspicion.
     if (this.#neighbours().size === 0 || this.#latest(key) === undefined || this.#suspicions.has(key) || this.#undialable.nextAt() > now)
       return
     this.#undialable.spend(now)
@@ -176,7 +176,7 @@ export class PeerFailureDetector {
     const held = state.store.get(peer)
     if (held?.entry === undefined) return
     const statement = this.#latest(key)
-    // A node of the first release cannot refute a suspicion, so this node marks it locally and does not gossip.
+    // A node of release 0.1.0 cannot refute a suspicion, so this node marks it locally and does not gossip.
     if (statement === undefined) return void state.markUnreachable(peer, since)
     log.debug('the connection to %s is lost, and it cannot be dialled', peer)
     // Many nodes may have lost this peer. Only one that has not yet received the suspicion gossips it.
@@ -258,7 +258,7 @@ export class PeerFailureDetector {
   }
 
   /**
-   * Returns the id of a peer's latest statement. Undefined for nodes of the first release, which cannot refute a
+   * Returns the id of a peer's latest statement. Undefined for nodes of release 0.1.0, which cannot refute a
    * suspicion.
    */
   #latest(key: string): string | undefined {

@@ -38,7 +38,7 @@ export class SuspicionGossip {
   readonly #report: (keys: readonly string[]) => readonly ReportedSuspicion[]
   /** For each peer with a send in progress, the keys of the suspicions that it has yet to be sent. */
   readonly #unsent = new Map<PeerId, Set<string>>()
-  /** Neighbours that do not support the loss protocol, because they run the first release. */
+  /** Neighbours that do not support the loss protocol, because they run release 0.1.0. */
   readonly #unsupported = new Set<PeerId>()
   readonly #allowances = new Map<PeerId, Allowance>()
   readonly #gate = createInboundGate(INBOUND)

@@ -279,7 +279,7 @@ export class Downstream implements Countable {
       this.#backlog.confirm(received)
     } else if (this.#backlog.keeps && this.#id === undefined) {
       if (items === 0 && bytes === 0) this.#keep()
-      else this.#backlog.stopKeeping() // the consumer node runs the first release, which cannot resume
+      else this.#backlog.stopKeeping() // the consumer node runs release 0.1.0, which cannot resume
     }
     this.#grant(credit)
   }
