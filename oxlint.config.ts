@@ -169,7 +169,10 @@ const overrides: { files: string[]; rules: Rules }[] = [
   { files: ['tools/consumer/**'], rules: { 'typescript/no-redundant-type-constituents': 'off' } },
   // The promises that `test()` of node:test returns need not be awaited.
   { files: ['examples/testing/**'], rules: { 'typescript/no-floating-promises': 'off' } },
-  { files: ['*.config.ts', 'packages/*/*.config.ts', 'vitest.workspace.ts', 'site/.vitepress/**'], rules: { 'import/no-default-export': 'off' } },
+  {
+    files: ['*.config.ts', 'packages/*/*.config.ts', 'vitest.workspace.ts', 'site/.vitepress/**'],
+    rules: { 'import/no-default-export': 'off' },
+  },
 ]
 
 export default defineConfig({

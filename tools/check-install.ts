@@ -70,7 +70,8 @@ async function npmInstall(project: Project, ...archives: readonly string[]): Pro
   const printed = await project.run('npm', 'install', '--no-audit', '--no-fund', '--update-notifier=false', ...archives)
   // Warnings about the user's own npm settings do not concern Mosaik.
   const about = printed.split('\n').filter((line) => !/Unknown \w+ config/.test(line))
-  if (about.some((line) => /warn|script/i.test(line))) throw new Error(`npm install printed a warning or mentioned a script:\n${about.join('\n')}`)
+  if (about.some((line) => /warn|script/i.test(line)))
+    throw new Error(`npm install printed a warning or mentioned a script:\n${about.join('\n')}`)
   const modules = join(project.path, 'node_modules')
   const { packages } = JSON.parse(readFileSync(join(modules, '.package-lock.json'), 'utf8')) as { packages: object }
   const [kib = ''] = (await project.run('du', '-sk', modules)).split('\t')

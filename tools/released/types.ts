@@ -46,7 +46,9 @@ function entryPointsOf(root: string): readonly EntryPoint[] {
       }
       if (about.private === true) return []
       return Object.entries(about.exports ?? {}).flatMap(([entryPoint, to]) =>
-        typeof to === 'string' ? [] : [{ name: about.name + entryPoint.slice(1), source: join(root, path, '..', to['@mosaik/source'] ?? '') }],
+        typeof to === 'string'
+          ? []
+          : [{ name: about.name + entryPoint.slice(1), source: join(root, path, '..', to['@mosaik/source'] ?? '') }],
       )
     })
 }
@@ -58,7 +60,11 @@ export function typesOf(root: string): string {
   const paths = Object.fromEntries(entryPoints.map(({ name, source }) => [name, [source]]))
   writeFileSync(
     config,
-    JSON.stringify({ extends: './tsconfig.base.json', compilerOptions: { noEmit: true, paths }, files: entryPoints.map(({ source }) => source) }),
+    JSON.stringify({
+      extends: './tsconfig.base.json',
+      compilerOptions: { noEmit: true, paths },
+      files: entryPoints.map(({ source }) => source),
+    }),
   )
   const api = new API({ cwd: root })
   try {

@@ -57,7 +57,10 @@ export function type(command: string, env: NodeJS.ProcessEnv = {}): Terminal {
         checks.delete(look)
         clearTimeout(timer)
         if (found !== null) resolve(found)
-        else reject(new Error(`the command ${isOver ? 'ended' : 'timed out'} without printing ${String(matches)}: ${command}\n${printed}${errors}`))
+        else
+          reject(
+            new Error(`the command ${isOver ? 'ended' : 'timed out'} without printing ${String(matches)}: ${command}\n${printed}${errors}`),
+          )
       }
       const timer = setTimeout(() => {
         isLate = true

@@ -84,7 +84,8 @@ export class EtcdClient {
         if (status === '0') resolve(Buffer.concat(chunks).subarray(FRAME_HEADER))
         else reject(new Error(`etcd: ${path} ended with status ${String(status)}`))
       })
-      if (timeoutMs !== undefined) request.setTimeout(timeoutMs, () => request.destroy(new Error(`etcd: no response to ${path} within ${timeoutMs} ms`)))
+      if (timeoutMs !== undefined)
+        request.setTimeout(timeoutMs, () => request.destroy(new Error(`etcd: no response to ${path} within ${timeoutMs} ms`)))
       request.end(body)
     })
   }

@@ -101,7 +101,8 @@ async function trade(network: Network, instructions: readonly TraderInstruction[
     statuses.length = 0
     await new Promise((resolve) => setTimeout(resolve, ms))
     const [first, last] = [statuses[0], statuses.at(-1)]
-    if (first === undefined || last === undefined || isOver) throw new Error('the trader ran out of instructions before the measurement ended; use a smaller --seconds')
+    if (first === undefined || last === undefined || isOver)
+      throw new Error('the trader ran out of instructions before the measurement ended; use a smaller --seconds')
     const taken: Taken = { rate: ((last.acknowledged - first.acknowledged) / (last.at - first.at)) * 1_000 }
     tell({ type: 'taken', ...taken })
   })
