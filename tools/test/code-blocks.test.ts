@@ -6,10 +6,10 @@ import { blocks, exampleOf, examples, pages, programs } from './markdown.ts'
 import { commandsOf, sessions } from './shell.ts'
 import { read, root } from './workspace.ts'
 
-/** What is done with the blocks of each language. */
+/** How the blocks of each language are tested. */
 const LANGUAGES: Readonly<Record<string, string>> = {
   ts: 'a whole program that ends by itself, or one of `examples`: run by programs.process.test.ts, unless a test in `examples` or a command of a page does',
-  output: 'what the program above it prints, to the letter; `…` is any text in a line',
+  output: 'the exact output of the program above it; `…` matches any text within a line',
   sh: 'commands, each of which is in commands.ts: run by commands.process.test.ts',
   csv: 'data: a test of DATA reads it',
   json: 'data: a test of DATA reads it',
@@ -19,7 +19,7 @@ const LANGUAGES: Readonly<Record<string, string>> = {
 /** The tests that read the data in pages. */
 const DATA: Readonly<Record<string, string>> = { 'apps/orderbook/README.md': 'apps/orderbook/test/readme.test.ts' }
 
-/** The tests that make the bytes in pages. */
+/** The tests that check the example bytes in the protocol pages. */
 const PROTOCOL_PAGES: Readonly<Record<string, string>> = {
   'docs/protocol/backup.md': 'apps/mosaik/test/backup/file.test.ts',
   'docs/protocol/collections.md': 'packages/collections/test/protocol-page.test.ts',
@@ -48,22 +48,22 @@ describe('every block of every page is executed', () => {
     }
   })
 
-  it('outputs stand behind a program', () => {
+  it('every output block follows a program', () => {
     const alone = blocks.filter(({ language }, i) => language === 'output' && blocks[i - 1]?.language !== 'ts')
     expect(alone.map(({ at }) => at)).toEqual([])
   })
 })
 
 describe('programs', () => {
-  it('of docs are files in examples, to the letter', () => {
+  it('in docs are exact copies of files in examples', () => {
     const others = programs.filter((block) => block.page.startsWith('docs/') && exampleOf(block) === undefined)
     expect(
       others.map(({ at }) => at),
-      'make each a file in examples, or take over how it looks there',
+      'add each to examples, or copy the example into the page again',
     ).toEqual([])
   })
 
-  it('in examples are all shown in a page, to the letter', () => {
+  it('in examples are all shown unchanged in a page', () => {
     const shown = new Set(programs.map(exampleOf))
     expect([...examples.keys()].filter((path) => !shown.has(path))).toEqual([])
   })
@@ -78,7 +78,7 @@ describe('commands', () => {
     expect(how, 'add it to COMMANDS in commands.ts, with what it prints, or with the test that runs it').toHaveLength(1)
   })
 
-  it('of the list are all in a page, and say what has to come of them', () => {
+  it('of the list are all in a page, and state their expected result', () => {
     expect(COMMANDS.filter((one) => !isShown(one)).map(({ command }) => command)).toEqual([])
     const vague = COMMANDS.filter((one) => one.elsewhere === undefined && one.prints === undefined && one.ends === undefined)
     expect(vague.map(({ command }) => command)).toEqual([])

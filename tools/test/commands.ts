@@ -1,18 +1,20 @@
-/** How the commands of pages are run by tests. */
+/** Describes how the tests run a command that a page shows. */
 export interface Command {
-  /** As it stands in a page, without comments. Of a here-document: a line of it. */
+  /** The command as the page shows it, without comments. For a here-document, one of its lines. */
   readonly command: string
-  /** Is printed, sooner or later, when it works. */
+  /** Output that the command must eventually print. */
   readonly prints?: RegExp
-  /** It ends by itself, with the exit code 0. */
+  /** Set if the command must end by itself, with exit code 0. */
   readonly ends?: true
-  /** What has to run before it, and is not in its block: others join there. */
+  /** A command that is not in the block but must run first. The block's commands join its node. */
   readonly before?: string
-  /** In so many terminals. Default 1. */
+  /** Number of terminals that run the command at once. Default 1. */
   readonly times?: number
-  /** What is said instead of what, in the command and in the script that it runs: the page's numbers would take too long. */
+  /**
+   * Text replacements in the command and in the script that it runs, because the page's numbers would take too long.
+   */
   readonly smaller?: readonly (readonly [page: string, test: string])[]
-  /** It is not run here, but by this test, or for this reason. */
+  /** Set if `commands.process.test.ts` skips the command: the test that runs it instead, or the reason. */
   readonly elsewhere?: string
 }
 

@@ -31,7 +31,7 @@ function isDead(link: Link): boolean {
   return anchor !== undefined && !anchorsOf(file).has(anchor)
 }
 
-/** Of a folder its README, where there is one. */
+/** Returns the file that a link points to. For a folder, that is its README if it has one. */
 function fileOf({ page, target }: Link): string {
   const [path = ''] = target.split('#')
   const at = path === '' ? page : join(dirname(page), path)
@@ -39,7 +39,7 @@ function fileOf({ page, target }: Link): string {
   return isFolder && existsSync(join(root, at, 'README.md')) ? join(at, 'README.md') : at
 }
 
-/** The ids that GitHub gives the headings of a page. */
+/** Returns the anchors that GitHub gives the headings of a page. */
 function anchorsOf(page: string): ReadonlySet<string> {
   const headings = Array.from(withoutCode(read(page)).matchAll(/^#+ (.*)$/gm), ([, text = '']) => text)
   return new Set(

@@ -3,13 +3,13 @@ import { files, read } from './workspace.ts'
 
 /** A fenced block of a page. */
 export interface Block {
-  /** `page:line`, as a terminal can open it. */
+  /** The block's position as `page:line`. */
   readonly at: string
   readonly page: string
-  /** What stands behind the fence. */
+  /** The language named after the opening fence. */
   readonly language: string
   readonly code: string
-  /** The `output` block that follows it: what it prints. */
+  /** The expected output: the text of the `output` block that follows this one. */
   readonly output?: string
 }
 
@@ -19,20 +19,20 @@ export const blocks: readonly Block[] = pages.flatMap(blocksOf)
 
 export const programs: readonly Block[] = blocks.filter(({ language }) => language === 'ts')
 
-/** By path, the text of each program in `examples`, without those that are tests. */
+/** The text of each program in `examples`, by path. Tests are excluded. */
 export const examples: ReadonlyMap<string, string> = new Map(
   files('examples/**/*.ts')
     .filter((path) => !path.endsWith('.test.ts') && !path.includes('/test/'))
     .map((path) => [path, read(path)]),
 )
 
-/** Of an example that a page shows: its path. */
+/** Returns the path of the example that a block shows, if any. */
 export function exampleOf({ code }: Block): string | undefined {
   for (const [path, text] of examples) if (text === code) return path
   return undefined
 }
 
-/** Whether it is an example that a test starts, or a command of a page: then it need not end by itself. */
+/** Whether the block is an example that a test or a page's command starts. Such a program need not end by itself. */
 export function hasTestOfItsOwn(block: Block): boolean {
   const example = exampleOf(block)
   return example !== undefined && (TESTS.includes(`'${example}'`) || COMMANDS.some(({ command }) => command.includes(example)))

@@ -6,7 +6,7 @@ import { files, manifest, read } from './workspace.ts'
 const scripts = manifest('.').scripts ?? {}
 const projects = (config.test?.projects ?? []) as { test: { name: string; include: string[] } }[]
 
-/** The files that a script of package.json runs. A file that two of its projects include is listed twice. */
+/** Returns the files that a script of package.json runs. A file that two of its projects include is listed twice. */
 function filesOf(script: string): string[] {
   const names = Array.from(scripts[script]?.matchAll(/--project (\S+)/g) ?? [], ([, name]) => name)
   return projects.filter(({ test }) => names.includes(test.name)).flatMap(({ test }) => test.include)
