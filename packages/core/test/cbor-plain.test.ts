@@ -174,3 +174,15 @@ describe('the fast path', () => {
     }
   })
 })
+
+test('field names have the same bytes whatever the previous value had in their place (property)', () => {
+  const name = fc.constantFrom('', 'a', 'b', 'bé', 'é', '0', 'elevenchars', 'twelve chars', '€€€', 'elevenchar€')
+  const row = fc.array(fc.tuple(name, fc.oneof(fc.nat(), fc.string({ maxLength: 900, size: 'max' }))), { maxLength: 5 })
+  fc.assert(
+    fc.property(fc.array(row, { minLength: 20, maxLength: 40 }), (rows) => {
+      const values = rows.flatMap((fields) => [Object.fromEntries(fields), Object.fromEntries(fields)])
+      expect(values.map((value) => encodePlain(value)).map(hex)).toEqual(values.map((value) => hex(encodeCbor(value))))
+    }),
+    { numRuns: 30 },
+  )
+})

@@ -106,22 +106,15 @@ function encode<T>(value: unknown, take: (writer: ByteWriter) => T): T {
 }
 
 function write(out: ByteWriter, value: unknown, depth: number): void {
-  switch (typeof value) {
-    case 'string':
-      return writeText(out, value)
-    case 'number':
-      return Number.isSafeInteger(value) ? writeInteger(out, value) : out.float(value)
-    case 'boolean':
-      return out.byte(value ? 0xf5 : 0xf4)
-    case 'bigint':
-      return writeBigInt(out, value)
-    case 'object':
-      if (value === null) return out.byte(0xf6)
-      if (depth >= CANONICAL_DEPTH) return refuse(new TooDeep(CANONICAL_DEPTH))
-      return writeObject(out, value, depth + 1)
-    default:
-      return refuse(typeof value === 'undefined' ? 'is undefined' : `is a ${typeof value}`)
-  }
+  // V8 optimizes these comparisons, but not a `switch` on `typeof`.
+  if (typeof value === 'string') return writeText(out, value)
+  if (typeof value === 'number') return Number.isSafeInteger(value) ? writeInteger(out, value) : out.float(value)
+  if (typeof value === 'boolean') return out.byte(value ? 0xf5 : 0xf4)
+  if (typeof value === 'bigint') return writeBigInt(out, value)
+  if (typeof value !== 'object') return refuse(value === undefined ? 'is undefined' : `is a ${typeof value}`)
+  if (value === null) return out.byte(0xf6)
+  if (depth >= CANONICAL_DEPTH) return refuse(new TooDeep(CANONICAL_DEPTH))
+  writeObject(out, value, depth + 1)
 }
 
 function writeObject(out: ByteWriter, value: object, depth: number): void {
