@@ -98,7 +98,8 @@ it('@mosaik/core', async () => {
     warnUnknownOptions
     warnWhenLate
     webFaces
-    withBuffers"
+    withBuffers
+    withoutCopies"
   `)
 })
 

@@ -1,4 +1,4 @@
-import { cbor, datumCodec } from '@mosaik/core'
+import { cbor, datumCodec, withoutCopies } from '@mosaik/core'
 import type { Codec, Datum, StandardSchemaV1 } from '@mosaik/core'
 import { describe, expect, expectTypeOf, test } from 'vitest'
 import { z } from 'zod'
@@ -126,4 +126,15 @@ test('a value that is neither a schema nor a codec is rejected', () => {
   for (const datum of [1, 'string', {}, { encode: () => new Uint8Array() }, null]) {
     expect(caught(() => datumCodec(datum as never)).code).toBe('ERR_INVALID_OPTION')
   }
+})
+
+test('withoutCopies passes bytes through and keeps the uniform errors, and leaves the codec and schemas as they are', () => {
+  const bytes = Uint8Array.of(1, 2)
+  const identity: Codec<Uint8Array> = { encode: (value) => value, decode: (value) => value }
+  const codec = datumCodec(withoutCopies(identity))
+  expect(codec.encode(bytes)).toBe(bytes)
+  expect(codec.decode(bytes)).toBe(bytes)
+  expect(caught(() => codec.encode('text' as never))).toMatchObject({ code: 'ERR_INVALID_DATUM' })
+  expect(datumCodec(identity).decode(bytes)).not.toBe(bytes)
+  for (const other of [Order, cbor(), undefined]) expect(withoutCopies(other)).toBe(other)
 })

@@ -6,6 +6,8 @@ import type { Codec, Datum, StandardIssue, StandardSchemaV1 } from './codec.ts'
 import { createSlabAllocator } from './slab.ts'
 
 const SHOWN_ISSUES = 5
+/** The codecs that `withoutCopies` has returned. */
+const uncopied = new WeakSet<object>()
 
 /**
  * Returns the codec for a {@link Datum}:
@@ -104,16 +106,31 @@ function rethrow(cause: unknown): never {
   throw cause
 }
 
+/**
+ * Returns a codec for which `datumCodec` copies neither the encoded bytes nor the input of `decode`. This is safe only
+ * if nothing keeps or changes those bytes. Schemas are returned unchanged.
+ *
+ * Internal: shared by Mosaik's packages; programs should not need it.
+ *
+ * @category Internal
+ */
+export function withoutCopies<T extends Datum<unknown> | undefined>(datum: T): T {
+  if (!isObject(datum) || (datum as unknown) === cbor() || '~standard' in datum || !isCodec(datum)) return datum
+  const codec: Codec<unknown> = { encode: (value) => datum.encode(value), decode: (bytes) => datum.decode(bytes) }
+  uncopied.add(codec)
+  return codec as T
+}
+
 function guardedCodec<T>(codec: Codec<T>): Codec<T> {
-  const slabs = createSlabAllocator()
+  const slabs = uncopied.has(codec) ? undefined : createSlabAllocator()
   return {
     encode: (value) => {
       const bytes = guard(value, () => codec.encode(value))
-      if (isBytes(bytes)) return slabs.copy(bytes) // the codec may return the caller's bytes, or reuse its buffer
+      if (isBytes(bytes)) return slabs?.copy(bytes) ?? bytes // the codec may return the caller's bytes, or reuse its buffer
       throw new MosaikError('ERR_INVALID_DATUM', 'the codec did not answer a Uint8Array', { datum: value })
     },
     // The codec may return a view of its input, which would keep a network chunk alive, or let the application change a log entry.
-    decode: (bytes) => guard(bytes, () => codec.decode(slabs.copy(bytes))),
+    decode: (bytes) => guard(bytes, () => codec.decode(slabs?.copy(bytes) ?? bytes)),
   }
 }
 

@@ -1,4 +1,4 @@
-import { cbor, datumCodec, MosaikError } from '@mosaik/core'
+import { cbor, datumCodec, MosaikError, withoutCopies } from '@mosaik/core'
 import type { Codec } from '@mosaik/core'
 import type { Coverage, MergingStateMachine, StateMerging } from '../merging.ts'
 import type { ApplyContext, KeyedStateMachine, SnapshotItem, SnapshotReceiver, SnapshotSource, StateMachine } from '../types.ts'
@@ -54,6 +54,8 @@ export class MachineHost {
   readonly merging: StateMerging<unknown, unknown> | undefined
   readonly #machine: AnyMachine
   readonly #commands: Codec<unknown>
+  /** Encodes a single command. The call copies the result at once, before the codec can run again. */
+  readonly #singleCommand: Codec<unknown>
   readonly #queries: Codec<unknown>
   readonly #replies: Codec<unknown>
   readonly #snapshots: Codec<unknown>
@@ -63,7 +65,8 @@ export class MachineHost {
     this.#machine = machine
     this.merging = mergingOf(machine)
     this.#commands = datumCodec(command, GIVEN)
-    this.#queries = datumCodec(query, GIVEN)
+    this.#singleCommand = datumCodec(withoutCopies(command), GIVEN)
+    this.#queries = datumCodec(withoutCopies(query), GIVEN) // queries are encoded only to check them
     this.#replies = datumCodec(reply, KEPT)
     this.#snapshots = datumCodec(snapshot, KEPT)
   }
@@ -81,9 +84,10 @@ export class MachineHost {
     if (length > MAX_COMMANDS) throw tooLarge(`${length} commands in a batch; ${MAX_COMMANDS} are allowed`, commands)
     const header = length === 1 ? 0 : COMMAND_HEADER_BYTES // in a batch, each command has a header
     const payloads = new Array<Uint8Array>(length)
+    const codec = length === 1 ? this.#singleCommand : this.#commands
     let bytes = 0
     for (let i = 0; i < length; i++) {
-      const payload = this.#commands.encode(commands[i])
+      const payload = codec.encode(commands[i])
       bytes += header + payload.byteLength
       if (bytes > MAX_COMMAND_BYTES) {
         const what = length === 1 ? 'the command has' : `the commands, with ${header} bytes for each, together have`
