@@ -54,6 +54,11 @@ export function priorityText(value: unknown): string {
   throw invalidDatum('a priority must be a number, a bigint or text', value, REFUSALS.priority)
 }
 
+/** Throws what `priorityText` throws, without building the string for a number. */
+export function checkPriority(value: unknown): void {
+  if (typeof value !== 'number' || Number.isNaN(value)) priorityText(value)
+}
+
 /** Returns a string that sorts after all entries with this priority, and before those with a higher one. */
 export function afterPriority(value: unknown): string {
   return `${priorityText(value)}\xff`

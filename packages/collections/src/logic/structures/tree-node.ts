@@ -101,7 +101,7 @@ export class TreeNode<V> {
 
   insert(at: number, key: string, value: V, stamp: PackedStamp | undefined): void {
     this.#insertKey(at, key)
-    if (value !== undefined) this.values.splice(at, 0, value)
+    if (value !== undefined) insertAt(this.values, at, value)
     if (stamp === undefined) return
     const { stamps } = this
     for (let i = stamps.push(stamp) - 1; i > at; i--) stamps[i] = stamps[i - 1] as PackedStamp // faster than `splice`
@@ -175,7 +175,7 @@ export class TreeNode<V> {
   }
 
   #insertKey(at: number, key: string): void {
-    this.keys.splice(at, 0, key)
+    insertAt(this.keys, at, key)
     const { heads } = this
     for (let i = heads.push(0) - 1; i > at; i--) heads[i] = heads[i - 1] as number // faster than `splice`
     heads[at] = headOf(key, this.skip)
@@ -225,4 +225,10 @@ function commonLength(a: string, b: string, from: number = 0, most: number = Num
   let length = from
   while (length < end && a.charCodeAt(length) === b.charCodeAt(length)) length++
   return length
+}
+
+/** Faster than `splice`, which also allocates an array for its result. */
+function insertAt<T>(list: T[], at: number, item: T): void {
+  for (let i = list.push(item) - 1; i > at; i--) list[i] = list[i - 1] as T
+  list[at] = item
 }

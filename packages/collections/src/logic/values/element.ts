@@ -2,7 +2,7 @@ import { canonical, canonicalPooled, decodeCanonical, isBytes, MosaikError } fro
 import type { CanonicalValue, Codec, Datum } from '@mosaik/core'
 import { copyOf } from './copy.ts'
 import { invalidDatum, failureMessage } from '../invalid.ts'
-import { priorityText } from '../keys/order.ts'
+import { checkPriority } from '../keys/order.ts'
 import { REFUSALS } from '../refusals.ts'
 import { Schema } from './schema.ts'
 
@@ -195,12 +195,12 @@ export function priorityElementOf<P>(datum: Datum<P> | undefined): Element<P> {
     ...element,
     accept: (value) => {
       const data = element.accept(value)
-      priorityText(element.valueOf(data))
+      checkPriority(element.valueOf(data))
       return data
     },
     receive: (data) => {
       const value = element.receive(data)
-      priorityText(value)
+      checkPriority(value)
       return value
     },
   }
