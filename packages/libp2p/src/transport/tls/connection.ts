@@ -1,6 +1,7 @@
 import { AbstractMultiaddrConnection } from '@libp2p/utils'
 import type { Logger, MessageStreamDirection, PeerId, StreamMuxerFactory } from '@libp2p/interface'
 import { systemClock } from '@mosaik/core/system'
+import type { Readable } from 'node:stream'
 import type { TLSSocket } from 'node:tls'
 import { MuxFrameType, MUX_HEADER_BYTES } from '../mux/frames.ts'
 import { Mux } from '../mux/mux.ts'
@@ -70,7 +71,7 @@ export class TlsConnection extends AbstractMultiaddrConnection {
     })
     socket.setNoDelay(true)
     enableTcpKeepAlive(socket)
-    socket.on('data', (chunk: Buffer) => {
+    readChunks(socket, (chunk) => {
       // A lone mark is the peer's own ping. It does not count as a sign of life, because it also arrives when the path
       // is blocked in the other direction.
       if (chunk.length !== MUX_HEADER_BYTES || chunk[0] !== MuxFrameType.Mark) keepAlive.received()
@@ -125,4 +126,19 @@ export class TlsConnection extends AbstractMultiaddrConnection {
     this.#mux.end(error)
     this.onTransportClosed()
   }
+}
+
+/**
+ * Like `socket.on('data', onChunk)`, but bypasses the Readable while it is flowing and empty. The Readable schedules a
+ * tick for each TLS record, which takes about a tenth of a busy reader's time. Node's `onread` option would avoid that,
+ * but accepted TLS sockets do not have it.
+ */
+export function readChunks(socket: Readable, onChunk: (chunk: Buffer) => void): void {
+  const push = socket.push.bind(socket)
+  socket.push = (chunk: Buffer | null, encoding) => {
+    if (chunk === null || socket.readableLength > 0 || socket.readableFlowing !== true || socket.destroyed) return push(chunk, encoding)
+    onChunk(chunk)
+    return true
+  }
+  socket.on('data', onChunk)
 }
