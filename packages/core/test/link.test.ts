@@ -30,6 +30,16 @@ describe('messages', () => {
     expect(link.queuedBytes).toBe(0)
   })
 
+  it('are flushed by the task that writes them', () => {
+    const calls: string[] = []
+    const turns: (() => void)[] = []
+    const stream = { attach: () => {}, send: () => calls.push('send') > 0, flush: () => void calls.push('flush') }
+    const clock = { ...testClock(), after: () => () => {}, turn: (task: () => void) => void turns.push(task) }
+    createLink(stream as never, { clock }).send(Uint8Array.of(1))
+    for (const task of turns) task()
+    expect(calls).toEqual(['send', 'flush'])
+  })
+
   it('arrive identical and in order whatever the sizes, the chunks, the delay and the window of the stream', async () => {
     const size = fc.oneof({ weight: 6, arbitrary: fc.nat(400) }, { weight: 2, arbitrary: fc.nat(60_000) }, fc.nat(300_000))
     await fc.assert(

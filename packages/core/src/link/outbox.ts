@@ -133,6 +133,7 @@ export class LinkOutbox {
   readonly #onTurn = (): void => {
     this.#scheduled = false
     this.#flush()
+    this.#stream.flush?.()
   }
 
   #flush(): void {

@@ -46,6 +46,8 @@ export interface ByteStream {
    * ended, closed or aborted.
    */
   send(chunk: Uint8Array, done?: () => void): boolean
+  /** Writes queued bytes to the network now, if the transport can. Otherwise they leave after the running task. */
+  flush?(): void
   /** Closes the sending side. Data that was already sent is delivered first. */
   end(): void
   /** Suspends `onData` until `resume`. Once the buffers are full, the peer's writer is blocked too. */

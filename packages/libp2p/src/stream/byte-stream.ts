@@ -88,6 +88,10 @@ class DuplexByteStream implements OpenStream {
     return this.#init.duplex.send(done === undefined ? new Uint8Array(chunk) : chunk, done)
   }
 
+  flush(): void {
+    this.#init.duplex.flush?.()
+  }
+
   end(): void {
     this.#sending = false
     this.#init.duplex.end()

@@ -19,6 +19,8 @@ export interface Duplex {
    * close. `done` may be called when the chunk's memory can be reused.
    */
   send(chunk: Uint8Array, done?: () => void): boolean
+  /** Writes queued bytes now, instead of after the running task. */
+  flush?(): void
   end(): void
   pause(): void
   resume(): void

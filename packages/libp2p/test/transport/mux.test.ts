@@ -293,3 +293,13 @@ describe('frames that break the rules end the connection', () => {
     }
   })
 })
+
+it('writes at once when a stream is flushed, and otherwise after the running task', async () => {
+  const written: number[] = []
+  const pipe = await muxSide(true, (bytes, done) => (written.push(bytes.length), queueMicrotask(done))).mux.open()
+  pipe.send(Uint8Array.of(1))
+  pipe.send(Uint8Array.of(2))
+  expect(written).toEqual([])
+  pipe.flush?.()
+  expect(written).toEqual([18])
+})

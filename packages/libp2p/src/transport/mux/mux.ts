@@ -116,6 +116,10 @@ export class Mux implements PipeSource, PipeHost, MuxFrameHandler {
     this.#sender.ready(source)
   }
 
+  flush(): void {
+    this.#sender.flush()
+  }
+
   lend(bytes: number): number {
     const given = Math.min(bytes, MAX_LENT_BYTES - this.#lent)
     this.#lent += given

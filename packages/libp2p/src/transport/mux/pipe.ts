@@ -23,6 +23,8 @@ const NOTHING = new Uint8Array(0)
 export interface PipeHost {
   control(type: MuxFrameType, stream: number, payload: Uint8Array): void
   ready(source: SendSource): void
+  /** Writes the frames of all ready streams now. */
+  flush(): void
   /** Returns the time of a monotonic clock, ms. */
   now(): number
   /**
@@ -125,6 +127,10 @@ export class MuxPipe implements Pipe, SendSource {
     if (this.#queued < HIGH_WATER_BYTES) return true
     this.#starved = true
     return false
+  }
+
+  flush(): void {
+    this.#host.flush()
   }
 
   end(): void {

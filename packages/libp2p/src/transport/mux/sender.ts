@@ -155,6 +155,11 @@ export class MuxSender {
     this.#schedule()
   }
 
+  /** Writes the next batch now, unless a write is in progress. */
+  flush(): void {
+    this.#flush()
+  }
+
   stop(): void {
     this.#stopped = true
     this.#interactive.clear()
@@ -165,7 +170,9 @@ export class MuxSender {
   #schedule(): void {
     if (this.#scheduled || this.#writing || this.#stopped) return
     this.#scheduled = true
-    queueMicrotask(this.#flush)
+    queueMicrotask(() => {
+      if (this.#scheduled) this.#flush()
+    })
   }
 
   readonly #flush = (): void => {
