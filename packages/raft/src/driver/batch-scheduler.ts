@@ -3,6 +3,12 @@ import type { Clock } from '@mosaik/core'
 type Task = () => void
 
 /**
+ * When this many groups have events in one iteration, new calls wait for one more iteration. The events mostly complete
+ * other calls, whose callers then add theirs, so that each group needs one round of Raft for both instead of two.
+ */
+const BUSY_GROUPS = 16
+
+/**
  * Batches the work of all groups of a node into one event-loop iteration: first the groups handle their events, then
  * the links send the resulting frames. A hundred groups thus cost one iteration and one write per peer, and a response
  * does not wait for a further iteration.
@@ -16,8 +22,11 @@ export class BatchScheduler {
   readonly #first: Task[] = []
   readonly #work: Task[] = []
   readonly #sends: Task[] = []
+  readonly #last: Task[] = []
   /** Whether an iteration is scheduled or running. */
   #isArmed = false
+  /** Whether the last iteration left the `beforeGroups` tasks waiting. */
+  #hasDelayedFirst = false
 
   constructor(clock: Clock) {
     this.#clock = clock
@@ -25,11 +34,14 @@ export class BatchScheduler {
     this.links = this.#clockWith((task) => this.#add(this.#sends, task))
   }
 
-  /** Runs a task at the start of the next iteration. The groups handle the task's events in that same iteration. */
+  /**
+   * Runs a task at the start of the next iteration, or of the one after it on a busy node. The groups handle the task's
+   * events in that same iteration.
+   */
   readonly beforeGroups = (task: Task): void => this.#add(this.#first, task)
 
-  /** Runs the sending phase now, without waiting for the end of the iteration. */
-  readonly sendNow = (): void => runAll(this.#sends)
+  /** Runs a task in this iteration, after all groups have handled their events and the links have sent the frames. */
+  readonly afterSends = (task: Task): void => this.#add(this.#last, task)
 
   #clockWith(turn: (task: Task) => void): Clock {
     const clock = this.#clock
@@ -49,8 +61,11 @@ export class BatchScheduler {
 
   readonly #run = (): void => {
     try {
-      runAll(this.#first)
+      this.#hasDelayedFirst = !this.#hasDelayedFirst && this.#first.length > 0 && this.#work.length >= BUSY_GROUPS
+      if (!this.#hasDelayedFirst) runAll(this.#first)
       runAll(this.#work)
+      if (this.#last.length > 0) runAll(this.#sends)
+      runAll(this.#last)
     } finally {
       this.#send()
     }
@@ -61,7 +76,7 @@ export class BatchScheduler {
       runAll(this.#sends)
     } finally {
       this.#isArmed = false
-      if (this.#first.length + this.#work.length + this.#sends.length > 0) this.#arm()
+      if (this.#first.length + this.#work.length + this.#sends.length + this.#last.length > 0) this.#arm()
     }
   }
 }

@@ -32,8 +32,8 @@ export interface MemberEnvironment {
    * Schedules a task after the program's calls in this event-loop iteration, and before the groups handle their events.
    */
   readonly afterCalls: (task: () => void) => void
-  /** Sends the queued frames now, without waiting for the end of the event-loop iteration. */
-  readonly sendNow: () => void
+  /** Runs a task later in this event-loop iteration, after the links have sent the pending frames. */
+  readonly afterSends: (task: () => void) => void
   readonly prng: Prng
   /** Logger that prefixes every line with `title`. */
   readonly logger: Logger

@@ -32,12 +32,6 @@ const STALLED = 'the store has not completed a write for %d ms; check the disk. 
 const POSTPONED =
   'the lineages %s and %s stay apart, since voters of an earlier version cannot merge them without losing writes; upgrade all members'
 
-/**
- * A member sends its acknowledgements before it applies this many entries or more, so that the leader does not wait for
- * the member's state machine.
- */
-const LONG_APPLY = 32
-
 /** Executes the effects that a member's Raft core returns, by dispatching them to the driver's components. */
 export class EffectExecutor {
   readonly queue: ApplyQueue
@@ -61,7 +55,6 @@ export class EffectExecutor {
         return incarnation.writer.persist(effect)
       }
       case 'apply':
-        if (lengthOf(effect.entries) >= LONG_APPLY) env.sendNow()
         return this.queue.push(() => this.#apply(effect.entries))
       case 'committed':
         env.metrics.commits.reached(effect.index)
@@ -205,8 +198,4 @@ export class EffectExecutor {
       onError: (error) => this.#context.fail(error),
     })
   }
-}
-
-function lengthOf(entries: readonly Span[]): number {
-  return entries.length === 0 ? 0 : lastIndexOf(entries.at(-1) as Span) - (entries[0] as Span).index + 1
 }

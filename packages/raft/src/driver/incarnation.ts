@@ -1,7 +1,6 @@
-import { canonical, type CloseReason, CloseReasons, decodeCanonical, type LocalProcesses, MosaikError, type PeerId } from '@mosaik/core'
+import { canonical, type CloseReason, CloseReasons, decodeCanonical, MosaikError, type PeerId } from '@mosaik/core'
 import type { PeerEntry } from '@mosaik/discovery'
 import type { GroupTransport } from '../bond/types.ts'
-import { isVoter, sameMember } from '../logic/configuration.ts'
 import { type Core, createCore } from '../logic/core.ts'
 import type { RestoredState, SendEffect } from '../logic/effects.ts'
 import { lastIndexOf } from '../logic/entry.ts'
@@ -10,8 +9,6 @@ import type { AppendRequest, ForwardRequest, Message } from '../logic/messages.t
 import type { Preference } from '../logic/options.ts'
 import { LostProposals } from '../logic/proposals.ts'
 import { canQuiesce } from '../logic/quiescence.ts'
-import type { State } from '../logic/state.ts'
-import type { MemberId } from '../logic/types.ts'
 import { encodeMessage, isBulk, readMessage } from '../wire/message-codec.ts'
 import { incarnationShape, struct } from '../wire/shape.ts'
 import { isSnapshotFrame } from '../wire/snapshot-frames.ts'
@@ -21,6 +18,7 @@ import type { DriverContext, Incarnation } from './context.ts'
 import type { EffectExecutor } from './effect-executor.ts'
 import type { Contributor } from './lineage/contributor.ts'
 import { LogWriter } from './log-writer.ts'
+import { ProcessWatch } from './process-watch.ts'
 import { Runner } from './runner.ts'
 import type { SnapshotManager } from './snapshot/manager.ts'
 
@@ -113,6 +111,7 @@ class RunningIncarnation implements Incarnation {
       core: this.core,
       clock,
       send: (effect) => this.#send(effect),
+      afterSends: context.env.afterSends,
       perform: (effect) => executor.execute(effect, this),
       onActivity: () => context.wake(),
       onError: (error) => context.fail(fault(error)),
@@ -358,52 +357,4 @@ function isSameAppend(a: Message & AppendRequest, b: Message & AppendRequest): b
 function fault(cause: unknown): MosaikError {
   const message = cause instanceof Error ? cause.message : String(cause)
   return cause instanceof MosaikError ? cause : new MosaikError('ERR_GROUP_FAILED', `the group failed on this node: ${message}`, { cause })
-}
-
-/** A bonded member's process is checked once the member has been silent for this many heartbeat intervals. */
-const LATE = 1.5
-
-interface Watched {
-  readonly member: MemberId
-  hasEnded: (() => boolean) | undefined
-}
-
-/** Detects voters on this machine whose process has exited. Tracks every bonded member and every voter. */
-class ProcessWatch {
-  readonly #processes: LocalProcesses | undefined
-  readonly #watched = new Map<PeerId, Watched>()
-
-  constructor(processes: LocalProcesses | undefined) {
-    this.#processes = processes
-  }
-
-  onBondUp(member: MemberId): void {
-    if (this.#processes !== undefined) this.#watched.set(member.peerId, { member, hasEnded: undefined })
-  }
-
-  /** Called when a bonded member has announced the id of its process. */
-  onAnnounced(peerId: PeerId, process: Uint8Array): void {
-    const watched = this.#watched.get(peerId)
-    if (watched !== undefined) watched.hasEnded ??= this.#processes?.watch(process)
-  }
-
-  /**
-   * Returns the voters whose process has exited, each only once. `heard` maps each bonded peer to the ms since its last
-   * contact.
-   */
-  takeEnded({ peers, log, options }: Readonly<State>, heard: ReadonlyMap<PeerId, number>): MemberId[] {
-    const ended: MemberId[] = []
-    for (const [peerId, { member, hasEnded }] of this.#watched) {
-      const silence = heard.get(peerId)
-      if (!isVoter(log.configuration, member)) {
-        if (silence === undefined && !peers.has(peerId)) this.#watched.delete(peerId)
-        continue
-      }
-      const isOnTime = sameMember(peers.get(peerId)?.id, member) && (silence ?? 0) < LATE * options.timing.heartbeatInterval
-      if (isOnTime || hasEnded?.() !== true) continue
-      this.#watched.delete(peerId)
-      ended.push(member)
-    }
-    return ended
-  }
 }

@@ -17,6 +17,10 @@ const MAX_STEP_BYTES = 1024 * 1024
 const APPEND_MS = 4
 /** A queue with more events than this is never postponed, so that it cannot keep growing. */
 const MAX_POSTPONED = 256
+/** A leader announces its commit index before it applies this many entries, so that its followers apply them meanwhile. */
+const LONG_APPLY = 32
+/** Event-loop iterations for which a commit notification waits. A busy node proposes a caller's next call in the second. */
+const NOTIFY_ITERATIONS = 3
 
 /** The part of a core that a runner needs. */
 export interface SteppedCore {
@@ -27,6 +31,8 @@ export interface RunnerInit {
   readonly core: SteppedCore
   readonly clock: Clock
   readonly send: (effect: SendEffect) => void
+  /** Runs a task later in this event-loop iteration, after the links have sent the pending frames. */
+  readonly afterSends: (task: () => void) => void
   /** Executes any effect other than a send. */
   readonly perform: (effect: Exclude<Effect, SendEffect>) => void
   /** Called on the first activity since `takeActivity`. Activity is any event other than a tick without effects. */
@@ -136,31 +142,34 @@ export class Runner {
 
   /** Leaves `rest` to the next iteration of the event loop, ahead of the events that have been submitted since. */
   #postpone(rest: readonly Event[]): void {
-    this.#events = [...rest.filter((event) => !this.#withdrawn.has(event)), ...this.#events]
+    this.#putBack(rest)
     this.#schedule()
   }
 
-  #run(): void {
+  #putBack(rest: readonly Event[]): void {
+    if (rest.length > 0) this.#events = [...rest.filter((event) => !this.#withdrawn.has(event)), ...this.#events]
+  }
+
+  /** `deferred` has the effects that the first run of this event-loop iteration left. A second run defers none. */
+  #run(deferred?: readonly Effect[]): void {
     let firstAppendAt: number | undefined
     this.#running = true
     try {
+      if (deferred !== undefined) for (const effect of deferred) this.#dispatch(effect)
       while (this.#events.length > 0 && !this.#stopped) {
         const events = this.#events
         this.#events = []
         this.#stepping = events
         if (this.#withdrawn.size > 0) this.#withdrawn.clear()
-        for (const event of events) {
+        for (let i = 0; i < events.length; i++) {
+          const event = events[i] as Event
           if (this.#withdrawn.has(event)) continue
           if (event.type === 'message' && event.message.type === 'append' && events.length <= MAX_POSTPONED && !this.#isClosing) {
             const now = this.#init.clock.monotonic()
-            if (now - (firstAppendAt ??= now) >= APPEND_MS) return this.#postpone(events.slice(events.indexOf(event)))
+            if (now - (firstAppendAt ??= now) >= APPEND_MS) return this.#postpone(events.slice(i))
           }
-          if (event.type === 'stored') this.#release()
-          const effects = this.#init.core.step(event)
-          if (!this.#hasActivity && (event.type !== 'tick' || effects.length > 0)) {
-            this.#hasActivity = true
-            this.#init.onActivity?.()
-          }
+          const effects = this.#step(event)
+          if (deferred === undefined && effects.some(isApply)) return this.#deferApply(effects, events.slice(i + 1))
           for (const effect of effects) this.#dispatch(effect)
         }
       }
@@ -170,6 +179,35 @@ export class Runner {
       this.#running = false
       this.#stepping = []
     }
+  }
+
+  #step(event: Event): readonly Effect[] {
+    if (event.type === 'stored') this.#release()
+    const effects = this.#init.core.step(event)
+    if (!this.#hasActivity && (event.type !== 'tick' || effects.length > 0)) {
+      this.#hasActivity = true
+      this.#init.onActivity?.()
+    }
+    return effects
+  }
+
+  /**
+   * Sends a step's messages now, and defers its first apply and all later effects and events until the links have
+   * written them. The peers then work at the same time as this member's state machine, instead of waiting for it.
+   */
+  #deferApply(effects: readonly Effect[], rest: readonly Event[]): void {
+    const deferred: Effect[] = []
+    for (const effect of effects) {
+      if (effect.type === 'send' || (deferred.length === 0 && !isApply(effect))) this.#dispatch(effect)
+      else deferred.push(effect)
+    }
+    if (deferred.some(isLongApply)) this.#notifier.flush()
+    this.#putBack(rest)
+    this.#scheduled = true
+    this.#init.afterSends(() => {
+      this.#scheduled = false
+      this.#run(deferred)
+    })
   }
 
   #dispatch(effect: Effect): void {
@@ -200,8 +238,16 @@ export class Runner {
   }
 }
 
+function isApply(effect: Effect): boolean {
+  return effect.type === 'apply'
+}
+
+function isLongApply(effect: Effect): boolean {
+  return effect.type === 'apply' && effect.entries.reduce((sum, { data }) => sum + entryCountOf(data), 0) >= LONG_APPLY
+}
+
 /**
- * Delays heartbeats that only announce a new commit index by two event-loop iterations. A caller that waited for the
+ * Delays heartbeats that only announce a new commit index by a few event-loop iterations. A caller that waited for the
  * commit usually makes its next call within that time, and the resulting append carries the commit index anyway. This
  * halves the number of messages for sequential calls.
  */
@@ -225,7 +271,7 @@ export class CommitNotifier {
     if (message.type !== 'heartbeat') return false
     this.#held.delete(to)
     if (message.answer || !message.leading) return false
-    if (this.#held.size === 0) this.#clock.turn(() => this.#clock.turn(() => this.#flush()))
+    if (this.#held.size === 0) this.#flushAfter(NOTIFY_ITERATIONS)
     this.#held.set(to, effect)
     return true
   }
@@ -234,7 +280,12 @@ export class CommitNotifier {
     this.#held.clear()
   }
 
-  #flush(): void {
+  #flushAfter(iterations: number): void {
+    this.#clock.turn(() => (iterations > 1 ? this.#flushAfter(iterations - 1) : this.flush()))
+  }
+
+  /** Sends the delayed heartbeats now. */
+  flush(): void {
     const held = this.#held
     this.#held = new Map()
     for (const effect of held.values()) this.#send(effect)

@@ -6,13 +6,15 @@ const QUIESCENT_BEATS = 32
  * A peer is late if its last contact was this many beats ago. All callbacks run on every beat while any peer is late.
  */
 const LATE_BEATS = 5
+/** A beat with this many awake callbacks is crowded: together they take a noticeable share of the node's time. */
+const CROWDED = 32
 
 /**
  * A periodic callback. `now` is the monotonic time, and `heard` maps each bonded peer to the ms since its last contact;
  * all callbacks share that map. A callback that returns true becomes quiescent: it runs only on every 32nd beat, until
- * it is woken or a peer is late.
+ * it is woken or a peer is late. `isCrowded` says that many callbacks are awake, so that each should do less.
  */
-export type TickCallback = (now: number, heard: ReadonlyMap<PeerId, number>) => boolean | void
+export type TickCallback = (now: number, heard: ReadonlyMap<PeerId, number>, isCrowded: boolean) => boolean | void
 
 export interface TickerInit {
   readonly clock: Clock
@@ -98,19 +100,20 @@ export class Ticker {
     const now = this.#init.clock.monotonic()
     const heard = this.#init.heard()
     const isAnyLate = heard.values().some((ago) => ago >= LATE_BEATS * ms)
+    const isCrowded = awake.size >= CROWDED
     for (const entry of awake) {
       // Choose any beat but the current one, whose quiescent entries are still to run below.
       const next = (beat + 1 + (this.#spread++ % (QUIESCENT_BEATS - 1))) % QUIESCENT_BEATS
-      if (this.#call(entry, now, heard) && entry.set === awake) move(entry, quiescent[next])
+      if (this.#call(entry, now, heard, isCrowded) && entry.set === awake) move(entry, quiescent[next])
     }
     for (const entries of isAnyLate ? quiescent : [quiescent[beat] as Set<Entry>]) {
       for (const entry of entries) if (!this.#call(entry, now, heard) && entry.set === entries) move(entry, awake)
     }
   }
 
-  #call({ tick }: Entry, now: number, heard: ReadonlyMap<PeerId, number>): boolean {
+  #call({ tick }: Entry, now: number, heard: ReadonlyMap<PeerId, number>, isCrowded = false): boolean {
     try {
-      return tick(now, heard) === true
+      return tick(now, heard, isCrowded) === true
     } catch (error) {
       this.#init.onError(error)
       return false

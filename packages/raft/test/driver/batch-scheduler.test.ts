@@ -5,10 +5,10 @@ import { BatchScheduler } from '../../src/driver/batch-scheduler.ts'
 function rig() {
   const turns: (() => void)[] = []
   const told: string[] = []
-  const { groups, links, beforeGroups, sendNow } = new BatchScheduler({ turn: (task: () => void) => void turns.push(task) } as Clock)
+  const { groups, links, beforeGroups, afterSends } = new BatchScheduler({ turn: (task: () => void) => void turns.push(task) } as Clock)
   return {
     told,
-    sendNow,
+    afterSends,
     first: (name: string, then?: () => void) => beforeGroups(() => (told.push(name), then?.())),
     work: (name: string, then?: () => void) => groups.turn(() => (told.push(name), then?.())),
     send: (name: string, then?: () => void) => links.turn(() => (told.push(name), then?.())),
@@ -40,10 +40,11 @@ it('handles the calls of an iteration in that iteration', () => {
   expect(turn()).toBe(0)
 })
 
-it('lets a group send before it begins long work', () => {
-  const { told, sendNow, work, send, turn } = rig()
-  work('a', () => (send('answer'), sendNow(), told.push('applied')))
-  expect([turn(), ...told]).toEqual([1, 'a', 'answer', 'applied'])
+it('sends the messages of all groups before it runs their deferred work, and the messages of that work in the same turn', () => {
+  const { told, afterSends, work, send, turn } = rig()
+  work('a', () => (send('answer of a'), afterSends(() => told.push('a applies'))))
+  work('b', () => (send('answer of b'), afterSends(() => (told.push('b applies'), send('news of b')))))
+  expect([turn(), ...told]).toEqual([1, 'a', 'b', 'answer of a', 'answer of b', 'a applies', 'b applies', 'news of b'])
   expect(turn()).toBe(0)
 })
 
@@ -70,4 +71,21 @@ it('runs the remaining tasks in the next iteration when one throws', () => {
   expect(told).toEqual(['a', 'c'])
   expect(turn()).toBe(1)
   expect(told).toEqual(['a', 'c', 'b', 'd'])
+})
+
+it('lets new calls wait for one iteration, and never for two, while 16 groups have events', () => {
+  const { told, first, work, turn } = rig()
+  const iteration = (groups: number): string[] => {
+    for (let i = 0; i < groups; i++) work('events')
+    turn()
+    return told.splice(0).filter((name) => name !== 'events')
+  }
+  first('a')
+  expect(iteration(15)).toEqual(['a'])
+  first('b')
+  expect(iteration(16)).toEqual([])
+  first('c')
+  expect(iteration(16)).toEqual(['b', 'c'])
+  first('d')
+  expect([iteration(16), iteration(0)]).toEqual([[], ['d']])
 })

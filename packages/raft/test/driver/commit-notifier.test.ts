@@ -22,26 +22,24 @@ function rig() {
   return {
     held: new CommitNotifier(clock, (effect) => sent.push(effect)),
     sent,
-    turn: () => {
-      for (const task of turns.splice(0)) task()
+    turn: (count = 1) => {
+      for (let i = 0; i < count; i++) for (const task of turns.splice(0)) task()
     },
   }
 }
 
 describe('a commit notification', () => {
-  it('is sent two event-loop iterations later, with the newest index for each follower', () => {
+  it('is sent three event-loop iterations later, with the newest index for each follower', () => {
     const { held, sent, turn } = rig()
     expect([news(a, 1), news(b, 1), news(a, 2)].map((one) => held.takes(one))).toEqual([true, true, true])
-    turn()
+    turn(2)
     expect(sent).toEqual([])
     turn()
     expect(sent).toEqual([news(b, 1), news(a, 2)])
-    turn()
-    turn()
+    turn(3)
     expect(sent).toHaveLength(2)
     expect(held.takes(news(a, 3))).toBe(true)
-    turn()
-    turn()
+    turn(3)
     expect(sent.at(-1)).toEqual(news(a, 3))
   })
 
@@ -54,8 +52,7 @@ describe('a commit notification', () => {
       held.takes(news(a, 1))
       held.takes(news(b, 1))
       expect(held.takes(other)).toBe(false)
-      turn()
-      turn()
+      turn(3)
       expect(sent).toEqual([news(b, 1)])
     }
   })
@@ -64,8 +61,7 @@ describe('a commit notification', () => {
     const { held, sent, turn } = rig()
     held.takes(news(a, 1))
     held.clear()
-    turn()
-    turn()
+    turn(3)
     expect(sent).toEqual([])
   })
 })

@@ -9,6 +9,7 @@ import type { Proposal } from '../../src/logic/messages.ts'
 
 const TOGETHER = 4_096
 const MIB = 1024 * 1024
+const NO_LINKS = { send: () => {}, afterSends: () => expect.unreachable() }
 const memory = new Uint8Array(2 * MIB)
 
 function proposal(id: number, bytes: number): Proposal {
@@ -24,7 +25,7 @@ function stepsOf(calls: readonly (readonly Proposal[])[]): (readonly Proposal[])
     return []
   }
   const clock = { turn: (task: () => void) => void turns.push(task) } as Clock
-  const runner = new Runner({ core: { step }, clock, send: () => {}, perform: () => {}, onError: (error) => expect(error).toBeUndefined() })
+  const runner = new Runner({ core: { step }, clock, ...NO_LINKS, perform: () => {}, onError: (error) => expect(error).toBeUndefined() })
   for (const proposals of calls) runner.propose(proposals)
   expect(steps).toEqual([])
   for (const task of turns) task()
@@ -72,7 +73,7 @@ test('after a leader change, queued proposals reach the new leader after all ear
     runner.withdraw()
     runner.propose([proposal(1, 1), proposal(2, 1), proposal(3, 1)])
   }
-  const runner = new Runner({ core: { step }, clock, send: () => {}, perform, onError: (error) => expect(error).toBeUndefined() })
+  const runner = new Runner({ core: { step }, clock, ...NO_LINKS, perform, onError: (error) => expect(error).toBeUndefined() })
   runner.propose([proposal(1, 1)]) // meant for the previous leader
   runner.stored(1) // stands in for a message from the new leader
   runner.propose([proposal(2, 1)])
@@ -91,7 +92,7 @@ function iterationsOf(appends: number, isClosing = false): number[][] {
     iterations.at(-1)?.push((event as Event & { id: number }).id)
     return []
   }
-  const runner = new Runner({ core: { step }, clock, send: () => {}, perform: () => {}, onError: (error) => expect(error).toBeUndefined() })
+  const runner = new Runner({ core: { step }, clock, ...NO_LINKS, perform: () => {}, onError: (error) => expect(error).toBeUndefined() })
   for (let id = 0; id < appends; id++) runner.submit({ type: 'message', message: { type: 'append' }, id } as unknown as Event)
   if (isClosing) runner.submit({ type: 'close', id: appends } as Event)
   for (const task of turns) {
@@ -111,4 +112,37 @@ test('a long queue of appends is handled at once', () => {
 
 test('slow appends do not postpone a goodbye', () => {
   expect(iterationsOf(5, true)).toEqual([[0, 1, 2, 3, 4, 5]])
+})
+
+/** What happens in one turn with two events, of which the first commits `count` entries and the second one more. */
+function turnThatApplies(count: number): string[] {
+  const [turns, deferred]: [(() => void)[], (() => void)[]] = [[], []]
+  const log: string[] = []
+  const clock = { turn: (task: () => void) => void turns.push(task) } as Clock
+  const send = (message: object) => ({ type: 'send', to: 'b', after: 0, message })
+  const apply = (length: number) => ({ type: 'apply', entries: Array.from({ length }, () => ({ data: { kind: 'no-op' } })) })
+  const commitNews = send({ type: 'heartbeat', leading: true, answer: false })
+  const steps = [[{ type: 'committed' }, apply(count), { type: 'take-snapshot' }, send({ type: 'read-answer' }), commitNews], [apply(1)]]
+  const runner = new Runner({
+    core: { step: () => (log.push('step'), steps.shift() as Effect[]) },
+    clock,
+    send: ({ message }) => void log.push(message.type),
+    afterSends: (task) => void deferred.push(task),
+    perform: ({ type }) => void log.push(type),
+    onError: (error) => expect(error).toBeUndefined(),
+  })
+  runner.submit({ type: 'all-met' })
+  runner.submit({ type: 'all-met' })
+  turns[0]?.()
+  log.push('links write')
+  for (const task of deferred) task()
+  return log
+}
+
+test('messages leave before the machine applies, and all other effects and events keep their order', () => {
+  expect(turnThatApplies(31)).toEqual(['step', 'committed', 'read-answer', 'links write', 'apply', 'take-snapshot', 'step', 'apply'])
+})
+
+test('a leader announces the commit index before a long apply', () => {
+  expect(turnThatApplies(32).slice(2, 6)).toEqual(['read-answer', 'heartbeat', 'links write', 'apply'])
 })

@@ -1,0 +1,67 @@
+import type { LocalProcesses, PeerId } from '@mosaik/core'
+import { isVoter, sameMember } from '../logic/configuration.ts'
+import type { State } from '../logic/state.ts'
+import type { MemberId } from '../logic/types.ts'
+
+/** A bonded member's process is checked once the member has been silent for this many heartbeat intervals. */
+const LATE = 1.5
+
+interface Watched {
+  readonly member: MemberId
+  process: { readonly id: string; readonly hasEnded: () => boolean } | undefined
+}
+
+/**
+ * Results of one tick's checks, by process id. All groups of a node get the same `heard` map on a tick, so they share
+ * one system call per process.
+ */
+const checks = new WeakMap<object, Map<string, boolean>>()
+
+/** Detects voters on this machine whose process has exited. Tracks every bonded member and every voter. */
+export class ProcessWatch {
+  readonly #processes: LocalProcesses | undefined
+  readonly #watched = new Map<PeerId, Watched>()
+
+  constructor(processes: LocalProcesses | undefined) {
+    this.#processes = processes
+  }
+
+  onBondUp(member: MemberId): void {
+    if (this.#processes !== undefined) this.#watched.set(member.peerId, { member, process: undefined })
+  }
+
+  /** Called when a bonded member has announced the id of its process. */
+  onAnnounced(peerId: PeerId, process: Uint8Array): void {
+    const watched = this.#watched.get(peerId)
+    if (watched === undefined || watched.process !== undefined) return
+    const hasEnded = this.#processes?.watch(process)
+    if (hasEnded !== undefined) watched.process = { id: process.join(), hasEnded }
+  }
+
+  /**
+   * Returns the voters whose process has exited, each only once. `heard` maps each bonded peer to the ms since its last
+   * contact.
+   */
+  takeEnded({ peers, log, options }: Readonly<State>, heard: ReadonlyMap<PeerId, number>): MemberId[] {
+    const ended: MemberId[] = []
+    for (const [peerId, { member, process }] of this.#watched) {
+      const silence = heard.get(peerId)
+      if (!isVoter(log.configuration, member)) {
+        if (silence === undefined && !peers.has(peerId)) this.#watched.delete(peerId)
+        continue
+      }
+      const isOnTime = sameMember(peers.get(peerId)?.id, member) && (silence ?? 0) < LATE * options.timing.heartbeatInterval
+      if (isOnTime || process === undefined || !checkOnce(process, heard)) continue
+      this.#watched.delete(peerId)
+      ended.push(member)
+    }
+    return ended
+  }
+}
+
+function checkOnce({ id, hasEnded }: NonNullable<Watched['process']>, tick: object): boolean {
+  const results = checks.get(tick) ?? new Map<string, boolean>()
+  const result = results.get(id) ?? hasEnded()
+  checks.set(tick, results.set(id, result))
+  return result
+}
