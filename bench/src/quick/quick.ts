@@ -9,13 +9,14 @@ import type { Settings, Table } from '../table.ts'
 import { callOptions, hundredGroups, inMemory, mapInserts, onDisk, ownSignals, queueInserts } from './calls.ts'
 import { failover, firstWrite, manyNodes, nodeStart } from './lifecycle.ts'
 import { lateReader, localReads } from './readers.ts'
-import { RELEASE } from './section.ts'
+import { RELEASE, repeated } from './section.ts'
 import type { Row, Section } from './section.ts'
 import { fanOut, oneToOne } from './streams.ts'
 
 const SECTIONS: readonly Section[] = [
-  ...[inMemory, callOptions, ownSignals, onDisk, hundredGroups, mapInserts, queueInserts, localReads, lateReader],
-  ...[oneToOne, fanOut, nodeStart, firstWrite, failover, manyNodes],
+  ...[inMemory, callOptions, ownSignals, onDisk],
+  ...[hundredGroups, mapInserts, queueInserts, oneToOne, fanOut].map(repeated),
+  ...[localReads, lateReader, nodeStart, firstWrite, failover, manyNodes],
 ]
 
 /** Measures the built package. `only` selects the rows whose name, or whose section's title, contains it. */

@@ -42,3 +42,8 @@ export function select<T>({ wanted }: Context, trials: Readonly<Record<string, T
 
 /** The number of runs for trials that are short or noisy: 5 instead of 3. */
 export const moreRuns = ({ runs }: Context): number => 2 * runs - 1
+
+/** Gives a section more runs. Its rates vary with the garbage collector and with snapshots, which a single run may miss. */
+export function repeated(section: Section): Section {
+  return { ...section, run: (context) => section.run({ ...context, runs: moreRuns(context) }) }
+}

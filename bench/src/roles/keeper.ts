@@ -27,7 +27,7 @@ const FILL_CONCURRENCY = 16
 export async function run({ bootstrap, stores: names }: KeeperOptions): Promise<void> {
   const network = await createNetwork('bench', { listen: LISTEN, discovery: { bootstrap } })
   const stores = new Map(await Promise.all(names.map(async (name) => [name, await openStore(network, name)] as const)))
-  const holdUps = new HoldUps()
+  let holdUps: HoldUps | undefined
   tell({ type: 'listening', addresses: network.local.addresses })
   let driven = [...stores.values()][0] as Store
   serveLoads({
@@ -37,7 +37,7 @@ export async function run({ bootstrap, stores: names }: KeeperOptions): Promise<
   })
   process.on('message', (order: Order) => {
     if (order.type === 'drive') driven = stores.get(order.store) as Store
-    else if (order.type === 'held-up') tell({ type: 'held-up', ...holdUps.longest() })
+    else if (order.type === 'held-up') tell({ type: 'held-up', ...(holdUps ??= new HoldUps()).longest() })
     else if (order.type === 'fill') void fill(order.entries).then((version) => tell({ type: 'filled', version }))
   })
   await Promise.all(
