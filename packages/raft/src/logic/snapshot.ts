@@ -28,6 +28,11 @@ const CHEAP_CHUNKS = 64
  * entry.
  */
 const CHUNKS_PER_INTERVAL = 4
+/**
+ * For this many ms after a snapshot, a large state waits for twice as many entries. Snapshots otherwise take a
+ * sixth of a busy member's time. The limit in bytes still applies.
+ */
+const RECENT_MS = 10_000
 /** Factor by which the retained log tail may grow for followers that are still fetching an older snapshot. */
 const FETCHER_FACTOR = 8
 
@@ -35,6 +40,8 @@ interface LastSnapshot {
   readonly chunks: number
   /** Whether the last snapshot's root hash has yet to be committed. */
   readonly isPending: boolean
+  /** Whether the last snapshot was taken less than `RECENT_MS` ago. */
+  readonly isRecent: boolean
 }
 
 /** Returns the settled snapshot, if any, without the fields that the peer's protocol version does not understand. */
@@ -74,7 +81,7 @@ export function proposeMark(s: State): void {
     log.lastIndex - s.commit >= options.limits.uncommittedEntries
   )
     return
-  const last = { chunks: s.chunks, isPending: s.lastMark > (s.snapshot?.index ?? 0) }
+  const last = { chunks: s.chunks, isPending: s.lastMark > (s.snapshot?.index ?? 0), isRecent: s.now - s.snapshotTakenAt < RECENT_MS }
   if (!isSnapshotDue(options.limits, last, s.commit - s.lastMark, log.bytesBetween(s.lastMark, s.commit))) return
   s.lastMark = appendOwn(s, { kind: 'snapshot-mark' })
 }
@@ -82,11 +89,13 @@ export function proposeMark(s: State): void {
 /** Whether the next snapshot is due, given the `entries` and `bytes` committed since the last one. */
 export function isSnapshotDue({ snapshotEntries, snapshotBytes }: Limits, last: LastSnapshot, entries: number, bytes: number): boolean {
   const times = (last.isPending ? PENDING_FACTOR : 1) * (1 + last.chunks / CHEAP_CHUNKS)
-  return entries >= Math.max(times, last.chunks / CHUNKS_PER_INTERVAL) * snapshotEntries || bytes >= times * snapshotBytes
+  const intervals = ((last.isRecent ? 2 : 1) * last.chunks) / CHUNKS_PER_INTERVAL
+  return entries >= Math.max(times, intervals) * snapshotEntries || bytes >= times * snapshotBytes
 }
 
 export function onSnapshotTaken(s: State, index: Index, root: string, chunks = 0): void {
   s.chunks = chunks
+  s.snapshotTakenAt = s.now
   if (s.lineage === undefined || s.log.termAt(index) === undefined) return
   s.taken.push(metaOf(s, index, root))
   if (s.taken.length > MAX_TAKEN) s.taken.shift()
