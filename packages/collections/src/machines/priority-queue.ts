@@ -285,7 +285,8 @@ class QueueIndexes<P, V> {
   put(priority: P, text: string, value: V, stamp: PackedStamp): QueueSlot<P, V> | undefined {
     const previous = this.byKey.get(text)
     const order = previous?.priority === priority ? previous.order : orderText(priority, text)
-    return this.set({ priority, text, order, value }, stamp)
+    // The index keeps the previous key string, so a slot that shares it saves memory.
+    return this.set({ priority, text: previous?.text ?? text, order, value }, stamp)
   }
 
   /** Like `put`, but takes a slot that is already built. */

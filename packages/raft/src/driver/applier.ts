@@ -189,7 +189,8 @@ export class Applier {
     const replies = new Array<unknown>(payloads.length)
     let hasSkipped = false
     for (let offset = 0; offset < replies.length; offset++) {
-      const [payload, context] = [payloads[offset] as Uint8Array, { index, offset, term, groupId, networkId }]
+      const payload = payloads[offset] as Uint8Array
+      const context = { index, offset, term, groupId, networkId }
       if (merger.skips(session, number + offset)) hasSkipped = true
       else if (merger.hasStamps) replies[offset] = host.applyStamped(payload, context, session, number + offset, merger.coverage)
       else {
