@@ -26,7 +26,7 @@ it.each<[readonly string[], Variables, unknown]>([
 it.each<[readonly string[], Variables, string]>([
   [[], { MOSAIK_NETWORK_SECRET: '' }, 'MOSAIK_NETWORK_SECRET (--network-secret) is empty'],
   [['--network-secret', ''], {}, 'is empty'],
-  [['--network-secret', 'none'], {}, 'is none'],
+  [['--network-secret', 'none'], {}, 'is "none"'],
   [[], { MOSAIK_PREVIOUS_NETWORK_SECRET: CANARY }, 'is missing'],
   [[`--network-secrt=${CANARY}`], {}, "unknown option '--network-secrt'"],
   [['--help'], { MOSAIK_NETWORK_SECRET: CANARY }, 'MOSAIK_PREVIOUS_NETWORK_SECRET'],

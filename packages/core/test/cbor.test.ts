@@ -116,7 +116,7 @@ describe('values that cannot be encoded', () => {
   test('64 levels are fine', () => expect(codec.decode(codec.encode(deep(64)))).toEqual(deep(64)))
   test('encoding inside of encoding is refused, not mixed up', () => {
     const value = { before: 1, get inner() { return codec.encode('x'.repeat(20_000)) }, after: 2 } // prettier-ignore
-    expect(caught(() => codec.encode(value)).message).toContain('encodes another value')
+    expect(caught(() => codec.encode(value)).message).toContain('calls the encoder')
     expect(codec.decode(codec.encode({ ok: 1 }))).toEqual({ ok: 1 })
   })
 })
@@ -124,7 +124,7 @@ describe('values that cannot be encoded', () => {
 describe('hostile bytes', () => {
   test.each([
     ['', 'ends early'], ['18', 'ends early'], ['82' + '01', 'ends early'], ['0000', 'after the value'], ['9affffffff', 'ends early'], ['bbffffffffffffffff', 'ends early'],
-    ['5bffffffffffffffff', 'ends early'], ['1c', 'reserved'], ['ff', 'break'], ['a101ff', 'break'], ['5f4101ff', 'open-ended'], ['bf0101ff', 'open-ended'], ['e0', 'simple'], ['f801', 'simple'],
+    ['5bffffffffffffffff', 'ends early'], ['1c', 'reserved'], ['ff', 'break'], ['a101ff', 'break'], ['5f4101ff', 'indefinite length'], ['bf0101ff', 'indefinite length'], ['e0', 'simple'], ['f801', 'simple'],
     ['d81c' + '80', 'tag 28'], ['d81d' + '00', 'tag 29'], ['d81b' + '8240' + '00', 'tag 27'], ['d9dfff' + '83' + '00' + '8161' + '61' + '01', 'tag 57343'], ['d9dff9' + '82' + '00' + '00', 'tag 57337'],
     ['d869' + '80', 'tag 105'], ['d90102' + '05', 'tag 258'], ['d90103' + '80', 'tag 259'], ['d856' + '80', 'tag 86'], ['d854' + '420000', 'tag 84'], ['c0' + '00', 'tag 0'], ['c1' + '60', 'tag 1'], ['c2', 'big integer'], ['c4' + '820101', 'tag 4'], ['c6' + '00', 'tag 6'], ['d833' + '80', 'tag 51'], ['c2' + '80', 'big integer'], ['c2' + '5841' + '01'.repeat(65), 'big integer'],
     ['c2' + '5a0000ffff' + '00', 'big integer'], ['d90103a100'.repeat(33) + '00', 'nested deeper than 64'],

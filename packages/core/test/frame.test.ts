@@ -184,9 +184,9 @@ describe('reader', () => {
     ['an empty frame', [bytes('00000000 00')], /empty frame/],
     ['an unknown kind', [bytes('00000002 04 00')], /unknown frame kind 4/],
     ['a length of 4 GiB', [bytes('ffffffff 00')], /must be sent in parts/],
-    ['a message above the limit', [bytes('00000402 00')], /above 1024 bytes/],
-    ['a message of several parts above the limit', [part], /above 1024 bytes/],
-    ['a part that is not 1 MiB', [frame(1, new Uint8Array(100))], /part of 100 bytes/],
+    ['a message above the limit', [bytes('00000402 00')], /above the size limit of 1024 bytes/],
+    ['a message of several parts above the limit', [part], /above the size limit of 1024 bytes/],
+    ['a part that is not 1 MiB', [frame(1, new Uint8Array(100))], /part frame of 100 bytes/],
     ['a credit of 3 bytes', [bytes('00000004 02 000000')], /credit frame of 4 bytes/],
     ['a credit of 5 bytes', [bytes('00000006 02')], /credit frame of 6 bytes/],
     ['a credit that is not worth it', [frame(2, bytes('000003ff'))], /credit of 1023 bytes/],
@@ -208,7 +208,7 @@ describe('reader', () => {
   })
 
   it('rejects a part if the message limit is below its size', () => {
-    expect(read([part, part], 2 * MEBIBYTE - 1).violation).toMatch(/above 2097151 bytes/)
+    expect(read([part, part], 2 * MEBIBYTE - 1).violation).toMatch(/above the size limit of 2097151 bytes/)
   })
 
   it('takes the longest close frame', () => {

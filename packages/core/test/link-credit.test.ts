@@ -177,7 +177,7 @@ describe('the receiver', () => {
     expect(link.ended).toBeUndefined()
     raw.stream.send(messageFrame(new Uint8Array(0)))
     await clock.run(10)
-    expect(link.ended).toMatchObject({ code: 400, detail: 'received a message without credit for it' })
+    expect(link.ended).toMatchObject({ code: 400, detail: 'received a message although the sender had no flow-control credit left' })
     expect(metrics.text()).toMatch(/mosaik_links_violations\S*\{protocol="\/test\/1.0"\} 1/)
   })
 

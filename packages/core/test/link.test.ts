@@ -99,7 +99,8 @@ describe('messages', () => {
     a.send(new Uint8Array(KIBIBYTE + 1))
     await clock.run(10)
     expect(got.length).toBe(1)
-    for (const link of [a, b]) expect(link.ended).toMatchObject({ code: 400, detail: 'received a message above 1024 bytes' })
+    for (const link of [a, b])
+      expect(link.ended).toMatchObject({ code: 400, detail: 'received a message above the size limit of 1024 bytes' })
   })
 })
 

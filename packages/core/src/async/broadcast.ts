@@ -1,7 +1,9 @@
 import { check } from '../check/options.ts'
 import type { WaitOptions } from './watch.ts'
 
-/** Replaces the events that a slow reader missed. `missed` is their number. */
+/**
+ * The notice that a slow reader receives in place of the events that it missed. `missed` is the number of those events.
+ */
 export type Lagged = {
   readonly type: 'lagged'
   readonly missed: number

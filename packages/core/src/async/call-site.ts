@@ -2,7 +2,8 @@ import { MosaikError } from '../check/error.ts'
 
 const CALLED = '\n  called\n'
 /**
- * Maximum number of stack traces captured until the microtask queue next runs. Each capture takes several microseconds.
+ * Maximum number of stack traces captured in one synchronous stretch of code. Further calls get no trace, because each
+ * capture takes several microseconds.
  */
 const MAX_CAPTURES_PER_TICK = 8
 
@@ -20,9 +21,11 @@ export interface CallSite {
 let left = MAX_CAPTURES_PER_TICK
 
 /**
- * Captures the stack trace of the application's call to `entry`, for use with `located`. V8 includes the caller in an
- * asynchronous stack trace only if the call is awaited. Returns undefined after 8 captures until the microtask queue
- * next runs, so programs that make many calls do not pay for it.
+ * Captures the stack trace of the application's call to the function `entry`, so that `located` can add it to an error
+ * later. This is needed because V8 includes the caller in an asynchronous stack trace only if the call is awaited.
+ *
+ * To keep bursts of calls cheap, it captures only 8 traces and then returns undefined until the microtask queue next
+ * runs.
  *
  * Internal: shared by Mosaik's packages; programs should not need it.
  *
@@ -55,7 +58,8 @@ export function located<E>(error: E, site: CallSite | undefined): E {
 }
 
 /**
- * Returns a promise that settles like `wait`, and adds the application's call to `entry` to the stack of its error.
+ * Returns a promise that settles like `wait`. If it rejects, the error's stack also shows where the application called
+ * the function `entry`.
  *
  * Internal: shared by Mosaik's packages; programs should not need it.
  *

@@ -9,8 +9,8 @@ export interface Closing {
   /** True once `run` has been called. */
   readonly hasBegun: boolean
   /**
-   * Runs `end` on the first call only. Every call returns the same promise, even a call made from within `end`. `end`
-   * receives that promise as its argument.
+   * Runs the shutdown function `end` on the first call only. Every call returns the same promise, even a call made from
+   * within `end`. That promise is also passed to `end` as its argument.
    */
   run(end: (done: Promise<void>) => Promise<void>): Promise<void>
 }
@@ -24,7 +24,8 @@ export interface Closing {
  */
 export function createClosing(): Closing {
   let done: Promise<void> | undefined
-  // `hasBegun` is a field because streams read it for each item, and getters on object literals are slow.
+  // `hasBegun` is a plain field rather than a getter: streams read it for each item, and getters on object literals are
+  // slow.
   const closing = {
     hasBegun: false,
     run(end: Parameters<Closing['run']>[0]) {

@@ -1,9 +1,9 @@
 import { MosaikError } from '../check/error.ts'
 
 /**
- * Returns a wrapper for promises that detects a forgotten `await`. `names` are the properties of the resolved object:
- * reading one of them from the promise throws `ERR_NOT_AWAITED` instead of returning undefined. `what` names the call
- * in that error. Wrapping a promise costs 0.1 µs.
+ * Helps to detect a forgotten `await`. Returns a function that wraps a promise, at a cost of 0.1 µs. Reading one of the
+ * properties `names`, which exist only on the resolved value, from the wrapped promise throws `ERR_NOT_AWAITED` instead
+ * of returning undefined. `what` names the call in that error.
  *
  * Internal: shared by Mosaik's packages; programs should not need it.
  *

@@ -102,8 +102,8 @@ class WorkScope implements Scope {
   }
 
   /**
-   * Starts `run` and tracks it until it finishes. Rejecting with the scope's own abort reason does not count as a
-   * failure.
+   * Starts the task `run` and tracks it until it finishes. A task that rejects with the scope's own abort reason was
+   * merely cancelled, and does not count as failed.
    */
   #track(run: () => unknown): void {
     const work = (async () => void (await run()))()

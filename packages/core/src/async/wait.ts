@@ -28,8 +28,9 @@ export function abortable<T>(promise: Promise<T>, signal: AbortSignal | undefine
 }
 
 /**
- * Awaits `wait`. If an `AbortSignal.timeout` aborts it, appends `missing()` to the error's message to say what was
- * being waited for. The error remains the same object as `signal.reason`, because callers compare the two.
+ * Awaits the promise `wait`, and makes its timeout error more informative. If `signal` is an `AbortSignal.timeout` that
+ * fires, the text from `missing()`, which says what was being waited for, is appended to the error's message. The error
+ * remains the same object as `signal.reason`, because callers compare the two.
  *
  * Internal: shared by Mosaik's packages; programs should not need it.
  *

@@ -86,7 +86,7 @@ class ValueWatch<T> implements WatchSource<T> {
     this.#value = value
     const version = ++this.#version
     for (const subscriber of [...this.#subscribers]) {
-      if (this.#version !== version) return // a subscriber set a newer value, which all subscribers have already seen
+      if (this.#version !== version) return // stop if a subscriber has set a newer value: all subscribers have already been notified of it
       if (this.#subscribers.has(subscriber)) subscriber.next(value)
     }
   }
@@ -132,7 +132,7 @@ class ValueWatch<T> implements WatchSource<T> {
     }
   }
 
-  /** Subscribes to changes and to the close. Only this file uses it. */
+  /** Registers a subscriber, which is notified of each change and when the watch closes. Only this file uses it. */
   subscribe(subscriber: Subscriber<T>): () => void {
     if (this.#ended !== undefined) {
       subscriber.end(this.#ended)

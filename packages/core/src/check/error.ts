@@ -43,7 +43,7 @@ export interface ErrorDetail {
 export class MosaikError extends Error {
   override readonly name = 'MosaikError'
   readonly code: string
-  // `declare` emits no field, so a detail that was not given is absent and does not show when the error is printed.
+  // `declare` emits no class field, so a property that was not given does not exist and is not printed with the error.
   declare readonly commands?: readonly unknown[]
   declare readonly datum?: unknown
   declare readonly value?: unknown
@@ -71,7 +71,7 @@ export class MosaikError extends Error {
 }
 
 /**
- * Returns the `ERR_CLOSED` for a call on a closed object. `what` names the object, as in `the producer of ticks`.
+ * Returns the `ERR_CLOSED` error for a call on a closed object. `what` names the object, as in `the producer of ticks`.
  *
  * Internal: shared by Mosaik's packages; programs should not need it.
  *

@@ -3,7 +3,7 @@ import { type Logger, warnOnce } from '../log/logger.ts'
 import { editDistance } from './edit-distance.ts'
 
 /**
- * The valid names of one kind of options object.
+ * The option names that one function accepts in its options object.
  *
  * Internal: shared by Mosaik's packages; programs should not need it.
  *
@@ -14,11 +14,14 @@ export interface OptionNames {
   readonly of: string
   /** The valid names. An option that is itself an options object maps to its nested names. */
   readonly names: ReadonlyMap<string, OptionNames | undefined>
-  /** Replacements to suggest for names that users often expect but that do not exist. */
+  /** Maps option names that users often try, but that do not exist, to the replacement that the warning suggests. */
   readonly instead: Readonly<Record<string, string>>
 }
 
-/** All declared kinds of options, used to find where a misplaced option belongs. Changes only while modules load. */
+/**
+ * The option names of all functions, used to suggest where a misplaced option belongs. The list changes only while
+ * modules load.
+ */
 const kinds: OptionNames[] = []
 /** Maximum edit distance at which an unknown name counts as a typo of a known one. */
 const MAX_TYPOS = 2

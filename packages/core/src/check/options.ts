@@ -4,7 +4,10 @@ import { readAddress, readTarget, splitAddress } from '../net/address.ts'
 import { type Duration, parseMs, toMs } from '../time/duration.ts'
 import { MosaikError } from './error.ts'
 
-/** An option whose rule has a `default` may be omitted. With `default: undefined`, the result may be undefined. */
+/**
+ * Settings for checking one option. If `default` is present, the option may be omitted; with `default: undefined`, the
+ * check then returns undefined.
+ */
 interface Rule<D> {
   readonly default?: D
 }
@@ -72,8 +75,8 @@ export const check = {
   },
 
   /**
-   * Checks a list. A single item counts as a list of one, and undefined as an empty list. `item` checks each element,
-   * under a name like `bootstrap[2]`.
+   * Checks an option that is a list. A value that is not an array counts as a list of one element, and undefined as an
+   * empty list. The callback `item` checks each element, and receives a name like `bootstrap[2]` for its errors.
    */
   list<T>(
     name: string,

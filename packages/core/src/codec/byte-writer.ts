@@ -1,17 +1,19 @@
 const START_BYTES = 512
-/** `reset` releases a buffer that has grown beyond this size. */
+/** Maximum size of the buffer that `reset` keeps for reuse. A larger one is released. */
 const MAX_KEPT_BYTES = 1024 * 1024
 const SHORT_TEXT = 24
 const UINT32_RANGE = 2 ** 32
 
 /**
- * A growable buffer with methods for writing CBOR. A head is the first bytes of a CBOR item: its major type and an
- * argument.
+ * A growable buffer with methods for writing CBOR. Each CBOR item starts with a header ("head" in RFC 8949), which
+ * holds its major type and an argument: a value or a length.
  */
 export class ByteWriter {
   #buffer: Buffer = Buffer.allocUnsafeSlow(START_BYTES)
   #view: DataView = new DataView(this.#buffer.buffer)
-  /** A plain view of the same memory. Its `slice` copies, unlike that of a Buffer. */
+  /**
+   * A `Uint8Array` view of the same memory as `#buffer`. Its `slice` makes a copy, whereas a Buffer's returns a view.
+   */
   #bytes: Uint8Array = new Uint8Array(this.#buffer.buffer)
   #length = 0
 
@@ -27,7 +29,10 @@ export class ByteWriter {
     return copy
   }
 
-  /** Copies the written bytes into `target` if they fit. Returns their end offset in either case. */
+  /**
+   * Copies the written bytes into `target` at `offset` if they fit. Returns `offset` plus their length, even if they do
+   * not fit.
+   */
   finishInto(target: Uint8Array, offset: number): number {
     const end = offset + this.#length
     if (end <= target.length) this.#buffer.copy(target, offset, 0, this.#length)
@@ -60,7 +65,7 @@ export class ByteWriter {
     this.#length += value.length
   }
 
-  /** Writes a head with this major type and argument (0 to 2⁵³ − 1) in its shortest form. */
+  /** Writes a CBOR header with this major type and argument (a value or length, 0 to 2⁵³ − 1) in its shortest form. */
   head(major: number, argument: number): void {
     this.#reserve(9)
     const initial = major << 5
@@ -85,7 +90,7 @@ export class ByteWriter {
     }
   }
 
-  /** Writes a head with a 64-bit argument. */
+  /** Writes a CBOR header whose argument takes 64 bits. */
   head64(major: number, argument: bigint): void {
     this.#reserve(9)
     this.#buffer[this.#length] = (major << 5) | 27
@@ -93,12 +98,12 @@ export class ByteWriter {
     this.#length += 9
   }
 
-  /** Writes a text string, including its head. */
+  /** Writes a text string, including its CBOR header. */
   text(value: string): void {
     if (value.length < SHORT_TEXT && this.#shortText(value)) return
     this.#reserve(9 + 3 * value.length)
-    // The head depends on the UTF-8 length, which is known only after writing. Assume ASCII, and move the text if the
-    // head's size differs.
+    // The size of the CBOR header depends on the UTF-8 length, which is known only after writing the text. Reserve the
+    // size that ASCII text would need, and move the text if that was wrong.
     const guess = this.#length + headBytes(value.length)
     const length = this.#buffer.write(value, guess)
     const start = this.#length + headBytes(length)

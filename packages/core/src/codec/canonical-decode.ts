@@ -16,24 +16,27 @@ const TAG_POSITIVE = 2
 const TAG_NEGATIVE = 3
 const TAG_SET = 258
 const TAG_MAP = 259
-/** Range of the initial bytes of text strings shorter than 24 bytes. */
+/** Range of the first byte of a CBOR text string that is shorter than 24 bytes. */
 const [FIRST_SHORT_HEAD, LAST_SHORT_HEAD] = [0x60, 0x77]
 /**
- * Arrays of up to this many items are allocated with their exact size, because V8 reserves 17 slots for an array that
- * grows.
+ * Arrays of up to this many elements are allocated with their exact size. Growing an empty array instead would waste
+ * memory, because V8 then reserves room for 17 elements.
  */
 const SMALL_ARRAY = 16
 const REPLACED = '\ufffd'
 const MAX_SAFE = BigInt(Number.MAX_SAFE_INTEGER)
 const utf8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
-/** Small inputs are read from a copy in this buffer, since copying them takes less time than creating views of them. */
+/**
+ * Reusable buffer into which small inputs are copied for decoding, because copying them is faster than creating views
+ * of them.
+ */
 const scratch = Buffer.allocUnsafeSlow(2_048)
 const scratchView = new DataView(scratch.buffer)
 
 /**
- * Decodes canonical CBOR strictly. Throws `ERR_PROTOCOL` for any bytes that `canonical` would not have written:
- * oversized heads, unsorted or duplicate keys, indefinite lengths, unknown tags or trailing bytes. Equal values
- * therefore have equal bytes, even if a peer wrote them. Time and memory are bounded by the input's length.
+ * Decodes canonical CBOR strictly. Throws `ERR_PROTOCOL` for any bytes that `canonical` would not have written: headers
+ * that are longer than necessary, unsorted or duplicate keys, indefinite lengths, unknown tags or trailing bytes. Equal
+ * values therefore have equal bytes, even if a peer wrote them. Time and memory are bounded by the input's length.
  *
  * Decoded objects are plain and never have a `__proto__` property. Byte strings are copies.
  */
@@ -76,7 +79,10 @@ class Reader {
     return major === 5 ? this.#record(argument, depth + 1) : this.#tagged(argument, depth)
   }
 
-  /** Reads the argument of a head, and rejects one that is not in its shortest form. Returns a bigint above 2⁵³ − 1. */
+  /**
+   * Reads the argument (value or length) of a CBOR header, and rejects one that is not in its shortest form. An
+   * argument above 2⁵³ − 1 is returned as a bigint.
+   */
   #argument(info: number): number | bigint {
     if (info < 24) return info
     if (info > 27) return refuse('an open-ended or reserved length')
@@ -123,8 +129,8 @@ class Reader {
     const short = length <= MAX_SHORT_TEXT ? readShort(this.#bytes, start, end) : undefined
     if (short !== undefined) return short
     const text = this.#bytes.toString('utf8', start, end)
-    // U+FFFD marks invalid UTF-8, but may also occur in valid text. Only then use the strict decoder, which takes twice
-    // as long.
+    // U+FFFD in the result may stand for invalid UTF-8, or be part of valid text. The strict decoder can tell which,
+    // but takes twice as long, so it runs only if that character occurs.
     return text.includes(REPLACED) ? this.#strictText(start, end) : text
   }
 
@@ -161,7 +167,7 @@ class Reader {
     return record
   }
 
-  /** Like `value`, with a faster path for short property names. */
+  /** Reads a map key. Works like the method `value`, with a faster path for short property names. */
   #key(depth: number): CanonicalValue {
     this.#need(1)
     const initial = this.#bytes[this.position] as number
@@ -197,8 +203,8 @@ class Reader {
   }
 
   /**
-   * Reads `length` map keys or set elements, whose encodings must ascend. Passes each to `use`, which reads the map
-   * value if there is one.
+   * Reads `length` map keys or set elements, and checks that their encoded bytes are in ascending order. Each is passed
+   * to the callback `use`, which for a map must read the value that follows the key.
    */
   #sorted(length: number, use: (key: CanonicalValue) => void, depth: number): void {
     let [previousStart, previousEnd] = [this.position, this.position]
@@ -251,7 +257,7 @@ class Reader {
 
 function integer(major: number, argument: number | bigint): number | bigint {
   if (typeof argument === 'bigint') return major === 0 ? argument : -1n - argument
-  // -2⁵³ has the argument 2⁵³ − 1 but is not a safe integer, so it becomes a bigint.
+  // CBOR stores -2⁵³ as the safe integer 2⁵³ − 1, but -2⁵³ itself is not a safe integer, so it is returned as a bigint.
   if (argument === Number.MAX_SAFE_INTEGER && major === 1) return -1n - BigInt(argument)
   return major === 0 ? argument : -1 - argument
 }
@@ -262,8 +268,8 @@ function floatOf(value: number, shortest: boolean): number {
 }
 
 /**
- * Collections store this message in their replicated state, where members of all versions must agree. Never change
- * these reasons.
+ * Throws the error for bytes that are not canonical CBOR. Never change the message or the `reason` texts: collections
+ * store them in their replicated state, on which members of all versions must agree.
  */
 function refuse(reason: string): never {
   throw new MosaikError('ERR_PROTOCOL', `not canonical: ${reason}`)

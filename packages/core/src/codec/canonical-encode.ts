@@ -34,7 +34,10 @@ const TAG_DATE = 1
 const TAG_SET = 258
 const TAG_MAP = 259
 const UINT64_END = 1n << 64n
-/** Up to this many property names, an insertion sort is faster than `Array.prototype.sort`. */
+/**
+ * Maximum number of property names that are sorted by insertion sort, which beats `Array.prototype.sort` on short
+ * lists.
+ */
 const FEW_NAMES = 16
 
 let pooled: ByteWriter | undefined = new ByteWriter()
@@ -42,7 +45,7 @@ let pooled: ByteWriter | undefined = new ByteWriter()
 /**
  * Encodes a value as deterministic CBOR (RFC 8949 §4.2.1), for data that is hashed, signed or compared.
  *
- * - Heads and floats have their shortest form, and map keys are sorted by their encoded bytes.
+ * - Headers and floats have their shortest form, and map keys are sorted by their encoded bytes.
  * - Safe integers are CBOR integers. A bigint is a CBOR integer only if it is beyond ±(2⁵³ − 1) and fits 64 bits;
  *   otherwise it has tag 2 or 3. A number and a bigint therefore never have the same bytes.
  * - Sets have tag 258, Maps tag 259, and Dates tag 1 with their time in seconds. Typed arrays have the little-endian
@@ -58,7 +61,8 @@ export function canonical(value: CanonicalValue, name: string = 'value'): Uint8A
 
 /**
  * Like `canonical`, but allocates small results from Node's shared buffer pool, since a separate allocation costs more
- * than the encoding. Use it for bytes that are soon copied or dropped, because they keep their whole pool block alive.
+ * than the encoding. Use it only for bytes that are soon copied or dropped, because a result keeps its whole block of
+ * the pool from being garbage-collected.
  *
  * Internal: shared by Mosaik's packages; programs should not need it.
  *
@@ -70,7 +74,7 @@ export function canonicalPooled(value: CanonicalValue): Uint8Array {
 
 /**
  * Like `canonical`, but writes into `target` at `offset` and returns the end offset. If the bytes do not fit, it writes
- * nothing and still returns that offset.
+ * nothing and returns the offset at which they would have ended.
  *
  * Internal: shared by Mosaik's packages; programs should not need it.
  *
@@ -93,7 +97,8 @@ function finish(writer: ByteWriter): Uint8Array {
 }
 
 function encode<T>(value: unknown, take: (writer: ByteWriter) => T): T {
-  // All calls share one writer. A nested call, made by a getter, finds it taken and creates its own.
+  // All calls reuse one writer. If a getter of the value calls the encoder again, that writer is in use, so the nested
+  // call creates its own.
   const writer = pooled ?? new ByteWriter()
   pooled = undefined
   try {
@@ -146,7 +151,7 @@ function writeRecord(out: ByteWriter, value: Record<string, unknown>, depth: num
     if (key === '__proto__') return refuse('has a property __proto__')
     const property = value[key]
     if (property === undefined) {
-      out.rewind(start) // the head counted an undefined property, so start again without it
+      out.rewind(start) // the property count just written includes an undefined property, so write the object again without it
       return writeRecord(out, definedOf(value), depth)
     }
     out.text(key)
@@ -174,7 +179,7 @@ function sortedNames(names: string[], depth: number): string[] {
 }
 
 /**
- * Compares ASCII names by their encoded bytes. The head comes first and grows with the length, so shorter names sort
+ * Compares ASCII property names by their CBOR encoding. The encoding starts with the length, so shorter names sort
  * first.
  */
 function compareAscii(a: string, b: string): number {
@@ -224,7 +229,7 @@ function writeTypedArray(out: ByteWriter, tag: number, value: TypedArray): void 
   out.bytes(bytes)
 }
 
-/** Encodes one key or element separately, because its bytes determine where it sorts. */
+/** Encodes one map key or set element on its own, because keys and elements are sorted by their encoded bytes. */
 function alone(value: unknown, depth: number): Uint8Array {
   const writer = new ByteWriter()
   write(writer, value, depth)

@@ -7,8 +7,8 @@ import { Decoder, Encoder, Tag } from 'cbor-x'
 /** Size of the block that cbor-x writes into. When the block is full, cbor-x allocates another of the same size. */
 const BLOCK_BYTES = 8192
 
-// The encoder and decoder are separate instances, so that record definitions in a received message cannot affect later
-// messages. No option here may make one message depend on another.
+// The encoder and decoder are separate instances, so that record definitions (cbor-x's shared object layouts) in a
+// received message cannot affect later messages. Never enable an option here that makes one message depend on another.
 const encoder = new Encoder({ useRecords: false, variableMapSize: true, tagUint8Array: false, mapsAsObjects: true })
 const decoder = new Decoder({ useRecords: false, mapsAsObjects: true, copyBuffers: true })
 const { useBuffer } = encoder as unknown as { useBuffer(buffer: Uint8Array): void }
@@ -23,7 +23,7 @@ let encoding = false
  * they do not keep an enlarged block alive.
  */
 export function encodeCbor(value: unknown): Uint8Array {
-  if (encoding) throw new Error('a value was encoded while another one was')
+  if (encoding) throw new Error('cannot encode a value while another one is being encoded; a getter may have called the encoder')
   encoding = true
   let fits = false
   try {
@@ -48,6 +48,7 @@ export function bigInteger(value: bigint): object {
  * well-formed.
  */
 export function decodeCbor(bytes: Uint8Array): unknown {
-  // Pass a new view: for a Buffer, cbor-x would return byte strings as Buffers, and it adds a property to its input.
+  // Pass cbor-x a new `Uint8Array` view, for two reasons: given a Buffer it would return byte strings as Buffers, and
+  // it adds a property to its input.
   return decoder.decode(new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.byteLength))
 }

@@ -48,8 +48,8 @@ export function cbor<T>({ compatible = false }: CborOptions = {}): Codec<T> {
   return (compatible ? first : current) as Codec<T>
 }
 
-// Nearly all values are plain and take the fast path in both directions. The general path handles the rest and reports
-// errors.
+// Nearly all values are plain data, which the fast encoder and decoder handle. Other values go through cbor-x, and
+// errors are reported on that slower path.
 const current = codecOf(
   (value) => encodePlain(value) ?? encodeCbor(portable(value, (each) => (mayBeNumber(each) ? bigInteger(each) : each))),
   (bytes, int64) => decodeCbor(int64.length > 0 ? withNumbers(bytes, int64) : bytes),
@@ -84,14 +84,15 @@ function codecOf(
 }
 
 /**
- * Encodes byte for byte as release 0.1.0 did. A value that it rejected is rejected with the current error message.
+ * Encodes a value byte for byte as release 0.1.0 did. Values that 0.1.0 rejected are still rejected, but with today's
+ * error messages.
  */
 function encodeAsFirst(value: unknown): Uint8Array {
   try {
     const bytes = encodeCbor(value)
     if (scanCbor(bytes, LIMITS) === undefined) return bytes
   } catch {
-    // `portable` below finds the reason and throws it.
+    // Ignore this error: `portable` below throws one that gives the reason.
   }
   portable(value, (each) => each)
   throw new NotData('is not plain data')

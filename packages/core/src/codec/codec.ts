@@ -2,7 +2,8 @@
  * Converts values to bytes and back. Both methods throw on input that they cannot handle.
  *
  * Streams and groups copy the result of `encode`, so a codec may reuse its buffer. `decode` receives a copy, which it
- * may modify or return. As with `Buffer.from`, small copies share a buffer, in this case of at most 16 KiB.
+ * may modify or return. A small copy is a view into a shared buffer of at most 16 KiB, much like a result of
+ * `Buffer.from`.
  */
 export interface Codec<T> {
   encode(value: T): Uint8Array
@@ -40,5 +41,8 @@ export type Datum<T> = StandardSchemaV1<unknown, T> | Codec<T>
 /** A `Datum` from which TypeScript also infers the input type of a schema. */
 export type DatumWithInput<T, Input> = Datum<T> | StandardSchemaV1<Input, T>
 
-/** The type that writes accept in addition to `T`: a schema's `Input`, or `never` if `T` already includes it. */
+/**
+ * The type that a write accepts in addition to `T`. It is the schema's input type `Input`, or `never` if every `Input`
+ * is already a `T`.
+ */
 export type ExtraInput<T, Input> = [Input] extends [T] ? never : Input

@@ -4,11 +4,15 @@ import { copyOfDate } from './dates.ts'
 import { typedArrayCopy } from './typed-arrays.ts'
 
 /**
- * Thrown for a value that cannot be encoded. The message is written to follow the value's path, as in `is a Promise`.
+ * Thrown for a value that cannot be encoded. The message has no subject (`is a Promise`), because the value's path is
+ * put in front of it later.
  */
 export class NotData extends Error {}
 
-/** Maximum number of elements read from an iterable. Each takes at least a byte, and no message exceeds 16 MiB. */
+/**
+ * Maximum number of elements read from an iterable; a longer one is rejected. It could not be sent anyway, because each
+ * element takes at least a byte and no message exceeds 16 MiB.
+ */
 const MAX_ELEMENTS = 2 ** 24
 
 const HALF_A_PAIR = 'half a surrogate pair, as text has that was cut within a character'
@@ -24,11 +28,12 @@ export function checkPropertyName(name: string): void {
 }
 
 /**
- * Converts an object of any class or realm to the form in which it is encoded: an array, Map, Set, Date, `Uint8Array`,
- * typed array or plain object of this realm. All encoders share this decision. Nested values are not converted.
+ * Converts an object of any class or JavaScript realm to the form in which it is encoded: an array, Map, Set, Date,
+ * `Uint8Array`, typed array or plain object of this realm. All encoders use this function. Nested values are not
+ * converted.
  *
- * Other iterables become arrays, and class instances become their own enumerable properties. Throws `NotData` for
- * objects whose content would be lost, and for keyed collections other than Maps, such as `Headers`.
+ * Other iterables become arrays, and class instances become plain objects with their own enumerable properties. Throws
+ * `NotData` for objects whose content would be lost, and for keyed collections other than Maps, such as `Headers`.
  */
 export function dataForm(value: object): object {
   if (isPlain(value)) return { ...value } // the most common case

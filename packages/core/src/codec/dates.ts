@@ -1,8 +1,9 @@
-// `Date` is restricted so that nothing reads the current time. This file only converts dates that are data.
+// A lint rule forbids `Date`, so that no code reads the real time. This file is exempt: it only converts Date values in
+// user data.
 // oxlint-disable-next-line no-restricted-globals
 const Moment = Date
 
-/** Copies a Date of any realm into this realm. */
+/** Copies a Date, which may come from another JavaScript realm (such as `node:vm`), into this realm. */
 export function copyOfDate(date: Date): Date {
   return new Moment(Moment.prototype.getTime.call(date))
 }

@@ -6,22 +6,22 @@ import type { Codec, Datum, StandardIssue, StandardSchemaV1 } from './codec.ts'
 import { createSlabAllocator } from './slab.ts'
 
 const SHOWN_ISSUES = 5
-/** The codecs that `withoutCopies` has returned. */
+/** The codecs whose bytes `datumCodec` does not copy. `withoutCopies` adds them. */
 const uncopied = new WeakSet<object>()
 
 /**
  * Returns the codec for a {@link Datum}:
  *
- * - For undefined, it is CBOR without validation.
- * - For a codec, it is a wrapper that copies input and output bytes and converts errors.
- * - For a schema, it is CBOR with validation in both directions. `encode` sends the given value, and `decode` returns
- *   the schema's output.
+ * - If `datum` is undefined, the result is CBOR without validation.
+ * - If `datum` is a codec, the result is a wrapper that copies input and output bytes and converts errors.
+ * - If `datum` is a schema, the result is CBOR with validation in both directions. `encode` sends the given value, and
+ *   `decode` returns the schema's output.
  *
- * `general` replaces `cbor()` everywhere, even if `datum` is `cbor()`.
+ * `general` is the CBOR codec to use. It is also used if `datum` is the default codec `cbor()`.
  *
- * The codec throws `ERR_INVALID_DATUM` for invalid input, with the value or the undecodable bytes in `error.datum`. A
- * schema that returns a Promise causes `ERR_INVALID_OPTION` on first use. A `datum` that is neither a schema nor a
- * codec causes it immediately.
+ * The returned codec throws `ERR_INVALID_DATUM` for invalid input, with the value or the undecodable bytes in
+ * `error.datum`. It throws `ERR_INVALID_OPTION` on first use if the schema returns a Promise. `datumCodec` itself
+ * throws `ERR_INVALID_OPTION` if `datum` is neither a schema nor a codec.
  */
 export function datumCodec<T>(datum?: Datum<T>, general: Codec<unknown> = cbor()): Codec<T> {
   if (datum === undefined || datum === cbor()) return general as Codec<T>
@@ -60,8 +60,8 @@ export function validateDatum<T>(schema: StandardSchemaV1<unknown, T>, value: un
 }
 
 /**
- * Like `validateDatum`, for decoded data. Bytes decode as `Uint8Array`; if the schema rejects the data, it is tried
- * again with Buffers.
+ * Like `validateDatum`, for decoded data. The decoder returns byte strings as `Uint8Array`, so if the schema rejects
+ * the data, it is validated again with the byte strings converted to Buffers.
  *
  * Internal: shared by Mosaik's packages; programs should not need it.
  *
@@ -91,8 +91,8 @@ function schemaCodec<T>(schema: StandardSchemaV1<unknown, T>, general: Codec<unk
 }
 
 /**
- * Decodes again in compatible mode, because bigints written by release 0.1.0 can look like numbers. Returns
- * undefined if the schema rejects that result too.
+ * Decodes the bytes again as release 0.1.0 would, and validates the result. This is a fallback for bigints written by
+ * that release, which the current decoder may read as numbers. Returns undefined if the schema rejects this result too.
  */
 function asBigints<T>(schema: StandardSchemaV1<unknown, T>, received: Uint8Array): T | undefined {
   try {
@@ -107,8 +107,9 @@ function rethrow(cause: unknown): never {
 }
 
 /**
- * Returns a codec for which `datumCodec` copies neither the encoded bytes nor the input of `decode`. This is safe only
- * if nothing keeps or changes those bytes. Schemas are returned unchanged.
+ * Marks a codec so that `datumCodec` skips its defensive copies, and returns the marked codec. Normally the output of
+ * `encode` and the input of `decode` are both copied. Skipping that is safe only if nothing keeps or changes those
+ * bytes. A schema is returned unchanged.
  *
  * Internal: shared by Mosaik's packages; programs should not need it.
  *
@@ -126,10 +127,11 @@ function guardedCodec<T>(codec: Codec<T>): Codec<T> {
   return {
     encode: (value) => {
       const bytes = guard(value, () => codec.encode(value))
-      if (isBytes(bytes)) return slabs?.copy(bytes) ?? bytes // the codec may return the caller's bytes, or reuse its buffer
-      throw new MosaikError('ERR_INVALID_DATUM', 'the codec did not answer a Uint8Array', { datum: value })
+      if (isBytes(bytes)) return slabs?.copy(bytes) ?? bytes // copy, because the codec may return the caller's bytes or reuse its buffer
+      throw new MosaikError('ERR_INVALID_DATUM', 'the codec did not return a Uint8Array', { datum: value })
     },
-    // The codec may return a view of its input, which would keep a network chunk alive, or let the application change a log entry.
+    // Give the codec a copy, because it may return a view of its input. A view of the original would keep a network
+    // chunk in memory, or let the application change a log entry.
     decode: (bytes) => guard(bytes, () => codec.decode(slabs?.copy(bytes) ?? bytes)),
   }
 }

@@ -1,7 +1,10 @@
 import { MosaikError } from '../check/error.ts'
 import { dataForm, NotData } from './data-form.ts'
 
-/** Thrown for excessive nesting or a cycle. It is reported for the whole value, without the path of a part. */
+/**
+ * Thrown for a value that is nested too deeply or has a cycle. The error message names the whole value rather than a
+ * path within it.
+ */
 export class TooDeep extends NotData {
   constructor(depth: number) {
     super(`is nested deeper than ${depth} levels, or contains itself`)
@@ -12,8 +15,8 @@ const MAX_STEPS = 64
 const NAME = /^[\p{ID_Start}$_][\p{ID_Continue}$]*$/u
 
 /**
- * Returns the error for a value that `encode` rejected with `cause`, such as
- * `cannot be sent: value.total is a Promise`.
+ * Builds the `ERR_INVALID_DATUM` error for a value that could not be encoded, with a message such as
+ * `cannot be sent: value.total is a Promise`. `cause` is the error that `encode` threw.
  */
 export function refusal(what: string, name: string, value: unknown, encode: (value: unknown) => unknown, cause: unknown): MosaikError {
   const message = `${what}: ${explain(value, name, encode)}`
@@ -51,7 +54,8 @@ function firstFailure(value: unknown, encode: (value: unknown) => unknown): Fail
       if (cause !== undefined) return { step, part, cause }
     }
   } catch {
-    // The value itself is the problem: it is not data, or one of its getters throws.
+    // Listing the value's parts failed, so the value itself is at fault: it cannot be encoded, or one of its getters
+    // throws.
   }
   return undefined
 }
@@ -79,7 +83,7 @@ function* partsOf(value: unknown): Generator<readonly [step: string, part: unkno
     for (const each of form) yield ['.values()', each]
   } else if (!ArrayBuffer.isView(form)) {
     for (const [name, each] of Object.entries(form)) {
-      if (each !== undefined) yield [NAME.test(name) ? `.${name}` : `[${JSON.stringify(name)}]`, each] // undefined properties never fail
+      if (each !== undefined) yield [NAME.test(name) ? `.${name}` : `[${JSON.stringify(name)}]`, each] // skip undefined properties, which cannot be the cause of an encoding error
     }
   }
 }

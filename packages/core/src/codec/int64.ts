@@ -1,17 +1,20 @@
-/** Smaller integers have a shorter head, so an encoder that writes one with 64 bits means a bigint. */
+/**
+ * Smallest number for which CBOR needs 64 bits. If a smaller integer was written with 64 bits, the writer meant a
+ * bigint.
+ */
 const LEAST = 2n ** 32n
 
 /**
- * Returns true if this 64-bit integer is ambiguous: other encoders write numbers from 2³² upwards in this form, and
- * release 0.1.0 wrote bigints in it.
+ * Returns true if a 64-bit CBOR integer with this value could be either a number or a bigint. Other encoders write
+ * numbers from 2³² upwards as 64-bit integers, whereas release 0.1.0 wrote bigints that way.
  */
 export function mayBeNumber(value: bigint): boolean {
   return (value < 0n ? -1n - value : value) >= LEAST && Number.isSafeInteger(Number(value))
 }
 
 /**
- * Returns a copy in which each ambiguous 64-bit integer is replaced by a float, which has the same size. `places` are
- * the offsets of all 64-bit integers.
+ * Returns a copy of the CBOR bytes in which the 64-bit integers that may be numbers (see `mayBeNumber`) are rewritten
+ * as floats of the same size, so that they decode as numbers. `places` are the offsets of all 64-bit integers.
  */
 export function withNumbers(bytes: Uint8Array, places: readonly number[]): Uint8Array {
   const copy = new Uint8Array(bytes)

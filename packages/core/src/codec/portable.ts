@@ -5,8 +5,8 @@ const MAX_DEPTH = 64
 const BIGINT_END = 1n << 512n
 
 /**
- * Returns a deep copy that contains only what the general encoder supports: containers of this realm, and no class
- * instances. `bigintOf` converts each bigint. Throws `NotData` for a value that the receiver could not decode.
+ * Returns a deep copy of the value that cbor-x can encode: it contains no class instances and no objects from other
+ * JavaScript realms. `bigintOf` converts each bigint. Throws `NotData` for a value that the receiver could not decode.
  */
 export function portable(value: unknown, bigintOf: (value: bigint) => unknown, depth: number = 0): unknown {
   switch (typeof value) {
@@ -33,7 +33,7 @@ function portableForm(value: object, inner: (part: unknown) => unknown): unknown
   if (Array.isArray(form)) return form.map((item) => inner(item))
   if (form instanceof Map) return new Map(Array.from(form, ([key, item]) => [inner(key), inner(item)]))
   if (form instanceof Set) return new Set(Array.from(form, (item) => inner(item)))
-  if (!isPlain(form)) return form // dates, bytes and typed arrays
+  if (!isPlain(form)) return form // dates, bytes and typed arrays contain no nested values to convert
   const fields = form as Record<string, unknown>
   if (Object.hasOwn(fields, '__proto__')) throw new NotData('has a property __proto__')
   for (const name of Object.keys(fields)) {

@@ -1,13 +1,19 @@
-/** Texts of up to this many bytes are built in JavaScript, which is faster than a call into the runtime. */
+/**
+ * Maximum length in bytes of a string that is decoded in JavaScript, which for short strings is faster than a native
+ * call.
+ */
 export const MAX_SHORT_TEXT = 24
 const CACHED_NAMES = 1_024
 
 /** Reusable argument arrays for `String.fromCharCode`, one for each length. */
 const codes = Array.from({ length: MAX_SHORT_TEXT + 1 }, (_, length) => Array.from({ length }, () => 0))
-/** Recently read property names, by a hash of their bytes. A name replaces the one that has the same hash. */
+/**
+ * Cache of recently read property names, indexed by a hash of their bytes. A new name evicts the one with the same
+ * hash.
+ */
 const names = Array.from({ length: CACHED_NAMES }, () => '')
 
-/** Reads at most `MAX_SHORT_TEXT` bytes. Returns undefined unless all of them are ASCII. */
+/** Decodes a string of at most `MAX_SHORT_TEXT` bytes. Returns undefined unless all the bytes are ASCII. */
 export function shortText(bytes: Uint8Array, start: number, end: number): string | undefined {
   const list = codes[end - start] as number[]
   let bits = 0

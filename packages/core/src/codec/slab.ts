@@ -1,12 +1,15 @@
-/** Longer byte strings get a buffer of their own, so at most an eighth of a full-sized slab stays unused. */
+/**
+ * Maximum length of a byte string that is stored in a slab (a shared buffer). Longer ones get their own buffer, so that
+ * at most an eighth of a full-sized slab is wasted.
+ */
 const MAX_SHARED_BYTES = 2048
 const MIN_SLAB_BYTES = 256
 const MAX_SLAB_BYTES = 16 * 1024
 
 /**
- * Allocates memory for the byte strings of one queue or log. A small view of a network chunk or of Node's buffer pool
- * keeps that whole buffer alive. Copies made by this allocator share a slab only with their neighbours in the queue,
- * which are released at about the same time.
+ * Allocates the byte strings of one queue or log from shared buffers, called slabs. This avoids keeping small views of
+ * a network chunk or of Node's buffer pool, each of which would keep that whole buffer in memory. A slab holds only
+ * neighbouring entries of the queue, which are released at about the same time.
  *
  * Internal: shared by Mosaik's packages; programs should not need it.
  *
@@ -18,9 +21,9 @@ export interface SlabAllocator {
   /** Returns a copy, which later changes to `bytes` do not affect. */
   copy(bytes: Uint8Array): Uint8Array
   /**
-   * Like `copy`, for bytes that are never modified. Skips the copy if keeping them wastes little memory: for a large
-   * byte string that fills its buffer, and for small ones that arrive in runs filling at least half of a buffer no
-   * larger than a slab.
+   * Like `copy`, but for bytes that are never modified, so it may return `bytes` itself if that wastes little memory.
+   * It does so for a large byte string that fills its whole buffer. It also does so for small ones if their buffer is
+   * no larger than a slab, and the byte strings adopted from the previous buffer add up to at least half that size.
    */
   adopt(bytes: Uint8Array): Uint8Array
 }
@@ -44,8 +47,8 @@ class Slabs implements SlabAllocator {
   #slab = NO_BYTES
   #used = 0
   /**
-   * State of the current run of small byte strings passed to `adopt`: their buffer, their total size, and whether they
-   * are kept without copying.
+   * The buffer that the latest small byte strings passed to `adopt` came from. The next two fields hold their total
+   * size, and whether they are kept without copying.
    */
   #source: ArrayBufferLike = NO_BUFFER
   #runBytes = 0
@@ -71,8 +74,8 @@ class Slabs implements SlabAllocator {
     if (buffer !== this.#source) {
       const { byteLength } = buffer
       if (byteLength > MAX_SLAB_BYTES) return this.copy(bytes)
-      // Keep this buffer only if the previous run had at least half its size, so retained buffers total at most twice
-      // the adopted bytes.
+      // Skip copying only if the bytes adopted from the previous buffer would fill at least half of this one. The
+      // buffers kept in memory then total at most twice the adopted bytes.
       this.#isDense = 2 * this.#runBytes >= byteLength
       this.#source = buffer
       this.#runBytes = 0

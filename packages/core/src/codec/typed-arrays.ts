@@ -16,7 +16,7 @@ interface Form {
   readonly size: number
 }
 
-/** The typed arrays by their little-endian tag in RFC 8746. */
+/** The supported typed arrays, keyed by the CBOR tag of their little-endian form (RFC 8746). */
 const FORMS: ReadonlyMap<number, Form> = new Map<number, Form>([
   [68, { make: Uint8ClampedArray, size: 1 }],
   [69, { make: Uint16Array, size: 2 }],
@@ -38,7 +38,10 @@ export function typedArrayTag(value: object): number | undefined {
   return TAGS.get((value as { readonly [Symbol.toStringTag]?: string })[Symbol.toStringTag] ?? '')
 }
 
-/** Copies a supported typed array into this realm. Returns undefined for any other view. */
+/**
+ * Copies a supported typed array, which may come from another JavaScript realm, into this realm. Returns undefined for
+ * any other view.
+ */
 export function typedArrayCopy(value: ArrayBufferView): TypedArray | undefined {
   const form = FORMS.get(typedArrayTag(value) ?? 0)
   return form && new form.make(new Uint8Array(new Uint8Array(value.buffer, value.byteOffset, value.byteLength)).buffer)

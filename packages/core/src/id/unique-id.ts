@@ -51,7 +51,7 @@ export function randomId(): UniqueId {
 
 /** Returns the 32 bytes of an id in a new array. Throws `ERR_INVALID_OPTION` if `id` is not a valid id. */
 export function toBytes(id: UniqueId): Uint8Array {
-  if (!isUniqueId(id)) throw new MosaikError('ERR_INVALID_OPTION', `an id is 64 lower-case hex digits, not ${JSON.stringify(id)}`)
+  if (!isUniqueId(id)) throw new MosaikError('ERR_INVALID_OPTION', `an id must be 64 lower-case hex digits, not ${JSON.stringify(id)}`)
   return hexToBytes(id)
 }
 
@@ -60,7 +60,7 @@ export function toBytes(id: UniqueId): Uint8Array {
  * length.
  */
 export function idFromBytes(bytes: Uint8Array): UniqueId {
-  if (bytes.length !== ID_BYTES) throw new MosaikError('ERR_INVALID_OPTION', `an id is ${ID_BYTES} bytes, not ${bytes.length}`)
+  if (bytes.length !== ID_BYTES) throw new MosaikError('ERR_INVALID_OPTION', `an id must have ${ID_BYTES} bytes, not ${bytes.length}`)
   return bytesToHex(bytes) as UniqueId
 }
 

@@ -8,7 +8,10 @@ const SPKI_PREFIX = Uint8Array.of(0x30, 0x2a, 0x30, 5, 6, 3, 0x2b, 0x65, 0x70, 3
 const SIGNATURE_BYTES = 64
 const CACHED_KEYS = 4096
 const CACHED_SIGNATURES = 4096
-/** Maximum length of signed data whose result is cached. Mosaik signs hashes, which fit. */
+/**
+ * Maximum length of signed data for which a successful verification is cached. Mosaik signs hashes, which are short
+ * enough.
+ */
 const CACHED_BYTES = 64
 
 /**

@@ -85,9 +85,10 @@ export interface DiskFile {
 /** An exclusive lock taken with `Disk.lock`. */
 export interface DiskLock {
   /**
-   * Rejects if the lock was lost, or if the lock file, its directory or one of `paths` in that directory was deleted,
-   * moved or replaced since an earlier call. With empty `paths`, checks only the directory. Optional, since none of
-   * this can happen on a disk that other programs cannot change.
+   * Checks that the lock is still held and the files are still in place. Rejects if the lock was lost, or if the lock
+   * file, its directory or one of `paths` in that directory was deleted, moved or replaced since an earlier call. With
+   * empty `paths`, checks only the directory. Optional, since none of this can happen on a disk that other programs
+   * cannot change.
    */
   verify?(paths: readonly string[]): Promise<void>
   unlock(): Promise<void>

@@ -58,5 +58,5 @@ export const algorithms: ReadonlyMap<string, Algorithm> = new Map<string, Algori
   ['ES512', ec('ES512', 512, 'P-521', 'secp521r1', 66)],
   ['ES256K', ec('ES256K', 256, 'secp256k1', 'secp256k1', 32)],
   ['EdDSA', EDDSA],
-  ['Ed25519', EDDSA], // RFC 9864; tokens are issued as EdDSA, the older name that every validator knows
+  ['Ed25519', EDDSA], // alias from RFC 9864; tokens are issued with the older name EdDSA, which every validator knows
 ])

@@ -76,7 +76,10 @@ function seconds(name: string, ms: number): number {
   return Math.round(check.number(name, ms, { min: 0, max: LAST_MS })) / 1000
 }
 
-/** Reads the registered claims in `claims`, and throws if a validator would reject them as malformed. */
+/**
+ * Reads the registered JWT claims (`iss`, `exp` and so on) from `claims`, and throws if a validator would reject them
+ * as malformed.
+ */
 function registeredIn(claims: Readonly<Record<string, unknown>>): Claims {
   check.text('claims.jti', member(claims, 'jti') as string | undefined, { default: undefined })
   try {

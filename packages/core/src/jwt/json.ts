@@ -15,7 +15,10 @@ export function sameJson(a: unknown, b: unknown): boolean {
   )
 }
 
-/** Returns an own property only, so that inherited names such as `constructor` are never read as claims. */
+/**
+ * Returns the object's own property `name`, or undefined. Inherited properties such as `constructor` must never be read
+ * as claims.
+ */
 export function member(object: object, name: string): unknown {
   return Object.hasOwn(object, name) ? (object as Record<string, unknown>)[name] : undefined
 }

@@ -10,7 +10,10 @@ const MAX_SECRET_BYTES = 1024
 /** Verifies signatures with one key and one fixed algorithm, so a token's `alg` cannot change how the key is used. */
 export interface VerifyingKey {
   readonly alg: JwtAlgorithm
-  /** Identifies the key in the validator's `signature` without revealing a secret. */
+  /**
+   * A hash that identifies the key without revealing a secret. It is part of the validator's `signature`, the hash of
+   * its configuration.
+   */
   readonly fingerprint: UniqueId
   /** True if computing the fingerprint requires knowing a secret. */
   readonly secret: boolean
@@ -38,8 +41,8 @@ export function generateJwtKey(alg: GivenJwtKey['alg']): JwtKey {
   for (;;) {
     const key = systemPrng.bytes(algorithm.size)
     if (algorithm.kind !== 'ec') return { alg: algorithm.alg, key }
-    // A P-521 scalar uses 521 of the 528 bits. Without clearing the top 7, almost every random value would be too
-    // large.
+    // A P-521 scalar has 521 bits but is stored in 66 bytes (528 bits). Clear the top 7 bits, or almost every random
+    // value would be too large.
     if (algorithm.crv === 'P-521') key[0] = (key[0] as number) & 1
     if (isScalar(algorithm, key)) return { alg: algorithm.alg, key }
   }

@@ -46,7 +46,10 @@ function checkIssuer({ issuers }: Policy, { issuer }: Claims): void {
   throw jwtRefusal('wrong-issuer', `iss is ${quoteForLog(issuer)}, expected ${oneOf(issuers)}`, 'iss')
 }
 
-/** Checks that the token names its holder. Tickets are public, so otherwise any peer could copy and present one. */
+/**
+ * Checks that the token's `sub` is the peer that presents it. Tickets are public, so without this check any peer could
+ * copy and present one.
+ */
 function checkSubject(policy: Policy, { subject }: Claims, { peerId }: TicketHolder): void {
   for (const expected of [peerId, policy.subject ?? peerId]) {
     if (subject !== expected) throw jwtRefusal('wrong-subject', `sub is ${quoteForLog(subject)}, expected ${quoteForLog(expected)}`, 'sub')
@@ -62,13 +65,13 @@ function checkAudience(policy: Policy, { audiences }: Claims): void {
 function checkTimes(policy: Policy, { expiresAt, notBefore, issuedAt }: Claims, now: number): Expiration {
   const { leeway, maxAge, maxLifetime } = policy
   if (notBefore !== undefined && notBefore > now + leeway) {
-    throw jwtRefusal('not-yet-valid', `it becomes valid in ${notBefore - now} ms (nbf), leeway ${leeway} ms`, 'nbf')
+    throw jwtRefusal('not-yet-valid', `it becomes valid in ${notBefore - now} ms (nbf); the allowed leeway is ${leeway} ms`, 'nbf')
   }
   if (expiresAt === undefined && !policy.allowNonExpiring) {
     throw jwtRefusal('no-expiry', 'it has no exp, and allowNonExpiring is not set', 'exp')
   }
   if (expiresAt !== undefined && expiresAt + leeway <= now) {
-    throw jwtRefusal('expired', `it expired ${now - expiresAt} ms ago (exp), leeway ${leeway} ms`, 'exp')
+    throw jwtRefusal('expired', `it expired ${now - expiresAt} ms ago (exp); the allowed leeway is ${leeway} ms`, 'exp')
   }
   if (expiresAt !== undefined && maxLifetime !== undefined && expiresAt - now > maxLifetime + leeway) {
     throw jwtRefusal('lifetime-too-long', `it expires in ${expiresAt - now} ms (exp), but maxLifetime is ${maxLifetime} ms`, 'exp')
@@ -85,7 +88,11 @@ function checkTimes(policy: Policy, { expiresAt, notBefore, issuedAt }: Claims, 
 function checkAge(issuedAt: number | undefined, maxAge: number, leeway: number, now: number): number {
   if (issuedAt === undefined) throw jwtRefusal('no-issue-time', 'it has no iat, which maxAge requires', 'iat')
   if (issuedAt > now + leeway) {
-    throw jwtRefusal('issued-in-future', `issued ${issuedAt - now} ms from now (iat), leeway ${leeway} ms`, 'iat')
+    throw jwtRefusal(
+      'issued-in-future',
+      `its issue time (iat) is ${issuedAt - now} ms in the future; the allowed leeway is ${leeway} ms`,
+      'iat',
+    )
   }
   if (now - issuedAt > maxAge + leeway)
     throw jwtRefusal('too-old', `issued ${now - issuedAt} ms ago (iat), but maxAge is ${maxAge} ms`, 'iat')

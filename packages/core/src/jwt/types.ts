@@ -20,7 +20,7 @@ export interface JwtKey {
   readonly key: Uint8Array | string
 }
 
-/** A key as the functions accept it, with `Ed25519` allowed as an alias of `EdDSA`. */
+/** A key as passed to the JWT functions: a {@link JwtKey} whose `alg` may also be `Ed25519`, an alias of `EdDSA`. */
 export type GivenJwtKey = JwtKey | { readonly alg: 'Ed25519'; readonly key: JwtKey['key'] }
 
 /** Options of `jwtValidator`. */
@@ -69,7 +69,7 @@ export interface JwtIssueOptions {
   issuer?: string
   /** Becomes the `aud` claim. */
   audience?: string
-  /** Must equal `peer` if given, because every validator rejects a ticket for another subject. */
+  /** The `sub` claim. If given, it must equal `peer`, because every validator rejects a ticket for another subject. */
   subject?: string
   /** Lifetime, counted from `issuedAt`. Cannot be combined with `expiresAt`. Default: '60m'. */
   expiresIn?: Duration
@@ -111,7 +111,7 @@ export type JwtRefusalReason =
   | 'wrong-audience'
   | 'wrong-claim'
 
-/** The `value` of the `ERR_INVALID_TICKET` for a rejected token. */
+/** Details of a rejected token, found in the `value` property of the `ERR_INVALID_TICKET` error. */
 export interface JwtRefusal {
   readonly reason: JwtRefusalReason
   /** The claim that caused the rejection, if any. */

@@ -111,7 +111,7 @@ function signatureOf(keys: readonly VerifyingKey[], policy: Policy): UniqueId {
 
 /** Rejects unknown option names. Ignoring a misspelt requirement would admit peers that it was meant to exclude. */
 function checkNames(options: object): void {
-  if (!isObject(options)) throw new MosaikError('ERR_INVALID_OPTION', 'jwtValidator takes an object of options')
+  if (!isObject(options)) throw new MosaikError('ERR_INVALID_OPTION', 'jwtValidator must be called with an options object')
   const unknown = Object.keys(options).find((name) => !OPTIONS.includes(name))
   if (unknown === undefined) return
   throw new MosaikError('ERR_INVALID_OPTION', `${quoteForLog(unknown)} is not an option of jwtValidator; it takes ${OPTIONS.join(', ')}`)
@@ -131,8 +131,8 @@ function checkPolicy(options: Omit<JwtValidatorOptions, 'keys'>): Policy {
 }
 
 /**
- * Returns the strings sorted and deduplicated, so that equal sets give equal signatures. Rejects an empty list, which
- * would accept no token.
+ * Validates a list option and returns its strings sorted and deduplicated, so that their order does not affect the
+ * validator's `signature`. Rejects an empty list, which would accept no token.
  */
 function checkTexts(name: string, texts: readonly string[] | undefined): readonly string[] | undefined {
   if (texts === undefined) return undefined

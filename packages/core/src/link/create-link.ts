@@ -45,11 +45,13 @@ class StreamLink implements Link {
   readonly #inbox: LinkInbox
   readonly #windowBytes: number
   /**
-   * Size of the peer's send window in bytes. It starts at the initial credit, and the first grant raises it to
-   * `windowBytes`.
+   * Current size of the peer's flow-control window, in bytes. It starts at `INITIAL_CREDIT_BYTES`, and grows to
+   * `windowBytes` when this side first sends credit.
    */
   #grantedWindow = INITIAL_CREDIT_BYTES
-  /** Credit used by messages that have been consumed, and not yet granted back to the peer. */
+  /**
+   * Flow-control credit, in bytes, that consumed messages have freed and that has not been returned to the peer yet.
+   */
   #taken = 0
   #handler: ((message: Uint8Array) => void) | undefined
   /** The reason passed to `close` on this side. */
@@ -159,7 +161,7 @@ class StreamLink implements Link {
     this.#inbox.clear()
     this.#end(bounded)
     if (bounded.code === CloseReasons.UnexpectedClose.code) return this.#stream.abort(endedError(bounded))
-    this.#linger() // an immediate reset could overtake the close frame
+    this.#linger() // keep the stream open for a moment, because an immediate reset could overtake the close frame
     this.#outbox.finishNow(bounded)
   }
 
@@ -193,13 +195,14 @@ class StreamLink implements Link {
     }
     if (this.#handler === undefined && this.#closing === undefined) return this.#inbox.push(payload)
     this.#taken += payload.length + MESSAGE_COST_BYTES
-    // Messages dropped while closing still return credit, so that the peer can flush its queue and close too.
+    // While closing, messages are dropped. Their flow-control credit is still returned, so that the peer can flush its
+    // queue and close too.
     if (this.#closing === undefined) this.#handler?.(payload)
   }
 
   /**
-   * Returns credit to the peer once a quarter of the window has been consumed. The first grant also widens the window
-   * to `windowBytes`.
+   * Returns flow-control credit to the peer once a quarter of the window has been consumed. The first time, it also
+   * adds the credit that widens the window to `windowBytes`.
    */
   #returnCredit(): void {
     if (this.#taken < this.#grantedWindow / 4 || this.#ended !== undefined || this.#outbox.finished) return

@@ -30,20 +30,23 @@ export interface LinkFrameHandler {
  * Only a frame that spans chunks is copied, into a buffer that grows to at most twice the bytes received.
  */
 export class LinkFrameReader {
-  /** True if the handler only borrows each message, so the buffer for frames that span chunks can be reused. */
+  /**
+   * True if the handler does not keep a message after it returns. The buffer for frames that span chunks can then be
+   * reused.
+   */
   lends = false
   readonly #handler: LinkFrameHandler
   readonly #maxMessageBytes: number
   /** Maximum value of the length field in a message frame. */
   readonly #longestFrame: number
-  /** Remaining credit of the peer, in bytes. */
+  /** Remaining flow-control credit of the peer: the number of bytes that it may still send. */
   #credit = INITIAL_CREDIT_BYTES
   #stopped = false
   readonly #header = new Uint8Array(FRAME_HEADER_BYTES)
   #headerBytes = 0
   /** Kind of the frame whose body is being collected. */
   #kind = 0
-  /** Number of bytes of that frame's body that have not arrived yet. */
+  /** Number of bytes of the current frame's body that have not arrived yet. */
   #missing = 0
   #split: Uint8Array = EMPTY
   #splitBytes = 0
@@ -56,7 +59,7 @@ export class LinkFrameReader {
     this.#longestFrame = Math.min(maxMessageBytes, CHUNK_BYTES) + 1
   }
 
-  /** Increases the peer's credit by `bytes`. */
+  /** Allows the peer to send `bytes` more bytes, by increasing its flow-control credit. */
   grant(bytes: number): void {
     this.#credit += bytes
   }
@@ -145,12 +148,14 @@ export class LinkFrameReader {
 
   #charge(kind: number, payload: number): string | undefined {
     if (payload > CHUNK_BYTES) return `a frame of ${payload} bytes is too long; messages above ${CHUNK_BYTES} bytes must be sent in parts`
-    if (this.#partsBytes + payload > this.#maxMessageBytes) return `received a message above ${this.#maxMessageBytes} bytes`
+    if (this.#partsBytes + payload > this.#maxMessageBytes)
+      return `received a message above the size limit of ${this.#maxMessageBytes} bytes`
     if (this.#partsBytes === 0) {
-      if (this.#credit <= 0) return 'received a message without credit for it'
+      if (this.#credit <= 0) return 'received a message although the sender had no flow-control credit left'
       this.#credit -= MESSAGE_COST_BYTES
-    } else if (payload === 0) return 'received a message with an empty last part'
-    if (kind === FrameKind.Part && payload !== CHUNK_BYTES) return `received a part of ${payload} bytes instead of ${CHUNK_BYTES}`
+    } else if (payload === 0) return 'received a multi-frame message with an empty last part'
+    if (kind === FrameKind.Part && payload !== CHUNK_BYTES)
+      return `received a part frame of ${payload} bytes; it must have exactly ${CHUNK_BYTES}`
     this.#credit -= payload
     return undefined
   }
@@ -186,7 +191,7 @@ export class LinkFrameReader {
     }
     if (this.#kind === FrameKind.Credit) {
       const bytes = new DataView(rest.buffer, rest.byteOffset).getUint32(0)
-      if (bytes < MIN_CREDIT_BYTES) return `a credit of ${bytes} bytes is below the minimum of ${MIN_CREDIT_BYTES}`
+      if (bytes < MIN_CREDIT_BYTES) return `a flow-control credit of ${bytes} bytes is below the minimum of ${MIN_CREDIT_BYTES}`
       this.#handler.onCredit(bytes)
       return undefined
     }

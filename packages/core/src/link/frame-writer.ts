@@ -4,19 +4,22 @@ import { encodeClose, FRAME_HEADER_BYTES, FrameKind } from './frame.ts'
 /** Approximate size of a batch of frames, in bytes. */
 export const BATCH_BYTES: number = 64 * 1024
 const SMALLEST_SLAB_BYTES = 1024
-/** Size of the slabs that are reused: enough for a payload of `BATCH_BYTES` and its headers. */
+/**
+ * Maximum size of a slab (a buffer that frames are written into): enough for a payload of `BATCH_BYTES` and its
+ * headers. Only slabs of this size are reused.
+ */
 const FULL_SLAB_BYTES = BATCH_BYTES + 256
 /**
- * When the next frame does not fit in the slab, a batch smaller than this is copied to the new slab; a larger batch is
- * finished.
+ * Decides what happens to an unfinished batch when its buffer runs out of room. A batch below this size moves to the
+ * new buffer and keeps growing; a larger one is finished as it is.
  */
 const SMALL_BATCH_BYTES = BATCH_BYTES / 4
-/** If a slab held fewer batches than this, the next slab is larger. */
+/** If a buffer (slab) filled up after fewer batches than this, the next one is allocated larger. */
 const FEW_BATCHES = 8
-/** If a slab held more batches than this, the next slab is smaller. */
+/** If a buffer (slab) lasted for more batches than this, the next one is allocated smaller. */
 const MANY_BATCHES = 64
 
-/** Maximum number of full-sized slabs kept for reuse. */
+/** Maximum number of full-sized buffers (slabs) kept for reuse. Further ones are left to the garbage collector. */
 const MAX_SPARE_SLABS = 8
 
 /** A buffer for frames. It counts the batches that still refer to it. */
@@ -36,7 +39,7 @@ class Slab {
     return { bytes: this.memory.subarray(from, to), done: this.#done }
   }
 
-  /** Marks the slab as full. It is freed once all of its batches are done. */
+  /** Marks this buffer as full. It is freed once `done` has been called for every batch in it. */
   retire(): void {
     this.#full = true
     if (this.#lent === 0) this.#onFree(this)
@@ -54,7 +57,7 @@ class Slab {
 }
 
 /**
- * A run of complete frames, ready to send. Calling `done` lets the writer reuse the memory; otherwise the garbage
+ * A sequence of complete frames, ready to send. Calling `done` lets the writer reuse the memory; otherwise the garbage
  * collector frees it.
  */
 export interface LinkBatch {
@@ -63,22 +66,22 @@ export interface LinkBatch {
 }
 
 /**
- * Writes frames consecutively into slabs of memory and returns them as batches of complete frames. A batch's memory is
- * not overwritten before its `done` is called; the next batch uses the rest of the slab. The slab size adapts to the
- * batch size, so an idle link holds little memory and a busy link cycles through a few slabs.
+ * Writes frames consecutively into buffers, called slabs, and returns them as batches of complete frames. A batch's
+ * memory is not overwritten before its `done` is called; the next batch uses the rest of the slab. The slab size adapts
+ * to the batch size, so an idle link holds little memory and a busy link cycles through a few slabs.
  */
 export class LinkFrameWriter {
   readonly #spare: Slab[] = []
   #slab: Slab = new Slab(new Uint8Array(0), () => {})
-  /** The batch being written occupies the range [`#start`, `#end`) of the current slab. */
+  /** The batch being written occupies the range [`#start`, `#end`) of the current buffer, `#slab`. */
   #start = 0
   #end = 0
-  /** Size of new slabs in bytes. `#served` counts the batches cut from the current slab. */
+  /** Size in bytes of the next buffer to allocate. `#served` counts the batches finished in the current buffer. */
   #slabBytes = SMALLEST_SLAB_BYTES
   #served = 0
   /** Finished batches, oldest first. */
   #full: LinkBatch[] = []
-  /** Number of bytes written and not yet taken. Callers must not modify it. */
+  /** Number of written bytes that `take` or `takeFull` has not returned yet. Callers must not modify it. */
   bytes = 0
 
   message(payload: Uint8Array): void {
@@ -160,7 +163,8 @@ export class LinkFrameWriter {
   #slabOf(bytes: number): Slab {
     const spare = bytes === FULL_SLAB_BYTES ? this.#spare.pop() : undefined
     if (spare !== undefined) return spare.reuse()
-    // The memory is not zeroed, which would add a quarter to the cost of writing. Only written bytes are ever exposed.
+    // The memory is not zeroed, because zeroing would make writing 25 % more expensive. This is safe, since only
+    // written bytes are ever exposed.
     return new Slab(new Uint8Array(Buffer.allocUnsafeSlow(bytes).buffer), this.#onFree)
   }
 

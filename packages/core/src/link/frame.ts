@@ -32,13 +32,22 @@ export const FrameKind: Readonly<Record<'Message' | 'Part' | 'Credit' | 'Close',
 /** Size of a frame's length and kind fields. */
 export const FRAME_HEADER_BYTES = 5
 
-/** Credit that each side has before the first grant. This is also the minimum window size. */
+/**
+ * Flow-control credit that each side starts with: the bytes it may send before the peer grants more. This is also the
+ * minimum window size.
+ */
 export const INITIAL_CREDIT_BYTES: number = 64 * 1024
-/** Maximum credit that a side may hold, so that grants cannot accumulate without bound. */
+/** Maximum flow-control credit that a side may hold, in bytes. A peer that grants more violates the protocol. */
 export const MAX_CREDIT_BYTES: number = 64 * 1024 * 1024
-/** Minimum size of a grant. Smaller grants are a protocol violation, because their overhead exceeds their value. */
+/**
+ * Minimum number of bytes that a credit frame may grant. Smaller grants are a protocol violation, because their
+ * overhead exceeds their value.
+ */
 export const MIN_CREDIT_BYTES = 1024
-/** Credit that a message costs in addition to its payload. This limits the number of queued empty messages. */
+/**
+ * Flow-control credit, in bytes, that a message costs in addition to its payload. This limits the number of queued
+ * empty messages.
+ */
 export const MESSAGE_COST_BYTES = 32
 
 export const MAX_CLOSE_NAME_BYTES = 64

@@ -66,9 +66,9 @@ export interface Link {
    */
   receive(options?: WaitOptions): Promise<Uint8Array>
   /**
-   * Delivers all messages synchronously to `handler`, starting with those already queued. A message's credit is
-   * returned when the handler returns. If the handler throws, the link ends with `ProtocolViolation` and the error's
-   * message.
+   * Delivers all messages synchronously to `handler`, starting with those already queued. A message counts as consumed
+   * for flow control when the handler returns. If the handler throws, the link ends with `ProtocolViolation` and the
+   * error's message.
    *
    * With `borrow` (default false), a message is valid only until the handler returns. The link then reuses one buffer,
    * of at most 1 MiB, for messages that arrive in several chunks.
@@ -85,7 +85,9 @@ export interface Link {
   close(reason: CloseReason, timeoutMs?: number): Promise<void>
   /**
    * Ends the link immediately and discards the queued messages. The peer receives the reason if it reads within a
-   * second, and otherwise sees `UnexpectedClose`. It also sees `UnexpectedClose` if that is the given reason.
+   * second, and otherwise sees `UnexpectedClose`.
+   *
+   * If `reason` is `UnexpectedClose`, no close frame is sent, and the peer sees that reason too.
    */
   abort(reason: CloseReason): void
 }

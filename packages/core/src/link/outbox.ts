@@ -13,8 +13,9 @@ import { CHUNK_BYTES } from './link.ts'
 const ENCODE_AHEAD_BYTES = 4 * BATCH_BYTES
 
 /**
- * The sending half of a link. A message is encoded into the current batch at once if there is credit, and is queued
- * otherwise. A batch is written to the stream when it is full, and at the end of the event-loop iteration.
+ * The sending half of a link. A message is encoded into the current batch of frames at once if flow control allows it,
+ * and is queued otherwise. A batch is written to the stream as soon as it is full, or else at the end of the event-loop
+ * iteration.
  */
 export class LinkOutbox {
   readonly #stream: ByteStream
@@ -26,7 +27,7 @@ export class LinkOutbox {
   #waitingBytes = 0
   /** Number of bytes of the first queued message that have already been written as `part` frames. */
   #partsBytes = 0
-  /** Remaining send credit, in bytes. */
+  /** Remaining flow-control credit: the number of bytes that this side may still send. */
   #credit = INITIAL_CREDIT_BYTES
   /** True from when the stream's `send` returns false until the stream drains. */
   #blocked = false
@@ -65,7 +66,7 @@ export class LinkOutbox {
       this.#credit -= size + MESSAGE_COST_BYTES
       writer.message(message)
     } else {
-      this.#waiting.push(new Uint8Array(message)) // the caller may reuse its buffer
+      this.#waiting.push(new Uint8Array(message)) // queue a copy, because the caller may reuse its buffer
       this.#waitingBytes += size + FRAME_HEADER_BYTES
     }
     if (!this.#blocked) {
@@ -77,14 +78,16 @@ export class LinkOutbox {
     return false
   }
 
-  /** Sends a credit frame to the peer. Credit frames need no credit themselves. */
+  /**
+   * Sends a credit frame, which allows the peer to send `bytes` more bytes. Credit frames are exempt from flow control.
+   */
   credit(bytes: number): void {
     if (this.#closeWritten) return
     this.#writer.credit(bytes)
     this.#schedule()
   }
 
-  /** Adds credit received from the peer. Returns false if the total exceeds `MAX_CREDIT_BYTES`. */
+  /** Adds flow-control credit received from the peer. Returns false if the total exceeds `MAX_CREDIT_BYTES`. */
   grant(bytes: number): boolean {
     this.#credit += bytes
     if (this.#credit > MAX_CREDIT_BYTES) return false

@@ -64,9 +64,9 @@ export function componentLogger(logger: Logger, name: string): Logger {
 }
 
 /**
- * Runs a user's callback in a place where no caller could handle its error. If the callback throws or rejects, the
- * error is written to the most recently used logger, since callers have none to pass, or to stderr if no logger is in
- * use.
+ * Runs a user's callback whose error no caller could handle. If the callback throws or rejects, the error is logged.
+ * The callers of this function have no logger to pass, so it uses the most recently used one, or stderr if there is
+ * none.
  */
 export function callUser(what: string, run: () => unknown): void {
   const report = (error: unknown): void => {
@@ -83,14 +83,17 @@ export function callUser(what: string, run: () => unknown): void {
   }
 }
 
-/** Time after which a wait is logged as a warning, in milliseconds. */
+/** Time in milliseconds after which an operation that is still waiting logs a warning. */
 const LATE_MS = 10_000
 const NO_PEERS_WARNING =
   'no other node of this network has been found for 10 s; all nodes need the same network name, and either the address of any node (discovery.bootstrap) or zeroConfig on all of them'
 
 export interface LateWarningOptions {
   readonly clock: Pick<Clock, 'after'>
-  /** The node's logger. All waits share it, so the warning that the node has no peers is logged only once. */
+  /**
+   * The node's logger. Each warning text is logged once per logger, so several waiting operations produce only one
+   * warning that the node has no peers.
+   */
   readonly logger: Logger
   readonly isAlone: () => boolean
   /** Returns the warning: what is being waited for and what to do. Returns undefined if the wait is over. */
@@ -98,8 +101,9 @@ export interface LateWarningOptions {
 }
 
 /**
- * Logs a warning once if a wait is still pending after 10 s. If the node has no peers, the warning says that instead.
- * Returns a function that cancels the timer.
+ * Starts a 10 s timer for a waiting operation, and returns a function that cancels it. If the operation is still
+ * waiting when the timer fires, logs the text from `what()` once. If the node has no peers at all, it warns about that
+ * instead.
  *
  * Internal: shared by Mosaik's packages; programs should not need it.
  *

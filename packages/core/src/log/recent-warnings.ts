@@ -75,8 +75,8 @@ export function rememberWarnings(logger: Logger, clock: Clock): { readonly logge
 }
 
 /**
- * Removes the periods that are more than an hour away, and returns how many remain. A period can be in the future if
- * the clock was set back.
+ * Removes a warning's counts for periods more than an hour before or after `now`, and returns the number of periods
+ * that remain. A period can be in the future if the clock was set back.
  */
 function forgetOld({ counts }: Kind, now: number): number {
   for (const period of counts.keys()) if (Math.abs(period * PERIOD_MS - now) > HOUR_MS) counts.delete(period)

@@ -16,10 +16,12 @@ export function prometheusText(families: ReadonlyMap<string, Family>): string {
 }
 
 /**
- * Renders OpenMetrics 1.0, restricted to what `promtool check metrics` accepts with its 0.0.4 parser. OpenMetrics
- * declares the samples `x_total` under the counter name `x`, so promtool would find no help text for them. Counters are
- * therefore written as a family `x_total` without a TYPE line, which both formats allow. For the same reason, info
- * series are gauges.
+ * Renders OpenMetrics 1.0, in a form that `promtool check metrics` also accepts, although it parses the older format
+ * 0.0.4.
+ *
+ * OpenMetrics normally declares a counter as `x` and names its samples `x_total`, so promtool would find no help text
+ * for the samples. Counters are therefore declared as `x_total` without a TYPE line, which both formats allow. For the
+ * same reason, info series are written as gauges.
  */
 export function openMetricsText(families: ReadonlyMap<string, Family>): string {
   const lines: string[] = []
@@ -48,7 +50,10 @@ function openMetricsName({ name, kind }: Family, families: ReadonlyMap<string, F
   return kind !== 'counter' || name.endsWith('_total') || families.has(`${name}_total`) ? name : `${name}_total`
 }
 
-/** OpenMetrics forbids `_sum`, and with it `_count`, in a histogram of values that can be negative. */
+/**
+ * Returns true if the histogram's sum can only grow. If its values can be negative, OpenMetrics forbids the `_sum`
+ * sample, and therefore `_count` too.
+ */
 function isSumMonotonic({ family, sum }: Series): boolean {
   return sum >= 0 && (family.buckets[0] ?? 0) >= 0
 }

@@ -8,8 +8,8 @@ import type { Family, MetricKind, Series } from './series.ts'
 /** Options of `createMetrics`. */
 export interface MetricsOptions {
   /**
-   * Maximum number of time series. Default 15 000. Above the limit, new label sets share one series per metric,
-   * labelled `overflow="true"`.
+   * Maximum number of time series. Default 15 000. Above the limit, all new label combinations of a metric are recorded
+   * in a single series, labelled `overflow="true"`.
    */
   readonly maxSeries?: number
   /** Labels added to every series, for example `{ network: shortId(id) }`. */

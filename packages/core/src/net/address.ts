@@ -57,8 +57,8 @@ const NOT_LINK_LOCAL =
   'an address that is not link-local, since neither QUIC nor TCP can dial those; `mdns: true` finds peers on the same link'
 
 /**
- * The result of parsing an address. If the input is ambiguous or invalid, `wanted` describes the expected input, worded
- * to follow "it must be".
+ * The result of parsing an address. If the input is ambiguous or invalid, `wanted` describes the expected input; error
+ * messages put it after the words "it must be".
  */
 export type ReadAddress = { readonly address: string } | { readonly wanted: string }
 
@@ -113,9 +113,9 @@ export function dialAddresses(target: string): readonly [string, ...string[]] {
 }
 
 /**
- * Expands a port to the multiaddrs to listen on: QUIC, and TCP, which also accepts TLS. `ip:port` selects one
- * interface; a port alone selects each of `wildcards`, such as `0.0.0.0` and `::`. Any other string is returned
- * unchanged, as a list of one.
+ * Expands a port to the multiaddrs to listen on: one for QUIC and one for TCP (which also accepts TLS). `ip:port`
+ * listens on that interface only; a port alone listens on each address in `wildcards`, such as `0.0.0.0` and `::`. Any
+ * other string is returned unchanged, as a list of one.
  *
  * Internal: shared by Mosaik's packages; programs should not need it.
  *

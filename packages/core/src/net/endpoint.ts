@@ -46,7 +46,10 @@ export interface ByteStream {
    * ended, closed or aborted.
    */
   send(chunk: Uint8Array, done?: () => void): boolean
-  /** Writes queued bytes to the network now, if the transport can. Otherwise they leave after the running task. */
+  /**
+   * Writes queued bytes to the network now, if the transport supports that. Otherwise they are written after the
+   * currently running task.
+   */
   flush?(): void
   /** Closes the sending side. Data that was already sent is delivered first. */
   end(): void
@@ -55,7 +58,10 @@ export interface ByteStream {
   resume(): void
   /** Closes both directions immediately. The peer sees a reset. */
   abort(reason?: unknown): void
-  /** The stream as Web streams, for tools and tests. Accessing `readable` or `writable` attaches the reader. */
+  /**
+   * A Web Streams view of this stream, for tools and tests. Accessing `readable` or `writable` counts as the one
+   * allowed call to `attach`.
+   */
   readonly readable: ReadableStream<Uint8Array>
   readonly writable: WritableStream<Uint8Array>
 }
@@ -105,13 +111,13 @@ export interface Endpoint extends AsyncDisposable {
    * `0.0.0.0`.
    */
   readonly addresses: readonly string[]
-  /** `addresses` as a watch. */
+  /** The same list as `addresses`, as an observable value. */
   readonly addressesWatch: Watch<readonly string[]>
   /** The peers that currently have a verified connection to this node. */
   readonly connections: Watch<ReadonlySet<PeerId>>
   /** True while this node has a relay or a known public address. Mosaik itself never waits for this. */
   readonly online: Watch<boolean>
-  /** The program that the endpoint runs in. Absent if there is none, as in the simulated world. */
+  /** The program that the endpoint runs in. Absent if there is none, as in a simulation. */
   readonly program?: ProgramInfo
   /** Detects the exit of peers on the same machine. Undefined if the system cannot prove that a process has exited. */
   readonly processes?: LocalProcesses | undefined
@@ -157,7 +163,10 @@ export interface Endpoint extends AsyncDisposable {
   release(peer: PeerId): void
   /** Remembers addresses at which a peer may be dialled. The number is limited, and the newest addresses are kept. */
   learn(peer: PeerId, addresses: readonly string[]): void
-  /** Reports that a peer has left the network. The endpoint may forget its addresses unless the peer connects or `learn` is called again. */
+  /**
+   * Tells the endpoint that a peer has left the network. The endpoint may then forget the peer's addresses, unless the
+   * peer connects or `learn` is called for it again.
+   */
   departed?(peer: PeerId): void
 
   /**

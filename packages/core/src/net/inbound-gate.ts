@@ -20,7 +20,10 @@ export interface InboundLimits {
  * @category Internal
  */
 export interface InboundGate {
-  /** Takes a slot for `peer` and returns a function that releases it. Returns undefined if a limit has been reached. */
+  /**
+   * Admits one request from `peer`, and returns a function to call when the request has finished. Returns undefined if
+   * a limit has been reached.
+   */
   enter(peer: PeerId): (() => void) | undefined
 }
 

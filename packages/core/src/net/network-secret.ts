@@ -21,12 +21,15 @@ export interface NetworkSecrets {
   readonly isOpen: boolean
   /** Returns this node's secrets: none, one or two. */
   values(): readonly Uint8Array[]
-  /** Logs a warning, at most one in ten minutes for each kind of mismatch, and returns the error for the caller that dialled. */
+  /**
+   * Reports a secret mismatch with a peer, and returns the error with which a dial to that peer should fail. Logs a
+   * warning at most once in ten minutes for each kind of mismatch.
+   */
   report(peer: PeerId, mismatch: SecretMismatch): MosaikError
 }
 
 const MAX_SECRETS = 2
-/** A secret with fewer bytes than this causes a warning. */
+/** Recommended minimum length of a secret, in bytes. A shorter one causes a warning. */
 const MIN_BYTES = 16
 const WARNING_INTERVAL_MS = 600_000
 const GENERATE = 'generate one with `openssl rand -hex 32`'
@@ -38,8 +41,8 @@ const MISMATCHES: Readonly<Record<SecretMismatch, string>> = {
 }
 
 /**
- * Validates the `secret` option of an endpoint, and logs a warning if a secret is short or the network is still open.
- * Throws `ERR_INVALID_OPTION`, which never contains the secret.
+ * Validates the `secret` option of an endpoint. Logs a warning if a secret is short, or if a list of secrets still
+ * admits nodes that have none. Throws `ERR_INVALID_OPTION` for an invalid option; the error never contains the secret.
  */
 export function createNetworkSecrets(options: { readonly secret?: NetworkSecret }, logger: Logger, clock: Clock): NetworkSecrets {
   check.guard(options, 'secret')
@@ -98,7 +101,7 @@ export function secretOfTexts(current: string | undefined, previous: string | un
   if (current === undefined && !hasPrevious) return undefined
   if (current === undefined) throw badText('is missing, but a previous secret is set; set both, or neither')
   if (current === '') throw badText('is empty; give it a value, or unset it to admit everyone')
-  if (current === 'none') throw badText('is none, which only the previous secret may be; unset it to admit everyone')
+  if (current === 'none') throw badText('is "none", which is allowed only for the previous secret; unset it to admit everyone')
   return hasPrevious ? [current, previous !== 'none' && previous] : current
 }
 

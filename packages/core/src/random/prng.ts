@@ -1,5 +1,6 @@
 /**
- * A source of random numbers. All code outside `@mosaik/core/system` and `@mosaik/libp2p` gets its randomness from one.
+ * A source of random numbers. All code outside `@mosaik/core/system` and `@mosaik/libp2p` gets its randomness through
+ * this interface.
  */
 export interface Prng {
   /** Returns a uniformly distributed integer in [0, 2³²). */

@@ -111,8 +111,8 @@ async function makeDirectory(path: string): Promise<void> {
 }
 
 /**
- * Syncs a directory, except on Windows, which cannot do that and whose file systems journal changes to names
- * themselves.
+ * Makes changes to a directory's entries durable. Does nothing on Windows, which cannot sync a directory and whose file
+ * systems journal such changes anyway.
  */
 async function syncDirectory(path: string): Promise<void> {
   if (process.platform === 'win32') return
@@ -125,8 +125,8 @@ async function syncDirectory(path: string): Promise<void> {
 }
 
 /**
- * Makes a path absolute. A path that contains `..` is not normalized, because after a symbolic link the result would
- * name a different directory.
+ * Makes a path absolute. A path that contains `..` is not normalized, because removing a `..` that follows a symbolic
+ * link would give a different directory.
  */
 function absolute(path: string): string {
   if (isAbsolute(path)) return path

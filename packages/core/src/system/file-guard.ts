@@ -3,10 +3,16 @@ import { stat } from 'node:fs/promises'
 
 /** Resolution of file timestamps: a directory can change twice within this time and keep the same timestamp. */
 const TIMESTAMP_MS = 50
-/** The files are checked at least this often, for file systems with even coarser timestamps. */
+/**
+ * Maximum time in milliseconds for which an unchanged directory timestamp lets `verify` skip checking the files. This
+ * covers file systems with very coarse timestamps.
+ */
 const RECHECK_MS = 1_000
 
-/** Detects that a directory, or files in it, were deleted, moved or replaced. Writes to an open file succeed in all of these cases. */
+/**
+ * Detects that a directory, or files in it, were deleted, moved or replaced. That would otherwise go unnoticed, because
+ * writes to an open file still succeed.
+ */
 export class FileGuard {
   readonly #directory: string
   readonly #checkAlso: () => Promise<void>

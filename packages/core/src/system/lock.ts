@@ -13,10 +13,13 @@ const SQLITE_BUSY = 5
 const RENEW_MS = 1_000
 
 /**
- * Takes two locks, both of which the kernel releases when the process exits. The POSIX record lock on `path` excludes
- * processes in other containers, on other hosts and of earlier releases. However, POSIX drops it when this process
- * closes any descriptor of that file, as a backup does. The lock of `takeKernelLock` covers the gap until the record
- * lock is re-acquired. The file `<path>.holder` names the process for error messages.
+ * Locks `path` exclusively, using two locks that the kernel releases when the process exits.
+ *
+ * The first is a POSIX record lock, which also excludes processes in other containers, on other hosts and of earlier
+ * releases. However, POSIX drops it whenever this process closes any descriptor of the file, for example during a
+ * backup. The second lock (see `takeKernelLock`) protects the file until the record lock is re-acquired.
+ *
+ * The file `<path>.holder` names the locking process, for error messages.
  */
 export async function lock(path: string): Promise<DiskLock> {
   const holderPath = `${path}.holder`
@@ -28,7 +31,7 @@ export async function lock(path: string): Promise<DiskLock> {
   const holder = `process ${process.pid} on ${systemHostName()}`
   const isNamed = await writeFile(holderPath, holder).then(
     () => true,
-    () => false, // the lock works without the holder file
+    () => false, // the file that names the locking process is optional, so a failure to write it is ignored
   )
   const guard = new FileGuard(dirname(path), async () => {
     const found = isNamed ? await readHolder() : undefined
@@ -39,8 +42,8 @@ export async function lock(path: string): Promise<DiskLock> {
   return {
     verify: (paths) => guard.verify(paths.length === 0 ? [] : [path, ...paths]),
     unlock: async () => {
-      // If the directory was replaced, the holder file belongs to another process and must stay. The locks are released
-      // in any case.
+      // Remove the file that names the locking process, unless the directory was replaced: that file then belongs to
+      // another process. The locks are released in either case.
       await guard
         .verify([path])
         .then(() => rm(holderPath, { force: true }))
@@ -54,9 +57,9 @@ export async function lock(path: string): Promise<DiskLock> {
  * Takes a POSIX record lock, or returns undefined if it is already held. It uses SQLite, the only part of Node that
  * locks files; nothing is stored in the database.
  *
- * An unfinished query holds a shared lock, which blocks exclusive transactions of other connections. An exclusive
- * transaction on this connection proves that no other connection holds a shared lock. Ending it sets the shared lock in
- * the kernel again, without releasing it first.
+ * The lock is SQLite's shared lock, held by a query that is left unfinished. Taking it includes running an empty
+ * exclusive transaction, which fails if another connection also holds a shared lock. Repeating that transaction renews
+ * the lock: when it ends, SQLite sets the shared lock in the kernel again, without releasing it first.
  */
 async function takeRecordLock(path: string): Promise<Disposable | undefined> {
   const { DatabaseSync } = await import('node:sqlite')
@@ -72,13 +75,14 @@ async function takeRecordLock(path: string): Promise<Disposable | undefined> {
       try {
         take()
       } catch {
-        // Another process is trying to take the lock, or the file is gone. `verify` reports a lock that is lost.
+        // Renewal failed because another process is trying to take the lock, or the file is gone. Ignore that here;
+        // `verify` reports a lost lock.
       }
     }, RENEW_MS).unref()
     return {
       [Symbol.dispose]: () => {
         clearInterval(renewal)
-        query.return?.() // this reference also keeps the garbage collector from finalizing the query
+        query.return?.() // ends the query that holds the lock; until then, this reference keeps it from being garbage-collected
         opened.close()
       },
     }

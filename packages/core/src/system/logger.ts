@@ -19,7 +19,7 @@ type Line = (...args: unknown[]) => void
 function print(...args: unknown[]): void {
   const { stderr } = process
   stderr.write(`${format(...args)}\n`, (error) => {
-    // The stream emits the error next, which crashes the process unless there is a listener.
+    // After a failed write, stderr emits an `error` event, which would crash the process without a listener.
     if (error instanceof Error && stderr.listenerCount('error') === 0) stderr.once('error', () => {})
   })
 }

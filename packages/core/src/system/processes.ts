@@ -3,8 +3,8 @@ import { readFileSync, readlinkSync } from 'node:fs'
 import type { LocalProcesses } from '../net/endpoint.ts'
 
 /**
- * A process id consists of a hash of the boot id and pid namespace (this many bytes), the pid (u32), and the start time
- * in clock ticks (u64).
+ * Length of the first part of a process id: a hash of the boot id and pid namespace. The pid (u32) and the start time
+ * in clock ticks (u64) follow it.
  */
 const SCOPE_BYTES = 16
 const ID_BYTES = SCOPE_BYTES + 4 + 8
@@ -39,7 +39,8 @@ function watch(self: Buffer, id: Buffer): (() => boolean) | undefined {
   if (id.length !== ID_BYTES || id.equals(self) || self.compare(id, 0, SCOPE_BYTES, 0, SCOPE_BYTES) !== 0) return undefined
   const pid = id.readUInt32BE(SCOPE_BYTES)
   const start = id.readBigUInt64BE(SCOPE_BYTES + 4)
-  // The process must be visible now. One that `hidepid` hides would later be mistaken for one that has exited.
+  // Watch only a process that is visible now. One hidden by the `hidepid` mount option of `/proc` would later be
+  // mistaken for one that has exited.
   if (startOf(pid) !== start) return undefined
   return () => {
     const found = startOf(pid)

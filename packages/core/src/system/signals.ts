@@ -14,8 +14,9 @@ const SIGNALS = ['SIGINT', 'SIGTERM'] as const
 const SAME_WITHIN_MS = 300
 
 /**
- * Returns true if `next` is a duplicate of `first`. The terminal sends a signal to both a runner such as pnpm and its
- * script, and the runner forwards it again.
+ * Returns true if `next` is a duplicate of the signal `first` rather than a second request. Duplicates occur under a
+ * runner such as pnpm: the terminal signals both the runner and its script, and the runner forwards its signal to the
+ * script.
  *
  * Internal: shared by Mosaik's packages; programs should not need it.
  *
@@ -34,16 +35,17 @@ let first: StopRequest | undefined
 
 /**
  * Runs `task` at the first SIGINT or SIGTERM, and returns a function that unregisters it. When all registered tasks
- * have finished, the process exits, unless the program has its own listener for that signal; the task's argument
- * `willExit` says which applies. A task that rejects sets the exit code to 1. A second signal exits immediately with
- * code 1.
+ * have finished, the process exits, unless the program has its own listener for that signal. The task's argument
+ * `willExit` is true if the process will exit. A task that rejects sets the exit code to 1. A second signal exits
+ * immediately with code 1.
  *
  * Internal: shared by Mosaik's packages; programs should not need it.
  *
  * @category Internal
  */
 export function onStopSignal(task: (willExit: boolean) => Promise<void>): () => void {
-  // The handler is prepended, so that its count of listeners still includes those added with `once`.
+  // The handler counts the program's own listeners. It is prepended so that it runs before those added with `once` have
+  // removed themselves.
   if (tasks.size === 0 && first === undefined) for (const signal of SIGNALS) process.prependListener(signal, stop)
   tasks.add(task)
   return () => {

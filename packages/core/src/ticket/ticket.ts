@@ -31,8 +31,8 @@ export interface TicketHolder {
 }
 
 /**
- * Validates the tickets of one class. `signature` is a fingerprint that uniquely identifies the validator and all of
- * its options.
+ * Validates the tickets of one class (a kind of ticket, such as JWT). `signature` is a fingerprint that uniquely
+ * identifies the validator and all of its options.
  */
 export interface TicketValidator {
   readonly class: UniqueId

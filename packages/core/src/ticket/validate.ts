@@ -62,9 +62,9 @@ export function createTicketCache({ capacity = CAPACITY }: TicketCacheOptions = 
 }
 
 /**
- * Checks that a peer's tickets satisfy all validators, and returns the time at which they stop doing so. A validator is
- * satisfied until the last valid ticket of its class expires. The result is the earliest of those times, or `'never'`
- * if there are no validators.
+ * Checks that a peer's tickets satisfy all validators, and returns the time at which the peer's admission expires. Each
+ * validator stays satisfied until the last ticket that it accepted expires. The result is the earliest such time among
+ * the validators, or `'never'` if there are no validators.
  *
  * Throws `ERR_INVALID_TICKET` if a validator accepts none of the tickets. The message lists the reasons, and
  * `error.cause` is the first one.

@@ -1,6 +1,6 @@
 /**
- * A source of time and timers. All code outside `@mosaik/core/system` and `@mosaik/libp2p` uses one, so that tests can
- * simulate time.
+ * A source of time and timers. All code outside `@mosaik/core/system` and `@mosaik/libp2p` goes through this interface,
+ * so that tests can simulate time.
  */
 export interface Clock {
   /**

@@ -7,10 +7,16 @@ interface NameChange {
   readonly content: FileContent | undefined
 }
 
-/** Changes to one directory that are atomic together. A rename within a directory has two changes. */
+/**
+ * One atomic operation on a directory, as a list of changes to its entries. A rename within a directory has two
+ * changes.
+ */
 interface Step {
   readonly changes: readonly NameChange[]
-  /** The other half of a move between directories. A power cut keeps either both halves or neither. */
+  /**
+   * For a move between directories, the matching operation in the other directory. A power cut keeps either both
+   * operations or neither.
+   */
   twin?: { readonly directory: string; readonly step: Step }
 }
 
@@ -141,8 +147,8 @@ export class DirectoryTree {
   }
 
   /**
-   * Makes the first `count` unsynced steps durable. For a move, this includes its other half and all earlier steps in
-   * that directory.
+   * Makes a directory's first `count` unsynced operations durable. For a move between directories, this also makes the
+   * other directory durable up to and including that move.
    */
   #commit(names: Directory, count: number): void {
     for (const { changes, twin } of names.unsynced.splice(0, count)) {
@@ -157,7 +163,10 @@ export class DirectoryTree {
   }
 }
 
-/** Truncates the lists of surviving steps until no move survives with only one of its halves. */
+/**
+ * Keeps moves between directories atomic across a power cut. `kept` lists the operations that survive in each
+ * directory; the lists are truncated until every move survives in both of its directories or in neither.
+ */
 function keepPairs(kept: Map<string, Step[]>, directories: ReadonlyMap<string, Directory>): void {
   const isHalf = ({ twin }: Step): boolean =>
     twin !== undefined &&

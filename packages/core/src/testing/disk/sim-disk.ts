@@ -25,8 +25,8 @@ export interface MountOptions {
 }
 
 /**
- * A fault injected into the `call`-th call from now: either an error after the call has partly taken effect, or a power
- * cut during the call.
+ * A fault to inject into a future disk call; `call` says which one, counted from now. The call either fails with an
+ * error after partly taking effect, or is interrupted by a power cut.
  */
 export type DiskFault = { readonly call: number; readonly error: 'ENOSPC' | 'EIO' } | { readonly call: number; readonly cut: true }
 
@@ -35,7 +35,7 @@ export type DiskFault = { readonly call: number; readonly error: 'ENOSPC' | 'EIO
  * each process accesses it through its own `mount`.
  */
 export interface SimDisk {
-  /** Returns a {@link Disk} for one run of one process. */
+  /** Returns the {@link Disk} through which one simulated process accesses this disk until it is killed. */
   mount(options?: MountOptions): Disk
   /** Number of calls made so far, across all mounts. */
   readonly calls: number
@@ -47,8 +47,8 @@ export interface SimDisk {
    */
   killAll(): void
   /**
-   * Like `killAll`, but unsynced changes may be lost. Of a write, what survives is nothing, a prefix, or any of its
-   * 512-byte sectors. Of a directory's changes, a prefix survives.
+   * Simulates a power cut: like `killAll`, but unsynced changes may be lost. An unsynced write may be lost entirely, or
+   * keep only a prefix or some of its 512-byte sectors. A directory keeps its unsynced changes up to a random point.
    */
   cutPower(): void
   /** Returns the sorted paths of all files. */
@@ -68,7 +68,7 @@ export function simDisk({ seed }: SimDiskOptions): SimDisk {
 
 class MemoryDisk implements SimDisk {
   calls = 0
-  /** Incremented by `killAll`. Calls through mounts of an earlier incarnation are rejected. */
+  /** Number of times that `killAll` has run. A mount that was created before the latest run rejects all calls. */
   #incarnation = 0
   #fault: DiskFault | undefined
   #faultAt = 0
@@ -194,7 +194,7 @@ class MemoryDisk implements SimDisk {
 type Call = <T>(work: () => T, half?: () => void) => Promise<T>
 
 function gone(): MosaikError {
-  return new MosaikError('ERR_CLOSED', 'the process that used this simulated disk is gone')
+  return new MosaikError('ERR_CLOSED', 'the simulated process that mounted this disk was killed')
 }
 
 function systemError(code: 'ENOSPC' | 'EIO'): Error {

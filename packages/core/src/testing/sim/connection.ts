@@ -41,8 +41,8 @@ export interface Packet {
 }
 
 /**
- * Maximum number of packets that one end queues while its route is blocked. Exceeding it indicates a bug in a higher
- * layer, since it is more than a full window for every stream.
+ * Maximum number of packets that one end queues while its route is blocked; beyond that, the connection fails. Reaching
+ * the limit indicates a bug in a higher layer, since flow control allows less even if every stream is busy.
  */
 const MAX_WAITING = 100_000
 const HEADER_BYTES = 16
@@ -122,7 +122,7 @@ export class ConnectionEnd implements StreamConnection {
   /** Closes the connection gracefully. The other end receives all sent packets before it learns of the close. */
   goodbye(error: MosaikError): void {
     if (this.state === 'dead') return
-    const farewell = new MosaikError('ERR_CLOSED', `${this.endpoint.id} hung up`)
+    const farewell = new MosaikError('ERR_CLOSED', `${this.endpoint.id} closed the connection`)
     this.isClosingGracefully = true
     this.#sentGoodbye = this.#waiting.length === 0 && !this.#isCut()
     this.send({
@@ -158,8 +158,8 @@ export class ConnectionEnd implements StreamConnection {
     if (this.state !== 'alive' || host.state === 'dead' || (other.state === 'alive' && !isSilent) || other.#sentGoodbye) {
       return this.#cancelLossTimer()
     }
-    // A running process rejects the next keep-alive of a connection that it has closed. In all other cases, only the
-    // idle timeout detects the loss.
+    // If the other end has closed the connection and its process is running and reachable, it rejects the next
+    // keep-alive. In all other cases, only the idle timeout detects the loss.
     const answered = other.state === 'dead' && !isSilent && !this.#isCut()
     if (this.#lossTimer !== undefined && (this.#lossTimer.answered || !answered)) return
     this.#cancelLossTimer()

@@ -16,14 +16,18 @@ export interface DialEndpoint extends ConnectionOwner {
   /** Returns this endpoint's end of its connection to `peer`, if it believes that connection to be alive. */
   liveEnd(peer: PeerId): ConnectionEnd | undefined
   /**
-   * Returns true if this endpoint is itself dialling `peer`, has received its answer, and is waiting to be accepted.
+   * Returns true if this endpoint is itself in the middle of a handshake with `peer`: it has dialled, received the
+   * `answer` packet, and is waiting to be accepted.
    */
   isAnsweredBy(peer: PeerId): boolean
   /** Registers a verified connection, replacing any older one to the same peer. */
   adopt(end: ConnectionEnd): void
   /** Called when a dialer from a different network was rejected. */
   onDifferentNetwork(peer: PeerId): void
-  /** Counts and reports a peer that has no secret in common with this endpoint. Returns the error for a caller that dialled it. */
+  /**
+   * Counts and logs a peer that has no network secret in common with this endpoint. Returns the error with which a dial
+   * to that peer fails.
+   */
   onSecretMismatch(peer: PeerId, mismatch: SecretMismatch): MosaikError
 }
 
@@ -33,9 +37,9 @@ export const DIAL_MS = 5000
 const HANDSHAKE_BYTES = 1200
 
 /**
- * One dial of one address. The handshake takes two round trips: hello, answer (the acceptor's id), proof (the dialer's
- * network), welcome. The dial is repeated every second, in case a packet was lost. If two nodes dial each other
- * simultaneously, the dial by the smaller peer id wins.
+ * One attempt to dial one address. The handshake takes two round trips: `hello`, then `answer` with the acceptor's id;
+ * `proof` with the dialer's network, then `welcome`. It restarts every second, in case a packet was lost. If two nodes
+ * dial each other simultaneously, the dial by the smaller peer id wins.
  */
 export class DialAttempt {
   readonly #medium: Medium

@@ -11,7 +11,7 @@ export interface EventOwner {
 
 /** A task scheduled for one instant of virtual time. */
 export interface SimEvent {
-  /** Due time in microseconds since the world started. */
+  /** Due time in microseconds since the simulation started. */
   at: number
   /** Sequence number that orders events with the same due time. */
   readonly order: number

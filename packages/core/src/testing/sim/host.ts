@@ -6,7 +6,7 @@ import type { Timeline } from './timeline.ts'
 
 export interface HostParts {
   readonly timeline: Timeline
-  /** Correct wall-clock time at the start of the world, in milliseconds since the epoch. */
+  /** Wall-clock time at the start of the simulation, without any skew, in milliseconds since the epoch. */
   readonly startAt: number
   readonly index: number
   readonly label: string
@@ -57,7 +57,10 @@ export class SimHost implements EventOwner {
   }
 }
 
-/** Creates a clock on the timeline. Its timers belong to `owner`, or to no process if `owner` is undefined. */
+/**
+ * Creates a clock that runs on virtual time. Its timers belong to the simulated process `owner`, or to no process if
+ * `owner` is undefined.
+ */
 export function timelineClock(timeline: Timeline, owner: EventOwner | undefined, epochMs: () => number, rate = 1): Clock {
   return {
     now: () => Math.floor(epochMs() + (timeline.now / 1000) * rate),

@@ -3,7 +3,9 @@ import type { SimNetwork } from './network.ts'
 import type { Timeline } from './timeline.ts'
 import { digestBytes, type RunningTrace } from './trace.ts'
 
-/** The state that all endpoints of a world share: the timeline, the network, the trace and the idle timeout. */
+/**
+ * The state that all endpoints of a simulation share: virtual time, the network, the event trace and the idle timeout.
+ */
 export class Medium {
   readonly timeline: Timeline
   readonly network: SimNetwork
@@ -33,22 +35,22 @@ export class Medium {
   }
 
   /**
-   * Returns the idle timeout of a connection, plus a random extra of up to a seventh, since a keep-alive may be in
-   * flight.
+   * Returns the time after which a silent connection counts as lost: the idle timeout, randomly extended by up to a
+   * seventh because a keep-alive may be in flight.
    */
   idleMs(host: SimHost): number {
     return this.#idleMs * (1 + host.prng.float() / 7)
   }
 
   /**
-   * Returns the time until a running peer rejects a connection that it has closed: one round trip, plus up to a second
-   * until the next keep-alive.
+   * Returns how long a node takes to learn that a running peer has already closed their connection: up to a second
+   * until the next keep-alive, plus one round trip for the rejection.
    */
   refusedMs(a: SimHost, b: SimHost): number {
     return this.network.roundTrip(a, b) / 1000 + a.prng.float() * 1000
   }
 
-  /** Records an action on the world, such as a crash or a partition, in the trace. */
+  /** Records an action of the test, such as a crash or a partition, in the trace. */
   record(kind: string, from: string, to = '', detail = ''): void {
     this.trace.note({ time: this.timeline.now, kind, from, to, size: 0, digest: digestBytes(new TextEncoder().encode(detail)) })
   }

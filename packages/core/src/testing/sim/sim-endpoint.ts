@@ -41,7 +41,7 @@ export interface SimEndpointParts {
   readonly rendezvous: (endpoint: SimEndpoint) => SimRendezvous
 }
 
-/** An implementation of `Endpoint` on the simulated network of a world. */
+/** An implementation of `Endpoint` on the simulated network. */
 export class SimEndpoint implements Endpoint, DialEndpoint {
   readonly id: PeerId
   readonly networkId: NetworkId
@@ -207,7 +207,7 @@ export class SimEndpoint implements Endpoint, DialEndpoint {
     try {
       accept(stream)
     } catch (error) {
-      this.logger.error('the handler of %s threw, its stream is aborted: %o', protocol, error)
+      this.logger.error('the handler of protocol %s threw, so its stream was aborted: %o', protocol, error)
       stream.abort(error)
     }
   }
@@ -269,7 +269,7 @@ export class SimEndpoint implements Endpoint, DialEndpoint {
     const answer = stream.answered()
     const bytes = new TextEncoder().encode(protocol)
     end.send({ kind: 'open', order: stream.order, bytes, deliver: (far) => far.endpoint.onRequest(far, id, protocol) })
-    if (end.state === 'dead') stream.finish(new Error('the connection is gone'))
+    if (end.state === 'dead') stream.finish(new Error('the connection has already closed'))
     await answer
     if (!isLive()) stream.abort()
     return stream
@@ -312,16 +312,19 @@ function allFailed(to: string, errors: readonly Error[]): Error {
   const differentNetwork = errors.find((error) => MosaikError.is(error, 'ERR_DIFFERENT_NETWORK'))
   if (differentNetwork !== undefined || errors.length === 1) return differentNetwork ?? (errors[0] as Error)
   const reasons = errors.map((error) => error.message).join('; ')
-  return new MosaikError('ERR_UNREACHABLE', `none of ${errors.length} addresses led to ${to}: ${reasons}`, { cause: errors[0] })
+  return new MosaikError('ERR_UNREACHABLE', `${to} could not be reached at any of its ${errors.length} addresses: ${reasons}`, {
+    cause: errors[0],
+  })
 }
 
 const MAX_PEERS = 16_384
 const MAX_ADDRESSES = 16
 
-/** The known addresses of peers. At its limits, it keeps the most recently learnt peers and addresses. */
+/** The known addresses of peers. When it is full, it drops the peers and addresses that were learnt longest ago. */
 class AddressBook {
   /**
-   * Addresses by peer. They are filtered on lookup, because every node learns of every peer but looks up only a few.
+   * The known addresses of each peer. Unusable ones are filtered out on lookup rather than on insertion, because a node
+   * learns of all peers but looks up only a few.
    */
   readonly #peers = new Map<PeerId, readonly string[]>()
 

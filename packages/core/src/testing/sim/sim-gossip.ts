@@ -101,7 +101,7 @@ export class SimGossip implements Gossip {
 
   #publish(topic: string, subscription: Subscription, data: Uint8Array): void {
     if (data.length > MAX_GOSSIP_BYTES) {
-      throw new MosaikError('ERR_TOO_LARGE', `a gossip message has at most ${MAX_GOSSIP_BYTES} bytes, not ${data.length}`)
+      throw new MosaikError('ERR_TOO_LARGE', `the gossip message has ${data.length} bytes; the limit is ${MAX_GOSSIP_BYTES}`)
     }
     const message = gossipMessageOf(data)
     if (this.#joined.get(topic) === subscription && this.#isNew(subscription, message.key)) this.#spread(topic, message, undefined)
@@ -110,15 +110,15 @@ export class SimGossip implements Gossip {
   #leave(topic: string, subscription: Subscription): void {
     if (this.#joined.get(topic) !== subscription) return
     this.#joined.delete(topic)
-    subscription.neighbours.close(new MosaikError('ERR_CLOSED', `the gossip topic ${topic} was left`))
+    subscription.neighbours.close(new MosaikError('ERR_CLOSED', `this node has left the gossip topic ${topic}`))
     for (const end of this.#ends.keys()) this.#sendTopic(end, topic, false)
   }
 
   #spread(topic: string, message: GossipMessage, origin: ConnectionEnd | undefined): void {
     const { data, digest } = message
     for (const [end, topics] of this.#ends) {
-      // Skip peers that have already seen the message. In large networks, such duplicates would make up most of all
-      // events.
+      // Skip peers that have already seen the message. In a large network, most simulation events would otherwise be
+      // such duplicates.
       if (end === origin || !topics.has(topic) || end.other.endpoint.hasSeen(topic, message)) continue
       if (end.gossipBytes + data.length > MAX_IN_FLIGHT_BYTES) {
         this.#context.metrics.counter('mosaik.gossip.dropped').add()

@@ -176,8 +176,8 @@ class DhtMembership implements RendezvousSession {
   }
 
   /**
-   * Runs `visit` on every reachable server, and `onAnswer` on this node for each response. Returns the number of
-   * servers asked.
+   * Simulates a request to every reachable DHT server: `visit` runs on the server, and `onAnswer` receives its result
+   * on this node. Returns the number of servers asked.
    */
   #ask<T>(visit: (server: DhtServer) => T, onAnswer: (result: T) => void): number {
     if (this.#isPublic) return this.#askPublic(visit, onAnswer)
@@ -209,7 +209,7 @@ const RECORD_US = 150e6
 const MAX_KEYS = 10_000
 const MAX_RECORDS = 1000
 
-/** One node's share of a simulated DHT. */
+/** The DHT server of one simulated node, with the provider records that it stores. */
 class DhtServer {
   readonly host: SimHost
   /** Addresses of other servers of the same DHT. */
@@ -244,7 +244,7 @@ class DhtServer {
   }
 }
 
-/** The rendezvous state that all nodes of a world share: the DHT servers and the local network. */
+/** The peer-discovery state that all nodes of a simulation share: the DHT servers and the local network. */
 export class RendezvousHub {
   /** True if all machines are on one local network and can discover each other by mDNS. */
   readonly isLocal: boolean
@@ -269,8 +269,8 @@ export class RendezvousHub {
   }
 
   /**
-   * Returns the DHT server at an address, if it would serve `client`. A node that requires a secret shares a DHT only
-   * with its own network.
+   * Returns the DHT server at an address, or undefined if it would not serve `client`. A node that requires a network
+   * secret shares a DHT only with nodes of its own network.
    */
   serverAt(address: string, client: RendezvousPeer): DhtServer | undefined {
     const found = this.#servers.get(address)

@@ -94,7 +94,13 @@ export class SimStream implements ByteStream {
     if (chunk.length > 0) this.#queue.push(done === undefined ? new Uint8Array(chunk) : chunk)
     this.#queued += chunk.length
     this.#pump()
-    if (this.#queued > MAX_QUEUED_BYTES) this.abort(new MosaikError('ERR_TOO_LARGE', `more than ${MAX_QUEUED_BYTES} bytes wait to be sent`))
+    if (this.#queued > MAX_QUEUED_BYTES)
+      this.abort(
+        new MosaikError(
+          'ERR_TOO_LARGE',
+          `more than ${MAX_QUEUED_BYTES} bytes are queued for sending; wait for onDrain after send() returns false`,
+        ),
+      )
     if (this.#queued > HIGH_WATER_BYTES) this.#backpressured = true
     return !this.#backpressured
   }
@@ -117,7 +123,7 @@ export class SimStream implements ByteStream {
 
   abort(reason?: unknown): void {
     if (this.#closed !== undefined) return
-    // The reset has its own `order`, so it can overtake data.
+    // The reset is not ordered with the stream's other packets, so it can overtake data.
     this.#connection.toStream(this.id, { kind: 'reset', order: { last: 0 }, deliver: (far) => far.#resetByPeer() })
     this.finish(reason instanceof Error ? reason : new MosaikError('ERR_CLOSED', `the ${this.protocol} stream was aborted by this node`))
   }
@@ -252,7 +258,7 @@ export class SimStream implements ByteStream {
     try {
       call(this.#sink as ByteSink)
     } catch (error) {
-      this.#connection.logger.error('the reader of a %s stream threw, the stream is aborted: %o', this.protocol, error)
+      this.#connection.logger.error('the reader of a %s stream threw, so the stream was aborted: %o', this.protocol, error)
       this.abort(error)
     }
   }

@@ -16,7 +16,9 @@ interface Waiter {
   /** Virtual time at which the wait ends, in microseconds. */
   readonly until: number
   readonly onTime: () => void
-  /** Called when no events remain. Undefined for a waiter that only waits for time to pass. */
+  /**
+   * Called if the simulation runs out of events before the wait ends. Undefined if the wait is only for time to pass.
+   */
   readonly onDeadlock: ((error: Error) => void) | undefined
   readonly onFailure: (error: unknown) => void
 }
@@ -26,7 +28,7 @@ interface Waiter {
  * it caused, then the tasks queued with `endOfTurn`.
  */
 export class Timeline {
-  /** Current virtual time, in microseconds since the world started. */
+  /** Current virtual time, in microseconds since the simulation started. */
   now = 0
   /** Called for every event just before it runs. */
   onEvent: (event: SimEvent) => void = () => undefined

@@ -11,9 +11,9 @@ export interface Trace {
   lines(): string[]
 }
 
-/** One line of the trace: a delivered packet, or an action on the world such as a crash. */
+/** One line of the trace: a delivered packet, or an action of the test such as a crash. */
 export interface TraceLine {
-  /** Virtual time in microseconds since the world started. */
+  /** Virtual time in microseconds since the simulation started. */
   readonly time: number
   readonly kind: string
   readonly from: string
@@ -48,7 +48,7 @@ export class RunningTrace implements Trace {
     return (this.#high >>> 0).toString(16).padStart(8, '0') + (this.#low >>> 0).toString(16).padStart(8, '0')
   }
 
-  /** Adds an event to the hash without keeping a line for it. */
+  /** Adds an event to the trace's hash only, without a line of text. */
   fold(time: number, kind: string, owner: number): void {
     this.events += 1
     this.#mix(time)
@@ -57,7 +57,7 @@ export class RunningTrace implements Trace {
     this.#mix(owner)
   }
 
-  /** Adds an event to the hash and keeps its line. */
+  /** Adds an event to the trace's hash, and to the recent lines that `lines()` returns. */
   note(line: TraceLine): void {
     this.events += 1
     this.#mix(line.time)

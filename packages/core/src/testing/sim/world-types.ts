@@ -11,7 +11,7 @@ import type { Trace } from './trace.ts'
 
 /** Options of `simWorld`. */
 export interface SimWorldOptions {
-  /** Seed of all randomness in the world: keys, latencies, jitter, and the `prng` of every endpoint. */
+  /** Seed of all randomness in the simulation: keys, latencies, jitter, and the `prng` of every endpoint. */
   readonly seed: string | number | bigint
   /** Range of the one-way latency. Each pair of machines gets a random value from it. Default 1 to 20 ms. */
   readonly latency?: { readonly min: Duration; readonly max: Duration }
@@ -22,7 +22,7 @@ export interface SimWorldOptions {
   /** Fraction of packets that are lost once and retransmitted one round trip later, 0 to 1. Default 0. */
   readonly loss?: number
   /**
-   * Time without traffic after which a connection is considered lost. A random extra of up to a seventh is added.
+   * Time without traffic after which a connection is considered lost. It is randomly extended by up to a seventh.
    * Default 3.2 s.
    */
   readonly idleTimeout?: Duration
@@ -31,7 +31,7 @@ export interface SimWorldOptions {
    * false.
    */
   readonly lan?: boolean
-  /** Wall-clock time at which the world starts, in milliseconds since the epoch. Default 2026-01-01. */
+  /** Wall-clock time at which the simulation starts, in milliseconds since the epoch. Default 2026-01-01. */
   readonly startAt?: number
   /** Number of recent lines that `trace.lines()` keeps. Default 100. */
   readonly traceLines?: number
@@ -81,7 +81,7 @@ export type Group = Endpoint | readonly Endpoint[]
  */
 export interface SimWorld extends AsyncDisposable {
   readonly seed: string
-  /** Virtual time in milliseconds since the world started. */
+  /** Virtual time in milliseconds since the simulation started. */
   readonly now: number
   /** A clock without skew or drift. Each endpoint has its own clock. */
   readonly clock: Clock
@@ -110,9 +110,9 @@ export interface SimWorld extends AsyncDisposable {
   settle<T>(work: Promise<T> | (() => Promise<T>), options?: { readonly within?: Duration }): Promise<T>
 
   /**
-   * Blocks traffic between `group` and `others`. By default, `others` is every other endpoint, including those started
-   * later. `oneWay` blocks only the traffic sent by `group`. Affected connections fail after the idle timeout. Returns
-   * a function that heals only this partition.
+   * Blocks traffic between `group` and `others`. By default, `others` is all endpoints outside `group`, including those
+   * started later. `oneWay` blocks only the traffic sent by `group`. Affected connections fail after the idle timeout.
+   * Returns a function that heals only this partition.
    */
   partition(group: Group, others?: Group, options?: { readonly oneWay?: boolean }): () => void
   /** Heals all partitions. Blocked packets are delivered if their connection is still open. */

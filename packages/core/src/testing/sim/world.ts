@@ -19,12 +19,12 @@ import { Timeline } from './timeline.ts'
 import { RunningTrace, type Trace } from './trace.ts'
 import type { Group, PathOptions, SimEndpointOptions, SimWorld, SimWorldOptions } from './world-types.ts'
 
-/** 2026-01-01T00:00:00Z. */
+/** Default wall-clock time at the start of a simulation: 2026-01-01T00:00:00Z. */
 const DEFAULT_START = 1_767_225_600_000
 const FIRST_PORT = 4000
 
 /**
- * Creates a simulated world. Close it after use, or declare it with `await using`. Throws `ERR_INVALID_OPTION` for an
+ * Creates a network simulation. Close it after use, or declare it with `await using`. Throws `ERR_INVALID_OPTION` for an
  * invalid option.
  *
  * ```ts

@@ -16,7 +16,7 @@ export const gossipCases: readonly EndpointCase[] = [
       const leaf = members[1] as Member
       const news = Buffer.from('news')
       leaf.topic.publish(news)
-      news.fill(0) // `publish` must have copied the bytes
+      news.fill(0) // overwrite the bytes, to check that `publish` copied them
       const others = members.filter((member) => member !== leaf)
       await rig.wait(Promise.all(others.map((member) => member.heard((texts) => texts.includes('news')))), 'the news at all', 12_000)
       await rig.quiet(500)

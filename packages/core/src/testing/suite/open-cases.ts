@@ -133,7 +133,7 @@ export const openCases: readonly EndpointCase[] = [
       )
       const controller = new AbortController()
       const opening = a.open(dead, ECHO, { signal: controller.signal })
-      controller.abort(reason) // synchronously, because some transports reject a dead address immediately
+      controller.abort(reason) // abort synchronously, before a transport can reject the dead address
       await assert.rejects(rig.wait(opening, 'the rejection', 1000), (error) => error === reason)
     },
   },

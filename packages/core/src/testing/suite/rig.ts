@@ -8,7 +8,7 @@ import type { EndpointBuilder, EndpointCase, Rig } from './types.ts'
 
 export const ECHO = '/mosaik/suite/echo/1.0'
 
-/** Runs one case with a builder, and closes the endpoints that the case created, even if it fails. */
+/** Runs one test case on endpoints created by `builder`, and closes them afterwards, even if the case fails. */
 export async function runCase(testCase: EndpointCase, builder: EndpointBuilder, timeFactor: number): Promise<void> {
   const made: Endpoint[] = []
   const rig = createRig(testCase.name, builder, timeFactor, made)
@@ -124,7 +124,7 @@ export async function assertRejectsWith(
 ): Promise<MosaikError> {
   const list = typeof codes === 'string' ? [codes] : codes
   const outcome = promise.then(
-    () => assert.fail(`fulfilled instead of rejecting with ${list.join(' or ')}`),
+    () => assert.fail(`the promise resolved, but was expected to reject with ${list.join(' or ')}`),
     (error: unknown) => error,
   )
   const error = await rig.wait(outcome, `a rejection with ${list.join(' or ')}`, ms)

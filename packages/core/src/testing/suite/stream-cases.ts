@@ -23,7 +23,7 @@ export const streamCases: readonly EndpointCase[] = [
       const sender = record(near)
       const early = Buffer.from('early')
       near.send(early)
-      early.fill(0) // `send` must have copied the bytes
+      early.fill(0) // overwrite the bytes, to check that `send` copied them
       near.end()
       await rig.quiet(200)
       const reader = record(far)

@@ -28,7 +28,10 @@ export interface EndpointBuilder extends Partial<AsyncDisposable> {
   create(networkName: string, options: SuiteEndpointOptions): Promise<Endpoint>
   /** True if `create` supports `secret`. Otherwise the cases for that option are skipped. */
   readonly supportsSecret?: boolean
-  /** Runs a case. A simulated world uses this to advance its time meanwhile. Default: calls `program` directly. */
+  /**
+   * Wraps the execution of a test case. A simulation uses this to advance virtual time while the case runs. Default:
+   * calls `program` directly.
+   */
   run?(program: () => Promise<void>): Promise<void>
   /**
    * Kills an endpoint like `SIGKILL`, without notifying its peers. Without this method, the cases about crashes are
