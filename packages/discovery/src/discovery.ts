@@ -134,7 +134,7 @@ class DiscoveryHandle implements Discovery {
       const [bytes, signature, details] = decodeStatement(signed)
       return this.#node.ingress.receive([bytes, signature], details).outcome === 'taken'
     } catch {
-      return false // the bytes are not a statement
+      return false // the bytes are not a well-formed signed entry
     } finally {
       this.#state.publishSnapshot()
     }
@@ -235,7 +235,7 @@ function copyOfTicket(name: string, ticket: Ticket): Ticket {
  */
 function unsignedEntry(entry: UnsignedEntry, { networkId, clock }: Endpoint): PeerEntry | undefined {
   if (typeof entry !== 'object' || entry === null)
-    throw new MosaikError('ERR_INVALID_OPTION', 'insert takes { peerId, addresses, … }', { value: entry })
+    throw new MosaikError('ERR_INVALID_OPTION', 'insert expects an entry of the form { peerId, addresses, … }', { value: entry })
   if ('networkId' in entry && entry.networkId !== networkId) return undefined
   const peerId = check.peerId('peerId', entry.peerId)
   const addresses = check.list('addresses', entry.addresses, (name, value) => addressOf(name, value, peerId), { max: MAX_ENTRY_ADDRESSES })

@@ -2,9 +2,12 @@ import { componentLogger, createTicketCache, deadline, MosaikError, validateTick
 import type { Clock, Endpoint, Expiration, Logger, PeerId, Prng, TicketValidator } from '@mosaik/core'
 import type { Discovery, PeerEntry } from './types.ts'
 
-/** Longest expiry timer, ms. A longer wait is split, because the wall clock can step and timers do not follow it. */
+/**
+ * Maximum duration of a ticket expiry timer, in ms. A longer wait is split, because the wall clock can jump and timers
+ * do not follow it.
+ */
 const LONGEST_TIMER_MS = 60 * 60 * 1000
-/** Most concurrent catalog syncs that one protocol may start. */
+/** Maximum number of concurrent catalog syncs that one protocol may start. Further requests fail. */
 const MAX_SYNCS = 16
 
 /**

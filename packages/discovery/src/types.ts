@@ -1,7 +1,7 @@
 import type { Duration, Endpoint, GroupId, NetworkId, PeerId, StreamId, Tag, Ticket, UniqueId, WaitOptions, Watch } from '@mosaik/core'
 
 export interface DhtOptions {
-  /** Addresses of nodes that serve this DHT, at most 64. Empty for its first node. */
+  /** Addresses of nodes that serve this DHT, at most 64. Leave it empty on the DHT's first node. */
   bootstrap: readonly string[]
   /** Whether this node stores records for other nodes. Default true. */
   serve?: boolean
@@ -54,7 +54,9 @@ export interface DiscoveryOptions {
   dht?: false | 'public' | DhtOptions
   /** How often to probe the peers whose round-trip time is needed, ± 50 %. Default 30 s. */
   rttProbeInterval?: Duration
-  /** Hides peers from the catalog whose smoothed round-trip time is known and above this. Default: no limit. */
+  /**
+   * Hides a peer from the catalog if its smoothed round-trip time is known and exceeds this value. Default: no limit.
+   */
   maxRtt?: Duration
   /** Human-readable information in this node's entry. `false` publishes none. */
   about?: false | AboutOptions
@@ -108,8 +110,8 @@ export interface PeerEntry {
   /** Label, versions and names. Missing for nodes of release 0.1.0, and in entries added with `insert`. */
   readonly about?: About
   /**
-   * Since when the node has been unreachable, in ms since the epoch by the clock of the peer that noticed. Missing
-   * while it is reachable. A change emits an `updated` event.
+   * Time at which the node became unreachable, in ms since the epoch by the clock of the peer that noticed. Missing
+   * while the node is reachable. A change emits an `updated` event.
    */
   readonly unreachableSince?: number
   /** When the node started, in ms since the epoch by its own clock. */
@@ -170,16 +172,16 @@ export interface Discovery extends AsyncDisposable {
   /** The underlying endpoint, for layers that are built on discovery. */
   readonly endpoint: Endpoint
   /**
-   * All known peers, as immutable snapshots. There is a new snapshot for each event-loop iteration with a change, and
-   * for each new round-trip time, so that rules that use those are checked again. Waits reject with `ERR_CLOSED` on
-   * close; the last snapshot stays readable.
+   * All known peers, as immutable snapshots. A new snapshot is published for each event-loop iteration with a change. A
+   * new round-trip time also counts as a change, so that conditions on round-trip times are checked again. On close,
+   * pending waits reject with `ERR_CLOSED`; the last snapshot stays readable.
    */
   readonly catalog: Watch<Catalog>
   /** The value of the option `hidden`. */
   readonly isHidden?: boolean
   /**
-   * Whether the first dial of a bootstrap address, or the comparison of catalogs that follows it, is still pending. Once one address of a DNS
-   * name has answered, the others are awaited for 2 s.
+   * Whether the first dial of a bootstrap address, or the catalog sync that follows it, is still pending. Once one
+   * address of a DNS name has answered, the node waits at most 2 s for the name's other addresses.
    */
   readonly isBootstrapping?: boolean
   /**
@@ -254,7 +256,8 @@ export interface Discovery extends AsyncDisposable {
   rtt(peer: PeerId): number | undefined
   /**
    * Lists a stream or group in this node's entry, and returns a function that withdraws it. Advertisements are counted,
-   * so the id stays listed until the last one is withdrawn. A group keeps the hint of its first advertisement.
+   * so the id stays listed until the last one is withdrawn. If a group is advertised several times, the first `hint`
+   * applies.
    */
   advertise(what: Advertisement): () => void
   /**

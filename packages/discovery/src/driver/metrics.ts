@@ -1,7 +1,7 @@
 import { shortId } from '@mosaik/core'
 import type { Counter, Gauge, Metrics, NetworkId } from '@mosaik/core'
 
-/** The reason why a statement was not stored. */
+/** The reason why a received entry or departure was not stored. */
 export type StatementRefusal = 'malformed' | 'signature' | 'network' | 'future' | 'stale' | 'full'
 
 /** The metrics of discovery. Each has the label `network`, which holds 10 digits of the network id. */
@@ -17,7 +17,7 @@ export interface DiscoveryMetrics {
   readonly syncs: Counter
   readonly syncsFailed: Counter
   readonly fetches: Counter
-  /** Announced statements whose details could not be fetched. The next catalog sync brings them. */
+  /** Announced entries whose content could not be fetched. The next catalog sync delivers them. */
   readonly unfetched: Counter
   /** Inbound sync streams that were refused because too many were open. */
   readonly inboundRefused: Counter

@@ -49,7 +49,7 @@ export class DiscoveryNode {
     const metrics = createDiscoveryMetrics(endpoint.metrics, endpoint.networkId)
     this.state = new CatalogState(endpoint, config, metrics, log)
     this.ingress = new StatementIngress(endpoint, this.state, config, metrics, log)
-    this.#scope = createScope({ onError: (error) => log.error('a task of discovery failed: %o', error) })
+    this.#scope = createScope({ onError: (error) => log.error('a background task of discovery failed: %o', error) })
     const node: DiscoveryContext = { endpoint, config, state: this.state, ingress: this.ingress, metrics, log, scope: this.#scope }
     this.#node = node
     const neighbours = (): ReadonlySet<PeerId> => this.#announcer.neighbours
@@ -62,7 +62,8 @@ export class DiscoveryNode {
     const antiEntropy = new AntiEntropy(node, this.#syncer, neighbours)
     this.connector = new Connector(node, neighbours)
     this.pinger = new RttPinger(node)
-    this.#announcer = new Announcer(node) // first to join a topic: throws if the endpoint already has a discovery
+    // The announcer is the first part to join a gossip topic, so it throws if the endpoint already has a discovery.
+    this.#announcer = new Announcer(node)
     this.#failureDetector = new PeerFailureDetector(node, neighbours)
     this.#rendezvousClient = new RendezvousClient(node, this.connector)
     this.#wire(fetcher, antiEntropy)
@@ -114,7 +115,8 @@ export class DiscoveryNode {
     state.onOwnChange = () => announcer.announceOwn()
     state.onExpired = (entry) => connector.expired(entry.peerId, entry.addresses)
     state.onChange = (change) => {
-      if (change.type !== 'updated') connector.changed() // most updates are renewals, and choosing neighbours scans the catalog
+      // Skip updates: most only renew an entry, and choosing neighbours scans the whole catalog.
+      if (change.type !== 'updated') connector.changed()
       if (change.type === 'discovered') {
         pinger.discovered(change.entry.peerId)
         antiEntropy.discovered()
@@ -165,14 +167,17 @@ export class DiscoveryNode {
     try {
       this.state.changeOwn((own, now) => own.setAddresses(addresses.slice(0, MAX_ENTRY_ADDRESSES), now))
     } catch (error) {
-      this.#node.log.warn("this node's entry keeps its old addresses: %s", error instanceof Error ? error.message : error)
+      this.#node.log.warn(
+        "could not update the addresses in this node's entry, so peers still see the old ones: %s",
+        error instanceof Error ? error.message : error,
+      )
     }
   }
 }
 
 /** Time that a leaving node waits for its neighbours to confirm the departure, ms. */
 const LEAVE_TIMEOUT_MS = 500
-/** Most neighbours that receive the departure directly. The rest receive it by gossip. */
+/** Maximum number of neighbours to which a leaving node sends its departure directly. The rest receive it by gossip. */
 const DIRECT_RECIPIENTS = 16
 
 /**

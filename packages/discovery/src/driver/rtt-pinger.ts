@@ -145,7 +145,7 @@ export class RttPinger {
     })
       .then((sample) => this.#node.state.rtts.sample(peer, sample, this.#node.endpoint.clock.monotonic()))
       .catch((error: unknown) => {
-        this.#node.log.debug('ping %s: %s', peer, error instanceof Error ? error.message : error)
+        this.#node.log.debug('could not ping %s: %s', peer, error instanceof Error ? error.message : error)
         return undefined
       })
       .finally(() => {

@@ -1,4 +1,7 @@
-/** Number of peers that make a burst, each discovered less than `quietMs` after the previous one. */
+/**
+ * Number of newly discovered peers that counts as a burst of joins, if each arrives less than `quietMs` after the
+ * previous one.
+ */
 const BURST_PEERS = 32
 const QUIET_MS = 500
 /** A burst counts as over after this time, ms, so that a steady flow of new peers does not defer syncs forever. */
@@ -6,7 +9,7 @@ const LONGEST_MS = 15_000
 
 /**
  * Detects that many peers are joining at once. No two catalogs are equal then, so every sync would list a whole catalog
- * and transfer statements that gossip is already delivering.
+ * and transfer entries that gossip is already delivering.
  */
 export class JoinBurst {
   readonly #quietMs: number

@@ -1,6 +1,6 @@
 import type { PeerId } from '@mosaik/core'
 
-/** Most results cached for one peer. One more evicts that peer's oldest. */
+/** Maximum number of results cached for one peer. Beyond that, the peer's oldest result is evicted. */
 const MAX_PER_PEER = 8
 
 /**
@@ -21,7 +21,7 @@ export class MemoCache<V> {
     return this.#results.get(key)?.value
   }
 
-  /** `peer` is the peer that the result describes, if any. */
+  /** Caches a result and returns it. `peer` is the peer that the result describes, if any. */
   add(key: string, value: V, peer?: PeerId): V {
     this.#delete(key)
     if (this.#results.size >= this.#limit) this.#delete(this.#results.keys().next().value as string)

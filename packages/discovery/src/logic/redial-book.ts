@@ -44,7 +44,10 @@ export class RedialBook {
     if (first !== undefined) write(this.#known, peer ?? splitAddress(first).peerId ?? first, addresses)
   }
 
-  /** Records that a peer has been a neighbour, so that it counts as known when its entry expires. */
+  /**
+   * Records that a peer has been a neighbour. When its entry expires, its addresses then go into `#known` rather than
+   * `#heardOf`.
+   */
   neighbourAdded(peer: PeerId): void {
     this.#pastNeighbours.delete(peer)
     this.#pastNeighbours.add(peer)

@@ -1,17 +1,19 @@
 import type { PeerId } from '@mosaik/core'
 
-/** A node with fewer connections than this dials extra neighbours besides its successor on the ring. */
+/**
+ * A node with fewer connections than this dials extra neighbours, besides its successor on the ring of hashed peer ids.
+ */
 const ENOUGH = 4
 /** A node with more connections than this drops its extra neighbours. Between `ENOUGH` and `MANY` nothing changes. */
 const MANY = 5
 const RING = 2 ** 32
 const POSITION_DIGITS = 8
-/** Least distance of a far neighbour on the ring, in either direction. */
+/** Minimum distance on the ring, in either direction, at which a peer counts as a far neighbour. */
 const NEAR = RING / 16
 
 export interface RingPeer {
   readonly peerId: PeerId
-  /** The peer's key, whose first digits give its position on the ring. */
+  /** The hash of the peer's id, whose first digits give its position on the ring. */
   readonly key: string
 }
 

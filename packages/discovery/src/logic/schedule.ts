@@ -28,11 +28,12 @@ export function renewAfter(interval: number, purgeAfter: number, peers: number):
 }
 
 /**
- * Returns the wall-clock time, ms, at which a node of a large network next renews an entry dated `updatedAt`. Returns
- * undefined in smaller networks.
+ * Returns the wall-clock time, in ms, at which a node of a large network should next renew an entry dated `updatedAt`.
+ * Returns undefined in smaller networks.
  *
- * In a large network every entry is renewed twice per `purgeAfter`, in slots of up to 8 nodes. The renewals of one slot
- * travel together and wake an idle process only once. `position`, from 0 to 1, selects the node's slot.
+ * In a large network every entry is renewed twice per `purgeAfter`. Each period is divided into time slots, and up to 8
+ * nodes share a slot. Their renewals travel together and wake an idle process only once. `position`, from 0 to 1,
+ * selects the node's slot.
  */
 export function nextRenewalSlot(
   updatedAt: number,
@@ -45,7 +46,7 @@ export function nextRenewalSlot(
   if (interval > period / 4 || renewAfter(interval, purgeAfter, peers) < period / 2) return undefined
   const groups = Math.ceil(peers / RENEWALS_PER_SLOT)
   const offset = (Math.floor(position * groups) * period) / groups
-  // An entry that changed shortly before its slot skips that slot.
+  // If the entry changed less than a quarter period before its renewal time, wait for the following period.
   return Math.ceil((updatedAt + period / 4 - offset) / period) * period + offset
 }
 
@@ -53,8 +54,8 @@ export function nextRenewalSlot(
 const IDLE_SYNC_INTERVALS = 8
 
 /**
- * Selects the announce intervals with a periodic sync: the first, second, fourth and eighth after a change, then every
- * eighth.
+ * Decides in which announce intervals a periodic catalog sync runs: the first, second, fourth and eighth after a
+ * change, and then every eighth.
  */
 export class SyncBackoff {
   #intervals = 0

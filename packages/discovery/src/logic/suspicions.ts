@@ -4,21 +4,26 @@
  */
 export const REFUTATION_MS = 2000
 /**
- * Most suspicions that a node remembers, one per possible entry. Above that, those whose statement is unknown are
- * evicted first, then the oldest.
+ * Maximum number of suspicions that a node remembers: one per entry of a full catalog. Beyond that, suspicions against
+ * entry versions that this node lacks are evicted first, and then the oldest.
  */
 const MAX_SUSPICIONS = 16_384
-/** Time for which a suspicion waits for the statement that it names, ms. */
+/**
+ * A suspicion can arrive before the version of the entry that it refers to. It is kept this long for that version to
+ * arrive, in ms.
+ */
 const EARLY_MS = 10 * 60_000
 
 /**
  * A report that some node has lost its connection to a peer and could not restore it. On the wire and in metrics it is
- * called a loss. It holds until the peer signs a newer statement, so a live peer refutes it by renewing its entry.
+ * called a loss. It holds until the peer signs a newer entry, so a live peer refutes it by renewing its entry.
  */
 export interface Suspicion {
-  /** The suspected peer's key (see `keyOf`). */
+  /** The suspected peer's hashed id (see `keyOf`). */
   readonly key: string
-  /** First digits of the id of the peer's latest statement that the reporter had. */
+  /**
+   * Identifies the latest version of the peer's entry that the reporter had, by the first digits of that version's id.
+   */
   readonly statement: string
   /** When the connection was lost, in ms since the epoch by the reporter's clock. */
   readonly since: number
@@ -31,8 +36,11 @@ export interface ReportedSuspicion extends Suspicion {
 }
 
 /**
- * The result of adding a suspicion. `news`: it must be forwarded. `early`: it is kept until the statement that it names
- * arrives. `void`: it is already known, or outdated by a current one.
+ * The result of adding a suspicion:
+ *
+ * - `news`: it is new and must be forwarded;
+ * - `early`: it is kept until the version of the entry that it refers to arrives;
+ * - `void`: it is already known, or there is a suspicion against the peer's current entry instead.
  */
 export type SuspicionOutcome = 'news' | 'early' | 'void'
 
@@ -44,7 +52,10 @@ interface Held extends Suspicion {
   isConfirmed: boolean
 }
 
-/** The suspicions that this node has raised or received. `latest` returns the id of a peer's latest statement. */
+/**
+ * The suspicions that this node has raised or received. `latest` returns the id of the latest version of a peer's
+ * entry.
+ */
 export class Suspicions {
   readonly #latest: (key: string) => string | undefined
   readonly #held = new Map<string, Held>()
@@ -65,8 +76,8 @@ export class Suspicions {
   }
 
   /**
-   * Handles a new statement of a peer. Returns true if an earlier suspicion names that statement and must now be
-   * forwarded; any other suspicion is refuted.
+   * Handles a new version of a peer's entry. Returns true if a waiting suspicion refers to this version and must now be
+   * forwarded. A suspicion against any other version is refuted and dropped.
    */
   arrived(key: string): boolean {
     const held = this.#held.get(key)
@@ -83,7 +94,7 @@ export class Suspicions {
     this.#held.delete(key)
   }
 
-  /** Removes suspicions whose statement has not arrived within `EARLY_MS`. */
+  /** Removes suspicions that refer to an entry version that has not arrived within `EARLY_MS`. */
   prune(now: number): void {
     for (const held of this.#held.values()) if (now - held.dueAt > EARLY_MS && !this.#isCurrent(held)) this.#held.delete(held.key)
   }
@@ -107,7 +118,10 @@ export class Suspicions {
     return waiting.length === 0 ? undefined : Math.min(...waiting.map(({ dueAt }) => dueAt))
   }
 
-  /** Returns the current suspicions in the form sent to a neighbour: those against `keys`, or all. */
+  /**
+   * Returns the current suspicions in the form that is sent to a neighbour. With `keys`, only those against the given
+   * peers.
+   */
   report(now: number, keys?: Iterable<string>): ReportedSuspicion[] {
     const chosen = keys === undefined ? this.#held.values() : [...keys].flatMap((key) => this.#held.get(key) ?? [])
     return [...chosen]

@@ -23,9 +23,9 @@ const HINT_BYTES = 8
 const NO_HINT = '0'.repeat(2 * HINT_BYTES)
 
 /**
- * Encodes details as `[addresses, tags, streams, groups, [[class, data], …]]`. Each set of ids is one byte string in
- * ascending order, and tickets are sorted by id. If any group has a hint, a sixth item holds the hints of all groups in
- * their order, with 8 zero bytes for a group without one.
+ * Encodes an entry's content as `[addresses, tags, streams, groups, [[class, data], …]]`. Each set of ids is one byte
+ * string in ascending order, and tickets are sorted by id. If any group has a hint, a sixth item holds the hints of all
+ * groups in their order, with 8 zero bytes for a group without one.
  */
 export function encodeDetails(details: Details): EncodedDetails {
   const tickets = [...details.tickets, ...aboutIfItFits(details)].sort(byId)
@@ -41,9 +41,12 @@ export function encodeDetails(details: Details): EncodedDetails {
   return Object.freeze({ ...details, id: detailsId(bytes), bytes })
 }
 
-/** Decodes details. Throws `ERR_PROTOCOL` for bytes that `encodeDetails` would not have produced for this peer. */
+/**
+ * Decodes an entry's content. Throws `ERR_PROTOCOL` for bytes that `encodeDetails` would not have produced for this
+ * peer.
+ */
 export function decodeDetails(bytes: Uint8Array, peerId: PeerId): EncodedDetails {
-  if (bytes.length > MAX_DETAILS_BYTES) throw malformedError('details: too large')
+  if (bytes.length > MAX_DETAILS_BYTES) throw malformedError('entry: its content exceeds the size limit')
   const [addresses, tags, streams, groups, tickets, hints] = asList(decodeCanonical(bytes), 'details', 5, 6)
   const streamIds = splitIds(asBytes(streams, 'streams', MAX_ENTRY_STREAMS * ID_BYTES, ID_BYTES), 'streams')
   const groupIds = splitIds(asBytes(groups, 'groups', MAX_GROUPS * ID_BYTES, ID_BYTES), 'groups')
@@ -61,7 +64,7 @@ export function decodeDetails(bytes: Uint8Array, peerId: PeerId): EncodedDetails
   return Object.freeze({ ...details, id: detailsId(bytes), bytes })
 }
 
-/** Throws `ERR_TOO_LARGE` if this node's own details exceed a limit. */
+/** Throws `ERR_TOO_LARGE` if the content of this node's own entry exceeds a limit. */
 export function checkLimits(details: Details): void {
   checkCount('addresses', details.addresses.length, MAX_ENTRY_ADDRESSES)
   checkCount('tags', details.tags.size, MAX_TAGS)
@@ -73,8 +76,8 @@ export function checkLimits(details: Details): void {
 }
 
 /**
- * Returns the ticket with `about`, or none if the entry has no room for it. It is only for display, so it can be
- * dropped.
+ * Returns the ticket that carries the node's label and names (`about`), or an empty list if the entry has no room for
+ * it. The ticket is only for display, so it can be dropped.
  */
 function aboutIfItFits(details: Details): Ticket[] {
   if (details.about === undefined || details.tickets.length >= MAX_TICKETS) return []
@@ -96,15 +99,15 @@ function checkCount(what: string, count: number, max: number): void {
     throw new MosaikError('ERR_TOO_LARGE', `this node's entry would have ${count} ${what}; at most ${max} are allowed`, { value: count })
 }
 
-/** Returns the digest by which a head refers to these details. */
+/** Returns the digest of an entry's encoded content. The entry's signature covers this digest. */
 export function detailsId(bytes: Uint8Array): UniqueId {
   return deriveId(DOMAIN, bytes)
 }
 
 function asAddress(value: unknown, peerId: PeerId): string {
-  if (!isAddress(value)) throw malformedError('address')
+  if (!isAddress(value)) throw malformedError('entry: one of its addresses is invalid')
   const { peerId: named } = splitAddress(value)
-  if (named !== undefined && named !== peerId) throw malformedError('address of another peer')
+  if (named !== undefined && named !== peerId) throw malformedError('entry: it lists an address of another peer')
   return value
 }
 
@@ -114,7 +117,8 @@ function asTickets(values: readonly unknown[]): Ticket[] {
     return createTicket(idFromBytes(asFixed(cls, 'ticket class', ID_BYTES)), asBytes(data, 'ticket data', MAX_TICKET_BYTES))
   })
   for (let i = 1; i < tickets.length; i++)
-    if (byId(tickets[i - 1] as Ticket, tickets[i] as Ticket) >= 0) throw malformedError('order of tickets')
+    if (byId(tickets[i - 1] as Ticket, tickets[i] as Ticket) >= 0)
+      throw malformedError('entry: its tickets are not in strictly ascending order')
   return tickets
 }
 
@@ -148,7 +152,7 @@ function splitHints(bytes: Uint8Array, groups: readonly UniqueId[]): (readonly [
   const hex = Buffer.from(bytes).toString('hex')
   const all = groups.map((group, i) => [group, hex.slice(i * NO_HINT.length, (i + 1) * NO_HINT.length)] as const)
   const hints = all.filter(([, hint]) => hint !== NO_HINT)
-  if (hints.length === 0) throw malformedError('hints: all are zero')
+  if (hints.length === 0) throw malformedError('entry: its list of group hints is all zeros and should have been omitted')
   return hints
 }
 
@@ -157,7 +161,7 @@ function splitIds(bytes: Uint8Array, what: string): UniqueId[] {
   for (let at = 0; at < bytes.length; at += ID_BYTES) {
     const id = idFromBytes(bytes.subarray(at, at + ID_BYTES))
     const last = ids.at(-1)
-    if (last !== undefined && last >= id) throw malformedError(`order of ${what}`)
+    if (last !== undefined && last >= id) throw malformedError(`entry: its ${what} are not in strictly ascending order`)
     ids.push(id)
   }
   return ids

@@ -18,7 +18,5 @@ export function lossTopic(networkId: NetworkId): string {
   return `/mosaik/${deriveId(networkId, 'loss')}/loss/1.0`
 }
 
-/**
- * Close reason of a sync in which the clocks are so far apart that neither node would accept the other's statements.
- */
+/** Close reason of a sync in which the clocks are so far apart that neither node would accept the other's entry. */
 export const ClockSkew: CloseReason = Object.freeze({ code: 20_408, name: 'ClockSkew' })

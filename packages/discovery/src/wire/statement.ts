@@ -30,12 +30,12 @@ interface ReadHead {
 }
 
 const heads = new MemoCache<ReadHead>(RECENT)
-/** Heads whose signature has been verified, which is the most expensive step. */
+/** Caches which signed heads have been verified, because checking a signature is the most expensive step. */
 const genuine = new WeakSet<Head>()
-/** Cache of decoded details of up to `MAX_ANNOUNCED_BYTES`. */
+/** Cache of decoded entry contents. Only contents of up to `MAX_ANNOUNCED_BYTES` are cached. */
 const allDetails = new MemoCache<EncodedDetails>(RECENT)
 
-/** Returns the id that stands for the network in heads, so that they do not reveal the network id. */
+/** Returns the id that represents the network in signed entries, so that they do not reveal the real network id. */
 export function networkMark(networkId: NetworkId): UniqueId {
   return deriveId(networkId, 'discovery')
 }
@@ -47,7 +47,10 @@ interface HeadParts {
   readonly details: EncodedDetails | undefined
 }
 
-/** Signs this node's statement. Its head is `[1, network, peer id, startedAt, updatedAt, details digest | null]`. */
+/**
+ * Signs this node's entry or departure. The signed part (the head) is
+ * `[1, network, peer id, startedAt, updatedAt, content digest | null]`.
+ */
 export function signStatement(parts: HeadParts, mark: UniqueId, sign: (bytes: Uint8Array) => Uint8Array): Statement {
   const { peerId, startedAt, updatedAt, details } = parts
   const bytes = canonical([FORMAT, toBytes(mark), peerId, startedAt, updatedAt, details === undefined ? null : toBytes(details.id)])
@@ -55,17 +58,21 @@ export function signStatement(parts: HeadParts, mark: UniqueId, sign: (bytes: Ui
   return { head: { peerId, startedAt, updatedAt, details: details?.id, id, bytes, signature: sign(toBytes(id)) }, details }
 }
 
-/** A head as it appears in a message, not yet decoded or verified. */
+/** The signed part of an entry or departure as it appears in a message, not yet decoded or verified. */
 export type WireHead = readonly [bytes: Uint8Array, signature: Uint8Array]
 /**
- * A statement as it appears in a message. The details are null for a departure, and if the receiver already has them.
+ * A signed entry or departure as it appears in a message. `details` is the entry's content. It is null for a departure,
+ * and if the receiver already has it.
  */
 export type WireStatement = readonly [bytes: Uint8Array, signature: Uint8Array, details: Uint8Array | null]
 
-/** A well-formed head. `foreign` is true if it belongs to another network. */
+/** The decoded signed part of an entry or departure. `foreign` is true if it belongs to another network. */
 export type DecodedHead = { readonly head: Head; readonly foreign: boolean }
 
-/** Reads a head without checking its signature (`verifyHead` does). Throws `ERR_PROTOCOL`. */
+/**
+ * Decodes the signed part of an entry or departure. It does not check the signature; `verifyHead` does. Throws
+ * `ERR_PROTOCOL`.
+ */
 export function decodeHead([bytes, signature]: WireHead, mark: UniqueId): DecodedHead {
   const text = toLatin1(bytes) + toLatin1(signature)
   let read = heads.get(text)
@@ -77,7 +84,7 @@ export function decodeHead([bytes, signature]: WireHead, mark: UniqueId): Decode
   return { head: read.head, foreign: read.network !== mark }
 }
 
-/** Evicts the statements of a peer from the caches of this process. */
+/** Evicts a peer's decoded entries and departures from the caches of this process. */
 export function forgetStatements(peerId: PeerId): void {
   heads.forget(peerId)
   allDetails.forget(peerId)
@@ -85,7 +92,7 @@ export function forgetStatements(peerId: PeerId): void {
 
 function readHead(bytes: Uint8Array, signature: Uint8Array): ReadHead {
   const [format, network, peerId, startedAt, updatedAt, details] = asList(decodeCanonical(bytes), 'head', 6)
-  if (format !== FORMAT) throw malformedError('head: unknown format')
+  if (format !== FORMAT) throw malformedError('entry: its signed head has an unknown format version')
   if (!isPeerId(peerId)) throw malformedError('peer id')
   const head = {
     peerId,
@@ -107,17 +114,17 @@ export function verifyHead(head: Head): boolean {
   return true
 }
 
-/** Decodes the details of a head. Throws `ERR_PROTOCOL` if the bytes do not match the head's digest. */
+/** Decodes an entry's content. Throws `ERR_PROTOCOL` if the bytes do not match the digest in the signed head. */
 export function decodeDetailsOf(head: Head, bytes: Uint8Array): EncodedDetails {
   const name = head.peerId + head.details
   const known = allDetails.get(name)
   if (known !== undefined && compareBytes(known.bytes, bytes) === 0) return known
   const details = decodeDetails(new Uint8Array(bytes), head.peerId)
-  if (details.id !== head.details) throw malformedError('details: they do not match the signed digest')
+  if (details.id !== head.details) throw malformedError('entry: its content does not match the signed digest')
   return bytes.length > MAX_ANNOUNCED_BYTES ? details : allDetails.add(name, details, head.peerId)
 }
 
-/** Whether these bytes match the head's details digest. */
+/** Whether these bytes match the content digest in an entry's signed head. */
 export function isOf(head: Head, details: Uint8Array): boolean {
   const known = allDetails.get(head.peerId + head.details)
   return (known !== undefined && compareBytes(known.bytes, details) === 0) || detailsId(details) === head.details
@@ -137,24 +144,27 @@ export function asWireStatement(value: unknown): WireStatement {
   ]
 }
 
-/** Encodes a standalone statement, as `exportMe` returns it and `feed` accepts it. */
+/** Encodes a signed entry in the form that `exportMe` returns and `feed` accepts. */
 export function encodeStatement(statement: Statement): Uint8Array {
   return canonical([...toWire(statement, true)])
 }
 
-/** Throws `ERR_PROTOCOL`. */
+/** Decodes the output of `encodeStatement`. Throws `ERR_PROTOCOL` if it is malformed. */
 export function decodeStatement(bytes: Uint8Array): WireStatement {
   return asWireStatement(decodeCanonical(bytes))
 }
 
-/** Encodes an announcement as `[head, signature, details | null]`. Receivers that lack the details fetch them. */
+/**
+ * Encodes an announcement as `[head, signature, details | null]`, where `details` is the entry's content. Receivers
+ * that lack the content fetch it.
+ */
 export function encodeAnnouncement(head: Head, details?: EncodedDetails): Uint8Array {
   return canonical([...toWire({ head, details }, true)])
 }
 
-/** Throws `ERR_PROTOCOL`. */
+/** Decodes the output of `encodeAnnouncement`. Throws `ERR_PROTOCOL` if it is malformed. */
 export function decodeAnnouncement(bytes: Uint8Array): WireStatement {
   const [head, signature, details] = decodeStatement(bytes)
-  if (details !== null && details.length > MAX_ANNOUNCED_BYTES) throw malformedError('announcement: its details are too long')
+  if (details !== null && details.length > MAX_ANNOUNCED_BYTES) throw malformedError('announcement: the entry content in it is too long')
   return [head, signature, details]
 }

@@ -5,21 +5,22 @@ import { MAX_SUSPICIONS_PER_MESSAGE } from './limits.ts'
 import { asBytes, asList, asTime, fromHex, toHex } from './primitives.ts'
 
 const KEY_BYTES = KEY_DIGITS / 2
-/** Number of bytes of a statement's id that a suspicion carries. */
+/** A suspicion refers to one version of the suspect's entry by this many bytes of that version's id. */
 const STATEMENT_BYTES = 8
 const STATEMENT_DIGITS = 2 * STATEMENT_BYTES
 const SUSPICION_BYTES = KEY_BYTES + STATEMENT_BYTES + 8 + 4
 const MAX_AGE = 2 ** 32 - 1
 export const MAX_SUSPICION_MESSAGE_BYTES: number = MAX_SUSPICIONS_PER_MESSAGE * SUSPICION_BYTES + 64
 
-/** Shortens a statement's id to the digits that a suspicion carries. */
+/** Shortens the id of an entry's version to the digits that a suspicion carries. */
 export function abbreviated(statementId: string): string {
   return statementId.slice(0, STATEMENT_DIGITS)
 }
 
 /**
- * Encodes a list with one byte string. For each suspicion it holds the peer key (16 bytes), the first 8 bytes of the
- * statement's id, `since` (u64, ms) and `age` (u32, ms), big-endian.
+ * Encodes suspicions as a list whose only item is a byte string. For each suspicion, the string holds the suspect's
+ * hashed peer id (16 bytes), the first 8 bytes of the entry version's id, `since` (u64, ms) and `age` (u32, ms).
+ * Numbers are big-endian.
  */
 export function encodeSuspicions(suspicions: readonly ReportedSuspicion[]): Uint8Array {
   const bytes = new Uint8Array(suspicions.length * SUSPICION_BYTES)

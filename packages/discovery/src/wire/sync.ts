@@ -11,7 +11,7 @@ const ABBREVIATED_BYTES = ABBREVIATED_DIGITS / 2
 const TIME_BYTES = 8
 const ITEM_BYTES = KEY_BYTES + 2 * TIME_BYTES + 2 * ABBREVIATED_BYTES
 const WANTED_BYTES = KEY_BYTES + ABBREVIATED_BYTES
-/** Most statements in a full catalog, including this node's own. */
+/** Maximum number of entries and departures in a catalog, including this node's own entry. */
 const MAX_ITEMS = MAX_CATALOG_PEERS + MAX_TOMBSTONES + 1
 
 export type SyncMessage =
@@ -19,16 +19,19 @@ export type SyncMessage =
   | { readonly type: 'compare'; readonly now: number; readonly root: UniqueId }
   /** The reply to `compare`. `hashes` is null if the root hashes are equal. */
   | { readonly type: 'buckets'; readonly now: number; readonly hashes: Uint8Array | null }
-  /** Summarizes the initiator's statements in the buckets that differ. */
+  /** Summarizes the initiator's entries and departures in the hash buckets that differ. */
   | { readonly type: 'summary'; readonly differing: readonly number[]; readonly items: readonly SummaryItem[] }
-  /** A page of statements. The last page (`more` is false) lists the statements that its sender wants in return. */
+  /**
+   * A page of signed entries and departures. The last page (`more` is false) lists the ones that its sender wants in
+   * return.
+   */
   | {
       readonly type: 'statements'
       readonly more: boolean
       readonly wanted: readonly WantedStatement[]
       readonly statements: readonly WireStatement[]
     }
-  /** Requests the statements of specific peers. */
+  /** Requests the signed entries of specific peers. */
   | { readonly type: 'fetch'; readonly wanted: readonly WantedStatement[] }
 
 export function encodeSync(message: SyncMessage): Uint8Array {
@@ -46,7 +49,7 @@ export function encodeSync(message: SyncMessage): Uint8Array {
   }
 }
 
-/** Throws `ERR_PROTOCOL`. */
+/** Decodes a sync message. Throws `ERR_PROTOCOL` if it is malformed. */
 export function decodeSync(bytes: Uint8Array): SyncMessage {
   const [type, ...fields] = asList(decodeCanonical(bytes), 'sync message', 2, 4)
   switch (type) {
@@ -100,8 +103,8 @@ function splitBuckets(value: unknown): number[] {
 }
 
 /**
- * Encodes each item as key (16 bytes), startedAt and updatedAt (8 bytes each, big-endian), then the first 8 bytes of
- * the statement id and of the details digest.
+ * Encodes each summary item as: hashed peer id (16 bytes), `startedAt` and `updatedAt` (8 bytes each, big-endian), the
+ * first 8 bytes of the version's id, and the first 8 bytes of the content digest.
  */
 function joinItems(items: readonly SummaryItem[]): Uint8Array {
   const bytes = new Uint8Array(items.length * ITEM_BYTES)
@@ -135,8 +138,8 @@ function splitItems(value: unknown): SummaryItem[] {
 }
 
 /**
- * Encodes each request as key (16 bytes) and the first 8 bytes of the digest of the details that the sender already
- * has.
+ * Encodes each request as the hashed peer id (16 bytes), followed by the first 8 bytes of the digest of the entry
+ * content that the sender already has.
  */
 function joinWanted(wanted: readonly WantedStatement[]): Uint8Array {
   return fromHex(wanted.map(({ key, details }) => key + details).join(''))

@@ -7,7 +7,7 @@ import { announceTopic } from '../../wire/protocols.ts'
 import { decodeAnnouncement, encodeAnnouncement, isOf, type WireStatement } from '../../wire/statement.ts'
 import { forEachValue, type DiscoveryContext } from '../context.ts'
 
-/** Shortest time between two periodic ticks, whatever the jitter, ms. */
+/** Lower bound on the announce interval after jitter has been applied, in ms. */
 const MIN_TICK_MS = 5
 /**
  * Shortest time between two announcements of this node's entry, ms. It keeps a program that toggles a tag in a loop
@@ -16,13 +16,16 @@ const MIN_TICK_MS = 5
 const GAP_MS = 100
 
 /**
- * Publishes and receives announcements on the network's gossip topic. An announcement is the small signed head of a
- * statement. Short details are included when they are new; receivers fetch long details, and details that they missed.
+ * Publishes and receives announcements on the network's gossip topic. An announcement carries a statement's head: the
+ * small signed part of a peer's entry or departure. The entry's content (its details) is included only if it is short
+ * and has changed. Otherwise, receivers that lack the details fetch them.
  */
 export class Announcer {
-  /** Called with a verified head whose details this node lacks. */
+  /**
+   * Called when the signed head of an entry has been verified, but this node lacks the entry's content (its details).
+   */
   onUnfetched: (head: Head, from: PeerId) => void = () => {}
-  /** Called when this node gains a neighbour after having had none. */
+  /** Called when this node gains a gossip neighbour after having had none. */
   onFirstNeighbour: () => void = () => {}
   onNeighbour: (peer: PeerId) => void = () => {}
   onNeighbours: (neighbours: ReadonlySet<PeerId>) => void = () => {}
@@ -35,7 +38,7 @@ export class Announcer {
   #ownAt = Number.NEGATIVE_INFINITY
   readonly #position: number
   #cancelRenewal = (): void => {}
-  /** Digest of the details that were last announced. Renewals with the same details omit them. */
+  /** Digest of the entry content that was last announced. While it is unchanged, announcements omit the content. */
   #announcedDetails: string | undefined
 
   constructor(node: DiscoveryContext) {
@@ -98,7 +101,7 @@ export class Announcer {
         this.onUnfetched(head as Head, from)
         return 'accept'
       case 'taken':
-      case 'same': // this node already has the statement, but other peers may not
+      case 'same': // this node already has this version of the entry, but other peers may not
         return details === null || isOf(head as Head, details) ? 'accept' : this.#rejectDetails()
       case 'invalid':
         return 'reject'
@@ -109,8 +112,8 @@ export class Announcer {
   }
 
   /**
-   * Rejects an announcement whose details do not match its head. If this node forwarded it, peers that check the
-   * details would penalize this node.
+   * Rejects an announcement whose entry content does not match the signed digest. If this node forwarded it, peers that
+   * check the content would penalize this node.
    */
   #rejectDetails(): GossipVerdict {
     this.#node.metrics.refused('malformed').add()
@@ -121,8 +124,8 @@ export class Announcer {
     const before = this.#known
     this.#known = neighbours
     this.#node.metrics.neighbours.set(neighbours.size)
-    // Announcements made without neighbours reached nobody, and gossip drops a repeated message. So announce a new
-    // version.
+    // Announcements made without neighbours reached nobody. Gossip would drop the same message as a duplicate, so
+    // announce a new version of the entry.
     if (before.size === 0 && neighbours.size > 0) {
       this.#announcedDetails = undefined
       this.#renew()
@@ -142,7 +145,10 @@ export class Announcer {
     }
   }
 
-  /** Renews this node's entry if that is due. In a large network, sets a timer for the node's renewal slot. */
+  /**
+   * Renews this node's entry if that is due. In a large network, each node has an assigned renewal time, and this
+   * method sets a timer for it.
+   */
   #renewInTime(): void {
     this.#cancelRenewal()
     const { config, endpoint, state } = this.#node
@@ -151,7 +157,8 @@ export class Announcer {
     const { updatedAt } = state.own.version
     const now = endpoint.clock.now()
     const slot = nextRenewalSlot(updatedAt, interval, purgeAfter, livePeers, this.#position)
-    // Without a slot, renew one interval early, because the next tick would be too late.
+    // Without an assigned renewal time (`slot`), renew one interval early, because the next periodic check would be too
+    // late.
     const wait = (slot ?? updatedAt + renewAfter(interval, purgeAfter, livePeers) - interval) - now
     // An entry dated in the future means that the clock was set back, so it is renewed as well.
     if (wait <= 0 || now < updatedAt) this.#renew()

@@ -26,8 +26,9 @@ import type { DiscoveryMetrics } from '../metrics.ts'
 const RTT_LIFETIMES = 4
 
 /**
- * Owns the store of statements, this node's entry and the round-trip times. Every change to them passes through this
- * class, which emits an event at once and publishes one new catalog snapshot per event-loop iteration.
+ * Owns the stored entries and departures of peers, this node's entry, and the round-trip times. Every change to them
+ * passes through this class. It emits an event for each change at once, and publishes one new catalog snapshot per
+ * event-loop iteration.
  */
 export class CatalogState {
   readonly store: Store
@@ -93,8 +94,8 @@ export class CatalogState {
   }
 
   /**
-   * Returns this node's signed statement, and signs a new one if the entry has changed. Once the node has left, returns
-   * its departure.
+   * Returns this node's entry in signed form, and signs it again if it has changed. Once the node has left, returns its
+   * signed departure instead.
    */
   statement(): Statement {
     if (this.#hasLeft && this.#signed !== undefined) return this.#signed
@@ -110,7 +111,7 @@ export class CatalogState {
     return this.#signed as Statement
   }
 
-  /** Signs this node's last statement, which says that it has left the network. */
+  /** Signs the message that tells peers that this node has left the network. */
   signDeparture(): Statement {
     this.#hasLeft = true
     this.own.renew(this.#endpoint.clock.now())
@@ -128,7 +129,7 @@ export class CatalogState {
 
   /** Publishes a change of the store as an event, in the metrics and in the next snapshot. */
   commit(change: StoreChange | undefined): void {
-    if (change === undefined) return this.#armPurge() // an unknown peer's departure emits no event, but must expire too
+    if (change === undefined) return this.#armPurge() // an unknown peer's departure emits no event, but still needs an expiry timer
     const peerId = change.type === 'departed' ? change.peerId : change.entry.peerId
     if (change.type === 'departed') {
       this.rtts.forget(peerId)
@@ -143,8 +144,8 @@ export class CatalogState {
   }
 
   /**
-   * Records since when a peer has been unreachable, or with undefined that it is reachable. Returns whether that
-   * changed its entry.
+   * Marks a peer as unreachable from the time `since`, or as reachable if `since` is undefined. Returns whether the
+   * peer's entry changed.
    */
   markUnreachable(peerId: PeerId, since: number | undefined): boolean {
     const change = this.store.markUnreachable(peerId, since)
@@ -192,7 +193,7 @@ export class CatalogState {
     const signed = signStatement({ peerId, ...this.own.version, details }, this.mark, (bytes) => this.#endpoint.sign(bytes))
     this.own.publish()
     this.#signed = signed
-    if (!this.#config.hidden) this.store.putOwn(signed) // peers sync from the store
+    if (!this.#config.hidden) this.store.putOwn(signed) // catalog syncs send peers what is in the store
     return signed
   }
 
@@ -223,7 +224,7 @@ export class CatalogState {
     this.#catalog.set(this.#snapshot)
   }
 
-  /** Keeps one timer set for the earliest time at which a statement can expire. */
+  /** Keeps one timer set for the earliest time at which a stored entry or departure can expire. */
   #armPurge(): void {
     const at = this.store.nextExpiry
     if (this.#closed || at === this.#timer?.at || (this.#timer !== undefined && this.#timer.at < at)) return

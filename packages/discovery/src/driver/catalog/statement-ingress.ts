@@ -6,35 +6,38 @@ import type { DiscoveryMetrics, StatementRefusal } from '../metrics.ts'
 import type { CatalogState } from './catalog-state.ts'
 
 /**
- * Shortest time between two attempts to supersede another entry signed with this node's key, ms. Without it, two nodes
- * that share a key would outbid each other in a tight loop.
+ * Minimum time between two attempts to supersede a foreign entry that is signed with this node's key, in ms. Without
+ * this limit, two nodes that share a key would supersede each other's entries in a tight loop.
  */
 const RECLAIM_MS = 1000
 const MAX_WARNED = 1024
 
 /**
- * The result of receiving a statement:
+ * The result of receiving a statement (a peer's signed entry or departure):
  *
  * - `taken`: it was stored;
  * - `same`, `older`: the store has this statement, or a newer one;
- * - `unfetched`: it is verified and newer, but its details are missing;
- * - `refused`: it is of another network or dated too far from now, or the store is full;
+ * - `unfetched`: it is verified and newer, but the entry's content has yet to be fetched;
+ * - `refused`: it belongs to another network or is dated too far from now, or the store is full;
  * - `invalid`: it is malformed or forged, so an honest peer would not send it.
  */
 export type IngressOutcome = 'taken' | 'same' | 'older' | 'unfetched' | 'refused' | 'invalid'
 
 export interface IngressResult {
   readonly outcome: IngressOutcome
-  /** Undefined if the head could not be decoded. Its signature is verified if the outcome is `taken` or `unfetched`. */
+  /**
+   * The signed part of the statement, or undefined if it could not be decoded. Its signature has been verified if the
+   * outcome is `taken` or `unfetched`.
+   */
   readonly head: Head | undefined
 }
 
 /**
- * Checks the signature and date of every incoming statement before it is stored, whether it comes from gossip, a sync
- * or `feed`.
+ * Checks the signature and date of every incoming entry or departure before it is stored, whether it comes from gossip,
+ * a catalog sync or `feed`.
  */
 export class StatementIngress {
-  /** Called with the head of every stored statement. `isNews` is false for a mere renewal. */
+  /** Called whenever a peer's entry or departure is stored. `isNews` is false if only the entry's date has changed. */
   onAccepted: (head: Head, isNews: boolean) => void = () => {}
   readonly #endpoint: Endpoint
   readonly #state: CatalogState
@@ -45,8 +48,8 @@ export class StatementIngress {
   readonly #warned = new Set<PeerId>()
   #reclaimedAt = Number.NEGATIVE_INFINITY
   /**
-   * Date of the newest entry that another run has signed with this node's key. Undefined once this node's own entry is
-   * newer.
+   * Date of the newest entry that another process (such as this node before a restart) has signed with this node's key.
+   * Undefined once this node's own entry is newer.
    */
   #contested: number | undefined
 
@@ -69,8 +72,8 @@ export class StatementIngress {
   }
 
   /**
-   * Counts that the clock of `peer` is too far off: `ms` ahead of this node's, or behind if negative. Warns once per
-   * peer.
+   * Records in the metrics that a peer's clock is too far off, and logs a warning once per peer. `ms` is how far the
+   * peer's clock is ahead; it is negative if the clock is behind.
    */
   reportSkew(peer: PeerId, ms: number): void {
     this.#metrics.skewed.add()
@@ -83,7 +86,10 @@ export class StatementIngress {
     )
   }
 
-  /** Tries again to give this node's entry a later date than the entry that another run signed with the same key. */
+  /**
+   * Tries again to supersede an entry that another process signed with this node's key, by giving this node's entry a
+   * later date.
+   */
   reclaim(): void {
     const { clock } = this.#endpoint
     if (isFuture({ updatedAt: this.#contested ?? 0 }, clock.now(), this.#rules)) this.#contested = undefined // peers would refuse any later date
@@ -143,8 +149,8 @@ export class StatementIngress {
     }
     const change = this.#state.store.put({ head, details })
     if (change === false) return this.#refuse('full')
-    // The endpoint already knows the addresses in a renewal. After the peer has restarted, the endpoint may have
-    // forgotten them.
+    // If the entry was only renewed, the endpoint already knows its addresses. A restart does not count as a renewal,
+    // because the endpoint may have forgotten the addresses by then.
     const isRenewal = details === known && head.startedAt === before?.head.startedAt
     if (details !== undefined && !isRenewal && details.addresses.length > 0) this.#endpoint.learn(head.peerId, details.addresses)
     this.#state.commit(change)
@@ -153,8 +159,8 @@ export class StatementIngress {
   }
 
   /**
-   * Handles a statement about this node itself, which is never stored. If it is newer than this node's current entry,
-   * the node announces a still newer one.
+   * Handles a received entry or departure that is about this node itself. It is never stored. If it is newer than this
+   * node's current entry, the node announces a still newer entry.
    */
   #own(head: Head): IngressOutcome {
     const own = this.#state.statement().head
@@ -194,8 +200,8 @@ export class StatementIngress {
   }
 
   /**
-   * Whether the signature equals the stored one. A known head with a different signature must be verified before it is
-   * forwarded.
+   * Whether the signature equals the one stored for this peer. If a known entry arrives with a different signature,
+   * that signature must be verified before the entry is forwarded.
    */
   #hasKnownSignature({ peerId, signature }: Head): boolean {
     const known = this.#state.store.get(peerId)?.statement.head.signature

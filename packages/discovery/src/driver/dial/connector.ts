@@ -18,12 +18,13 @@ import { forEachValue, type DiscoveryContext } from '../context.ts'
 import { DialQueue } from './dial-queue.ts'
 import { isPeerSetName, DnsNameDialer } from './dns-name-dialer.ts'
 
-/** Most addresses dialled from one rendezvous result. */
+/** Maximum number of addresses dialled from one DHT or local-network lookup result. The rest are ignored. */
 const MAX_HINTS = 8
 /** An isolated node redials after 1 s at the earliest, then less often, but at least every 10 s. */
 const REDIAL_BACKOFF = { initial: 1500, factor: 1.5, max: 7500, jitter: 0.33 }
 /**
- * Each redial round tries all bootstrap addresses, this many addresses of former contacts, and this many other peers.
+ * Number of former contacts' addresses that each redial round tries. A round also tries the same number of other peers,
+ * and all bootstrap addresses.
  */
 const KNOWN_PER_ROUND = 4
 /** Delay that batches changes of the catalog and of connections before neighbours are chosen again, ms. */
@@ -34,7 +35,10 @@ const PLAN_MS = 200
 const AVOID_MS = 5000
 const MAX_AVOID_MS = 60_000
 const MAX_AVOIDED = 256
-/** Most DNS names that are resolved periodically. A further name is dialled like the address of a single peer. */
+/**
+ * Maximum number of DNS names that are resolved periodically. Any further name is dialled like the address of a single
+ * peer.
+ */
 const MAX_NAMES = 128
 /**
  * Rate limit on failed dials of neighbours: a burst of 16, then one per second. An entry can list any address, so
@@ -42,15 +46,15 @@ const MAX_NAMES = 128
  */
 const FAILURES = { burst: 16, everyMs: 1000 }
 /**
- * While many peers join, each less than `quietMs` after the last, the ring changes faster than neighbours can be
- * dialled. For at most `longestMs`, a node with `connections` connections then dials no neighbour, and a node with
- * fewer dials only its successor on the ring.
+ * Limits dialling while many peers are joining, each less than `quietMs` after the last. The ideal neighbours then
+ * change faster than they can be dialled. So, for at most `longestMs`, a node that has `connections` connections dials
+ * no neighbour, and a node with fewer dials only its successor on the ring of hashed peer ids.
  */
 const GROWTH = { quietMs: 2000, longestMs: 60_000, connections: 2 }
 
 /**
- * Keeps this node connected. It dials the addresses that the user gives, the node's ring neighbours and, while the node
- * is isolated, the peers that it has lost.
+ * Keeps this node connected. It dials the addresses that the user gives, and the node's neighbours on the ring of
+ * hashed peer ids. While the node is isolated, it also redials the peers that it has lost.
  */
 export class Connector {
   /** Called after a successful dial. Resolves when the catalog sync with that peer has finished or failed. */
@@ -72,7 +76,10 @@ export class Connector {
   readonly #firstDials = new Set<string>()
   readonly #names = new Map<string, DnsNameDialer>()
   #planned = false
-  /** The last choice of neighbours with its inputs. It is cached because choosing scans the whole catalog. */
+  /**
+   * The most recently chosen neighbours, and the inputs of that choice. Cached because choosing scans the whole
+   * catalog.
+   */
   #lastWanted:
     | { readonly membershipVersion: number; readonly connected: ReadonlySet<PeerId>; readonly wanted: readonly PeerId[] }
     | undefined
@@ -146,7 +153,7 @@ export class Connector {
     this.#node.scope.spawn((signal) => dialer.run(signal))
   }
 
-  /** Dials addresses that the rendezvous has found. They are only hints, so they are not remembered. */
+  /** Dials addresses found in the DHT or on the local network. They are only hints, so they are not remembered. */
   dialFound(addresses: readonly string[]): void {
     const { endpoint } = this.#node
     const usable = addresses.filter(isAddress).slice(0, MAX_HINTS)
@@ -255,7 +262,8 @@ export class Connector {
   }
 
   /**
-   * Schedules the next choice of neighbours for `next`, or earlier if an avoided peer may be dialled again before then.
+   * Schedules the next choice of neighbours for the time `next`. It runs earlier if the backoff of a peer whose dial
+   * failed ends before then.
    */
   #planAgain(now: number, next: number): void {
     for (const [peer, { until }] of this.#failed) {
@@ -289,7 +297,8 @@ export class Connector {
   }
 
   /**
-   * Returns the addresses of peers that are missing from the catalog or, if this node is isolated, from its neighbours.
+   * Returns the addresses of peers that are missing from the catalog. While this node is isolated, every peer that is
+   * not a neighbour counts as missing.
    */
   #lost(): RedialTargets {
     return this.#book.lost((peer) => this.#isMissing(peer))

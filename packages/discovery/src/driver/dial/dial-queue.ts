@@ -25,7 +25,7 @@ export class DialQueue {
     this.#node = node
   }
 
-  /** `to` is an address or a peer id. */
+  /** Queues a dial of `to`, which is an address or a peer id. */
   dial(to: string): void {
     if (this.#dialling.has(to)) return
     if (this.#waiting.size >= MAX_WAITING) return this.#node.log.debug('not dialling %s: %d dials are already queued', to, MAX_WAITING)
@@ -64,7 +64,7 @@ export class DialQueue {
   reportAnswer(to: string): void {
     const { config, log } = this.#node
     if (config.bootstrap.includes(to)) this.#proven.add(to)
-    if (this.#reported.delete(to)) log.info('%s answers now', to)
+    if (this.#reported.delete(to)) log.info('the bootstrap address %s answers now', to)
   }
 
   /**
@@ -74,9 +74,9 @@ export class DialQueue {
   reportFailure(to: string, error: unknown): void {
     const { config, log } = this.#node
     const message = error instanceof Error ? error.message : error
-    if (!config.bootstrap.includes(to) || this.#reported.has(to)) return log.debug('dialling %s: %s', to, message)
+    if (!config.bootstrap.includes(to) || this.#reported.has(to)) return log.debug('could not dial %s: %s', to, message)
     this.#reported.add(to)
-    // The endpoint has already warned of a secret that does not match.
+    // The endpoint has already logged a warning about the mismatched network secret.
     if (isSecretMismatch(error)) log.info('the node at the bootstrap address %s refuses this node: %s', to, message)
     else if (MosaikError.is(error, 'ERR_DIFFERENT_NETWORK'))
       log.warn('the node at the bootstrap address %s is in another network: %s', to, message)

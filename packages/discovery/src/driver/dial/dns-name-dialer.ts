@@ -3,16 +3,25 @@ import type { PeerId } from '@mosaik/core'
 import { jittered, sample } from '../../logic/schedule.ts'
 import type { DiscoveryContext } from '../context.ts'
 
-/** Pause between two lookups, ms. It doubles from `first` up to `alone` while this node is alone, otherwise up to `connected`. */
+/**
+ * Pause between two DNS lookups, in ms. It starts at `first` and doubles each time. The maximum is `alone` while this
+ * node has no peers, and `connected` otherwise.
+ */
 const PAUSE_MS = { first: 250, alone: 2500, connected: 15_000 }
 const JITTER = 0.2
-/** Most concurrent dials for one name. Further addresses wait for a later lookup. */
+/** Maximum number of concurrent dials for one DNS name. Further addresses wait for a later lookup. */
 const MAX_DIALS = 16
-/** Time for which the other addresses of the first lookup are awaited once one has answered, ms. DNS may list nodes that have stopped. */
+/**
+ * Once one address of a DNS name has answered, bootstrapping waits this long for the remaining addresses, in ms. The
+ * wait is limited because DNS may list nodes that have stopped.
+ */
 const STRAGGLER_MS = 2000
-/** Time from the start for which a failing resolver keeps this node bootstrapping, ms. */
+/** If DNS lookups keep timing out, bootstrapping stops waiting for them this long after the start, in ms. */
 const RESOLVER_RETRY_MS = 5000
-/** Time for which the replicas behind a name may be starting, ms. Cluster DNS caches "no such name" for 30 s. */
+/**
+ * Grace period before a failing DNS name is reported as unreachable, in ms. The nodes behind the name may still be
+ * starting, and cluster DNS caches "no such name" for 30 s.
+ */
 const STARTUP_MS = 60_000
 
 /** Whether an address has a DNS name and no peer id, so that it may lead to many peers. */
@@ -24,26 +33,29 @@ export interface DnsNameDialerHooks {
   isAlone(): boolean
   /** Whether a peer should be dialled again. */
   isMissing(peer: PeerId): boolean
-  /** Resolves when catalogs have been compared with the peer, or that has failed. */
+  /** Called after a successful dial. Resolves when the catalog sync with the peer has finished or failed. */
   onReached(peer: PeerId): Promise<void>
   /** Called when no address of the name leads to a peer, and the failure is unlikely to be temporary. */
   onUnreachable(error: unknown): void
 }
 
-/** Resolves one DNS name periodically, and dials those of its addresses at which this node knows no peer. */
+/** Resolves one DNS name periodically, and dials each resulting address at which this node knows no peer. */
 export class DnsNameDialer {
   readonly #node: DiscoveryContext
   readonly #name: string
   readonly #hooks: DnsNameDialerHooks
   readonly #dialling = new Set<string>()
-  /** Addresses of the first lookup whose first dial is in progress. */
+  /** Addresses from the first DNS lookup that are still being dialled for the first time. */
   readonly #firstDials = new Set<string>()
   /** The peer that last answered at each address of the latest lookup. */
   readonly #owners = new Map<string, PeerId>()
   /** Number of catalog syncs in progress. */
   #syncs = 0
   #hasAnswered = false
-  /** Monotonic time of the first failure since the name last listed only this node. */
+  /**
+   * Monotonic time at which lookups or dials began to fail. Reset when the name resolves to no address but this node's
+   * own.
+   */
   #failingSince: number | undefined
   #isRefreshing = false
   #hasLookedUp = false
@@ -55,7 +67,10 @@ export class DnsNameDialer {
     this.#hooks = hooks
   }
 
-  /** Whether the first lookup, the dials of its addresses or the comparisons of catalogs that follow them are pending. */
+  /**
+   * Whether this node is still waiting for the first DNS lookup, the dials of its addresses, or the catalog syncs that
+   * follow.
+   */
   get isBootstrapping(): boolean {
     return !this.#isBootstrapped
   }
@@ -90,7 +105,7 @@ export class DnsNameDialer {
       return true
     } catch (error) {
       signal.throwIfAborted()
-      log.debug('resolving %s: %s', this.#name, (error as Error).message)
+      log.debug('could not resolve %s: %s', this.#name, (error as Error).message)
       this.#onFailure(error, true)
       return !MosaikError.is(error, 'ERR_TIMEOUT')
     }
@@ -113,7 +128,7 @@ export class DnsNameDialer {
     }
   }
 
-  /** @param isReplica whether the name also lists this node */
+  /** Dials one address of the DNS name. `isReplica` is true if the name also resolves to this node. */
   async #dial(address: string, isReplica: boolean, signal: AbortSignal): Promise<void> {
     const { endpoint, log, metrics } = this.#node
     metrics.dials.add()
@@ -122,7 +137,7 @@ export class DnsNameDialer {
       await this.#onAnswer(address, peer)
     } catch (error) {
       signal.throwIfAborted()
-      log.debug('dialling %s of %s: %s', address, this.#name, (error as Error).message)
+      log.debug('could not dial %s, an address of %s: %s', address, this.#name, (error as Error).message)
       const isAbsent = MosaikError.is(error, 'ERR_UNREACHABLE') || MosaikError.is(error, 'ERR_TIMEOUT')
       this.#onFailure(error, (isReplica && isAbsent) || this.#dialling.size > 1)
     } finally {
@@ -141,7 +156,10 @@ export class DnsNameDialer {
     await this.#hooks.onReached(peer).finally(() => this.#syncs--)
   }
 
-  /** @param mayPass whether the failure is normal while replicas start, or another address may still answer */
+  /**
+   * Reports a failed lookup or dial, unless some address has answered before. `mayPass` delays the report by
+   * `STARTUP_MS`. It is true if the failure is normal while nodes start, or if another address may still answer.
+   */
   #onFailure(error: unknown, mayPass: boolean): void {
     if (this.#hasAnswered) return
     const now = this.#node.endpoint.clock.monotonic()

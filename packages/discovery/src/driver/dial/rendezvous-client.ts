@@ -12,8 +12,8 @@ const ROUND_MS = 30_000
 const MAX_FOUND = 20
 
 /**
- * Finds first peers without a bootstrap address: on the local network, and in a DHT under a key derived from the
- * network id.
+ * Finds a node's first peers without a bootstrap address. It searches the local network, and a DHT under a key derived
+ * from the network id.
  */
 export class RendezvousClient {
   readonly #node: DiscoveryContext

@@ -6,34 +6,40 @@ import { abbreviated } from '../../wire/suspicions.ts'
 import type { DiscoveryContext } from '../context.ts'
 import { SuspicionGossip } from './suspicion-gossip.ts'
 
-/** Time for a broken connection to be restored, by either side, before this node gossips a suspicion, ms. */
+/**
+ * Time allowed for either side to restore a broken connection, in ms. After that, this node gossips that it suspects
+ * the peer of being unreachable.
+ */
 const RECONNECT_MS = 1000
-/** Most attempts to reconnect. A further attempt is made only while new statements of the peer still arrive. */
+/**
+ * Maximum number of attempts to reconnect to a peer. An attempt is repeated only if a newer entry of the peer arrived
+ * during the previous one.
+ */
 const MAX_ROUNDS = 3
 /**
- * Most peers that this node tries to reconnect to at a time. Further peers are left to their other neighbours to
- * report.
+ * Maximum number of peers that this node tries to reconnect to at a time. Beyond that, it relies on a lost peer's other
+ * neighbours to report the loss.
  */
 const MAX_AWAITED = 64
 /**
- * Rate limit on suspicions raised for a failed dial: a burst of 8, then one per 30 s. Without it, a node that cannot
- * dial at all would make every peer renew its entry.
+ * Limits how often a failed dial makes this node report a peer as suspected: a burst of 8, then one per 30 s. Without
+ * the limit, a node that cannot dial at all would make every peer renew its entry to prove that it is alive.
  */
 const UNDIALABLE = { burst: 8, everyMs: 30_000 }
 /**
- * For this time after joining, ms, a node trusts the age that neighbours give for a suspicion, since it was not there
- * to receive the original.
+ * Time after joining during which a node trusts its neighbours about how old a suspicion is, in ms. A new node was not
+ * there when the suspicion was first gossiped.
  */
 const NEWCOMER_MS = 10_000
-/** Shortest time between two refutations by this node, ms. Each refutation renews its entry. */
+/** Minimum time between two renewals of this node's entry that refute a suspicion against it, in ms. */
 const REFUTE_PAUSE_MS = 300
 /** Time after a refutation during which copies of the refuted suspicion may still arrive, ms. */
 const ECHO_MS = 2000
 
 /**
  * Detects peers that have crashed or are cut off. A node that loses a connection and cannot restore it gossips a
- * suspicion, which also reaches the suspect if it is alive. The suspect refutes it by signing a newer statement. If it
- * does not do so in time, every node marks it as unreachable.
+ * suspicion, which also reaches the suspect if it is alive. The suspect refutes it by signing a newer entry. If it does
+ * not do so in time, every node marks it as unreachable.
  */
 export class PeerFailureDetector {
   readonly #node: DiscoveryContext
@@ -62,7 +68,7 @@ export class PeerFailureDetector {
     this.#gossip.onReceived = (suspicions) => this.#receive(suspicions)
   }
 
-  /** Serves the loss protocol, which carries suspicions, and watches for broken connections. */
+  /** Starts accepting suspicions from peers, and watching for broken connections. */
   start(serve: (protocol: string, accept: Parameters<DiscoveryContext['endpoint']['handle']>[1]) => void): void {
     const { endpoint, scope } = this.#node
     serve(LOSS_PROTOCOL, (stream) => this.#gossip.accept(stream))
@@ -84,7 +90,9 @@ export class PeerFailureDetector {
     this.#node.state.markUnreachable(peer, undefined)
   }
 
-  /** Sends a peer the current suspicions, except those against other peers to which this node is connected. */
+  /**
+   * Sends a peer the current suspicions. Suspicions against third parties that this node is connected to are left out.
+   */
   sendSuspicionsTo(peer: PeerId): void {
     const all = this.#suspicions.report(this.#now()).map(({ key }) => key)
     this.#gossip.sendTo(
@@ -107,8 +115,8 @@ export class PeerFailureDetector {
   }
 
   /**
-   * Handles a newly stored statement. It refutes an older suspicion, or activates one that arrived before the
-   * statement.
+   * Handles a newly stored entry or departure of a peer. A suspicion against an older version is thereby refuted. A
+   * suspicion against this version, which arrived early, now takes effect.
    */
   arrived({ peerId }: Head): void {
     const key = this.#node.state.store.get(peerId)?.key ?? keyOf(peerId)
@@ -179,7 +187,8 @@ export class PeerFailureDetector {
     // A node of release 0.1.0 cannot refute a suspicion, so this node marks it locally and does not gossip.
     if (statement === undefined) return void state.markUnreachable(peer, since)
     log.debug('the connection to %s is lost, and it cannot be dialled', peer)
-    // Many nodes may have lost this peer. Only one that has not yet received the suspicion gossips it.
+    // Many nodes may have lost this peer. To avoid duplicates, gossip the suspicion only if no other node's report has
+    // arrived yet.
     if (this.#suspicions.add({ key, statement: abbreviated(statement), since }, this.#now()) === 'news') this.#gossip.broadcast([key])
     else if (this.#suspicions.confirmed(key) !== undefined) this.#mark(key, since)
     this.#arm()
@@ -201,7 +210,8 @@ export class PeerFailureDetector {
   /** Refutes a suspicion against this node by renewing its entry. */
   #refute(statement: string): void {
     const { endpoint, state, log, scope } = this.#node
-    // A newer statement is not enough, since no peer may have received it, for example after this process was paused.
+    // Renew even if this node's entry is already newer than the suspected version, unless it was renewed just now. That
+    // newer entry may have reached no peer, for example if this process was paused.
     const isAnswered = !state.statement().head.id.startsWith(statement) && this.#now() - this.#refutedAt < ECHO_MS
     if (this.#isRefuting || isAnswered) return
     this.#isRefuting = true
@@ -233,7 +243,7 @@ export class PeerFailureDetector {
     const { endpoint, state, log } = this.#node
     const entry = state.store.byKey(key)?.entry
     if (entry === undefined || entry.unreachableSince !== undefined) return
-    // The reporter's clock may be wrong, so clamp the time between the peer's last statement and now.
+    // The reporter's clock may be wrong, so clamp the time between the date of the peer's latest entry and now.
     const now = endpoint.clock.now()
     const at = Math.floor(Math.min(Math.max(since, entry.updatedAt), now))
     state.markUnreachable(entry.peerId, at)
@@ -258,8 +268,8 @@ export class PeerFailureDetector {
   }
 
   /**
-   * Returns the id of a peer's latest statement. Undefined for nodes of release 0.1.0, which cannot refute a
-   * suspicion.
+   * Returns the id of the latest signed version of a peer's entry. Returns undefined for nodes of release 0.1.0, which
+   * cannot refute a suspicion.
    */
   #latest(key: string): string | undefined {
     const statement = this.#node.state.store.byKey(key)?.statement

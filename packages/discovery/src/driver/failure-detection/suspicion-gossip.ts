@@ -32,19 +32,25 @@ const RATE_LIMIT = { burst: MAX_SUSPICIONS_PER_MESSAGE, everyMs: 50 }
  * Sends and receives suspicions. New ones are gossiped to all nodes; the full list is sent to single peers over a link.
  */
 export class SuspicionGossip {
-  /** Called with received suspicions. Returns the peer keys of the new ones, which are then forwarded. */
+  /**
+   * Called with received suspicions. Returns the keys (hashed peer ids) of the newly suspected peers, whose suspicions
+   * are then forwarded.
+   */
   onReceived: (suspicions: readonly ReportedSuspicion[]) => readonly string[] = () => []
   readonly #node: DiscoveryContext
   readonly #report: (keys: readonly string[]) => readonly ReportedSuspicion[]
-  /** For each peer with a send in progress, the keys of the suspicions that it has yet to be sent. */
+  /**
+   * For each peer with a send in progress, the suspicions that are still queued for it, identified by the suspect's
+   * key.
+   */
   readonly #unsent = new Map<PeerId, Set<string>>()
-  /** Neighbours that do not support the loss protocol, because they run release 0.1.0. */
+  /** Neighbours that cannot receive suspicions, because they run release 0.1.0. */
   readonly #unsupported = new Set<PeerId>()
   readonly #allowances = new Map<PeerId, Allowance>()
   readonly #gate = createInboundGate(INBOUND)
   readonly #topic: GossipTopic
 
-  /** `report` returns the suspicions against the given peer keys that are still current. */
+  /** `report` looks up the current suspicions against the peers with the given keys (hashed peer ids). */
   constructor(node: DiscoveryContext, report: (keys: readonly string[]) => readonly ReportedSuspicion[]) {
     this.#node = node
     this.#report = report
@@ -52,7 +58,7 @@ export class SuspicionGossip {
     node.scope.add(() => this.#topic.leave())
   }
 
-  /** Gossips the suspicions against these peer keys to all nodes. */
+  /** Gossips the suspicions against the given peers to all nodes. `keys` are hashed peer ids. */
   broadcast(keys: readonly string[]): void {
     const suspicions = this.#report(keys)
     if (suspicions.length === 0) return
@@ -84,7 +90,7 @@ export class SuspicionGossip {
     this.#allowances.delete(peer)
   }
 
-  /** Forgets disconnected peers that `forget` was not called for, since they never were neighbours. */
+  /** Drops the state of disconnected peers that were never neighbours. `forget` is not called for such peers. */
   prune(): void {
     const connected = this.#node.endpoint.connections.value
     for (const peer of [...this.#unsupported, ...this.#allowances.keys()]) if (!connected.has(peer)) this.forget(peer)
@@ -109,7 +115,7 @@ export class SuspicionGossip {
 
   #receiveGossip(data: Uint8Array, from: PeerId): GossipVerdict {
     try {
-      // A known suspicion has already been forwarded by this node.
+      // Forward the message only if it has a new suspicion. This node has already forwarded the known ones.
       return this.#receive(data, from).length > 0 ? 'accept' : 'ignore'
     } catch (error) {
       this.#node.log.debug('refused suspicions from %s: %s', from, error instanceof Error ? error.message : error)
@@ -117,7 +123,9 @@ export class SuspicionGossip {
     }
   }
 
-  /** Decodes and rate-limits a message, and returns the peer keys of its new suspicions. Throws `ERR_PROTOCOL`. */
+  /**
+   * Decodes a message and applies the rate limit. Returns the keys of the newly suspected peers. Throws `ERR_PROTOCOL`.
+   */
   #receive(message: Uint8Array, from: PeerId): readonly string[] {
     this.#node.metrics.lossesHeard.add()
     return this.onReceived(this.#allowed(decodeSuspicions(message), from))

@@ -5,13 +5,16 @@ import { SyncBackoff, sample } from '../../logic/schedule.ts'
 import type { DiscoveryContext } from '../context.ts'
 import type { Syncer } from './syncer.ts'
 
-/** Most syncs with new neighbours per announce interval, so that gaining many neighbours does not cause many syncs. */
+/**
+ * Maximum number of catalog syncs with new neighbours per announce interval, so that gaining many neighbours does not
+ * cause many syncs.
+ */
 const MAX_NEIGHBOUR_SYNCS = 8
 /** Delay before syncing with a new neighbour, ms. The node that dialled has often started a sync by then. */
 const NEIGHBOUR_DELAY_MS = 100
 /**
- * After a sync has brought new statements, this node syncs with this many other neighbours. `SPREAD_MS` batches such
- * syncs.
+ * Number of other neighbours that this node syncs with after a catalog sync has brought something new. These follow-up
+ * syncs are batched for `SPREAD_MS`.
  */
 const SPREAD = 2
 const SPREAD_MS = 100
@@ -22,23 +25,27 @@ const MAX_RECENT = 1024
  */
 const RECENT_MS = 1000
 /**
- * Most syncs that are deferred until a join burst ends. Further ones are dropped, since they would bring the same
- * statements.
+ * Maximum number of catalog syncs that are deferred while many peers are joining. Further syncs are dropped, since they
+ * would bring the same entries.
  */
 const MAX_DEFERRED = 8
 const JOIN_BACKOFF = { initial: 500, factor: 2, max: 60_000, jitter: 0.25 }
 const JOIN_ROUNDS = 5
 /**
- * Delay between a tick and its sync, ms. Announcements made at the same moment arrive meanwhile, so the catalogs are
- * equal.
+ * Delay before a periodic catalog sync, in ms. It lets announcements made at the same moment arrive first, so that the
+ * sync finds the catalogs equal.
  */
 const SETTLE_MS = 500
 
 /**
- * Decides when and with which peers this node syncs its catalog: with new neighbours, periodically with a random
- * neighbour (more often after a change), and with two more neighbours after a sync has brought new statements. It never
- * syncs with all peers, since announcements reach them all. During a join burst, syncs are deferred and then run one at
- * a time.
+ * Decides when and with which peers this node syncs its catalog:
+ *
+ * - with each new neighbour;
+ * - periodically with a random neighbour, and more often after a change;
+ * - with two more neighbours after a sync has brought something new.
+ *
+ * It never syncs with all peers, since gossip reaches them all. While many peers are joining at once, syncs are
+ * deferred and then run one at a time.
  */
 export class AntiEntropy {
   readonly #node: DiscoveryContext
@@ -48,7 +55,10 @@ export class AntiEntropy {
   readonly #compared = new Map<PeerId, number>()
   readonly #syncBackoff = new SyncBackoff()
   readonly #burst = new JoinBurst()
-  /** Peers whose sync is deferred. Undefined unless a join burst is in progress or its deferred syncs are running. */
+  /**
+   * Peers whose sync is deferred because many peers are joining at once. Undefined once the deferred syncs have run,
+   * and in normal operation.
+   */
   #deferred: Set<PeerId> | undefined
   #neighbourSyncs = 0
   /** Counts the calls of `syncAfterJoining`, so that a later call stops the syncs of an earlier one. */
@@ -122,7 +132,10 @@ export class AntiEntropy {
     })
   }
 
-  /** Records a finished sync with `peer`. `news` is the number of new statements about other peers that it brought. */
+  /**
+   * Records a finished sync with `peer`. `news` is the number of new entries and departures of other peers that it
+   * brought.
+   */
   compared(peer: PeerId, news: number): void {
     this.#compared.delete(peer)
     this.#compared.set(peer, this.#node.endpoint.clock.monotonic())
@@ -150,8 +163,8 @@ export class AntiEntropy {
   }
 
   /**
-   * Runs the deferred syncs once the burst is over. At least one runs, because gossip loses messages while its
-   * connections are being set up.
+   * Runs the deferred syncs once peers have stopped joining in large numbers. At least one sync runs, because gossip
+   * loses messages while its connections are being set up.
    */
   async #syncAfterBurst(deferred: Set<PeerId>, signal: AbortSignal): Promise<void> {
     const { connections } = this.#node.endpoint

@@ -10,7 +10,7 @@ const CONCURRENCY = 8
 /** Delay that batches announcements into one fetch, ms. */
 const GATHER_MS = 10
 
-/** Fetches the details of statements whose announcement carried only the head. */
+/** Fetches the content (details) of entries that were announced with only their signed head. */
 export class DetailsFetcher {
   readonly #node: DiscoveryContext
   readonly #syncer: Syncer
@@ -23,7 +23,7 @@ export class DetailsFetcher {
     node.scope.add(() => this.#timer?.cancel())
   }
 
-  /** Queues a fetch for a verified head whose details this node lacks. */
+  /** Queues a fetch of an entry's content. The entry's signed head has already been verified. */
   want(head: Head, from: PeerId): void {
     const { endpoint, metrics } = this.#node
     // Fetch only from connected peers, so that an announcement cannot make all nodes dial an address of its choice.

@@ -11,7 +11,7 @@ const MAX_STATEMENTS = MAX_CATALOG_PEERS + MAX_TOMBSTONES + 1
 
 /** Callbacks through which the sync protocol notifies the rest of discovery. */
 export interface SyncHooks {
-  /** Called with a verified head that arrived without its details. */
+  /** Called when the signed head of an entry has been verified, but arrived without the entry's content. */
   readonly onUnfetched: (head: Head, from: PeerId) => void
   /** Called with a departure that a peer has sent directly to this node. */
   readonly onDirectDeparture: (head: Head) => void
@@ -19,7 +19,10 @@ export interface SyncHooks {
   readonly onComparing: (peer: PeerId) => void
 }
 
-/** The message sequences of the sync protocol, for both sides. The caller enforces concurrency limits and deadlines. */
+/**
+ * Implements the message exchanges of the sync protocol, for both initiator and responder. The caller enforces
+ * concurrency limits and deadlines.
+ */
 export class SyncProtocol {
   readonly #node: DiscoveryContext
   readonly #hooks: SyncHooks
@@ -30,8 +33,8 @@ export class SyncProtocol {
   }
 
   /**
-   * Compares catalogs and exchanges the statements that differ, in both directions. Returns the number of new
-   * statements about peers other than `peer`.
+   * Compares catalogs with `peer`, and exchanges the entries and departures that differ, in both directions. Returns
+   * how many new ones this node received, not counting the entry of `peer` itself.
    */
   async compare(stream: SyncStream, peer: PeerId): Promise<number> {
     const { endpoint, state, config } = this.#node
@@ -56,21 +59,21 @@ export class SyncProtocol {
     return tally.news
   }
 
-  /** Requests the statements of specific peers. */
+  /** Requests the signed entries of specific peers. */
   async fetch(stream: SyncStream, peer: PeerId, wanted: readonly WantedStatement[]): Promise<void> {
     await stream.send({ type: 'fetch', wanted })
     await stream.receivePages(this.#takeFrom(peer, { news: 0 }), MAX_FETCH)
   }
 
-  /** Sends one statement and waits for the acknowledgement. */
+  /** Sends one signed entry or departure, and waits for the acknowledgement. */
   async push(stream: SyncStream, statement: Statement): Promise<void> {
     await stream.sendPages([{ statement, withDetails: true }])
     await stream.receivePages(() => {}, 0)
   }
 
   /**
-   * Serves a `compare`, `fetch` or `push`. After a `compare`, returns the number of new statements about peers other
-   * than `peer`.
+   * Serves a `compare`, `fetch` or `push` request. After a `compare`, returns how many new entries and departures this
+   * node received, not counting the entry of `peer` itself.
    */
   async answer(stream: SyncStream, peer: PeerId): Promise<number | undefined> {
     const tally = { news: 0 }

@@ -55,7 +55,7 @@ export class SyncStream {
       this.#metrics.bytesReceived.add(bytes.length)
       const message = decodeSync(bytes)
       if (!(types as readonly string[]).includes(message.type))
-        throw new MosaikError('ERR_PROTOCOL', `${message.type} instead of ${types.join(' or ')}`)
+        throw new MosaikError('ERR_PROTOCOL', `a ${message.type} message instead of the expected ${types.join(' or ')} message`)
       return message as Extract<SyncMessage, { type: T }>
     } finally {
       cancel()
@@ -69,7 +69,9 @@ export class SyncStream {
     cancel()
   }
 
-  /** Sends statements in pages. The last page lists the statements that this node wants in return. */
+  /**
+   * Sends signed entries and departures, split into pages. The last page lists the ones that this node wants in return.
+   */
   async sendPages(parcels: readonly OutgoingStatement[], wanted: readonly WantedStatement[] = []): Promise<void> {
     let statements: WireStatement[] = []
     let size = 0
@@ -88,8 +90,8 @@ export class SyncStream {
   }
 
   /**
-   * Receives all pages, and returns the statements that the last page requests. `first` is a page that was already
-   * received.
+   * Receives all pages of entries and departures, and returns the peer's requests from the last page. Pass `first` if
+   * the first page has already been received.
    */
   async receivePages(
     take: (statements: readonly WireStatement[]) => void,
@@ -101,7 +103,7 @@ export class SyncStream {
     for (;;) {
       count += page.statements.length
       if (count > maxStatements || (page.more && page.statements.length === 0))
-        throw new MosaikError('ERR_PROTOCOL', 'too many statements, or an empty page that is not the last')
+        throw new MosaikError('ERR_PROTOCOL', 'more catalog entries than allowed, or an empty page of entries before the last page')
       take(page.statements)
       if (!page.more) return page.wanted
       page = await this.receive('statements')

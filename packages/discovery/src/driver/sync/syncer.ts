@@ -16,10 +16,13 @@ import { type DiscoveryContext, refuseStream } from '../context.ts'
 import { SyncProtocol, type SyncHooks } from './sync-protocol.ts'
 import { SyncStream, explain, reasonFor } from './sync-stream.ts'
 
-/** Deadline of a whole exchange, however many statements it moves, ms. */
+/** Time limit for a whole sync exchange, however many entries it transfers, in ms. */
 const EXCHANGE_MS = 60_000
 const INBOUND = { total: 128, perPeer: 8 }
-/** Most attempts to sync with a peer that refuses with `TooManyRequests`. They are at least `PAUSE_MS` apart. */
+/**
+ * Maximum number of attempts to sync with a peer that refuses with `TooManyRequests`. Attempts are at least `PAUSE_MS`
+ * apart.
+ */
 const ATTEMPTS = 4
 const PAUSE_MS = 300
 
@@ -34,7 +37,8 @@ interface Run {
  */
 export class Syncer {
   /**
-   * Called after a sync that either side started, with the number of new statements about other peers that it brought.
+   * Called after a sync that either side started. `news` is the number of new entries and departures of other peers
+   * that it brought.
    */
   onCompared: (peer: PeerId, news: number) => void = () => {}
   readonly #node: DiscoveryContext

@@ -2,10 +2,10 @@ import { singleLine } from '@mosaik/core'
 import type { UniqueId } from '@mosaik/core'
 import type { About, ReadableName } from '../../types.ts'
 
-/** Longest label, version or name, in UTF-16 code units. */
+/** Maximum length of a label, version or name, in UTF-16 code units. */
 export const MAX_ABOUT_TEXT = 64
 export const MAX_KIND = 16
-/** Most names in one entry. Further streams and groups are listed without a name. */
+/** Maximum number of names in one entry. Further streams and groups are listed without a name. */
 export const MAX_NAMES = 256
 
 const NOTHING: About = Object.freeze({ label: undefined, version: undefined, mosaik: undefined, names: new Map() })

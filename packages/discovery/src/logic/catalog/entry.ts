@@ -34,17 +34,17 @@ export function createEntry(parts: EntryParts, details: Details): PeerEntry {
   })
 }
 
-/** Cache of entries by head, so that the nodes of one process share the objects. */
+/** Caches the entry object for each signed version, so that all nodes in one process share it. */
 const entries = new WeakMap<Head, PeerEntry>()
 
-/** Returns the entry that users see for a signed statement. */
+/** Converts a signed entry from its internal form to the `PeerEntry` that users see. */
 export function signedEntry(head: Head, networkId: NetworkId, details: Details): PeerEntry {
   let entry = entries.get(head)
   if (entry === undefined) entries.set(head, (entry = createEntry({ ...head, networkId, signed: true }, details)))
   return entry
 }
 
-/** Builds frozen details, with duplicate addresses and ids removed. */
+/** Builds the frozen content of an entry, with duplicate addresses and ids removed. */
 export function freezeDetails(parts: {
   readonly addresses: Iterable<string>
   readonly tags: Iterable<UniqueId>

@@ -5,7 +5,10 @@ import { MAX_KIND, rename, aboutText } from './about.ts'
 import { createEntry, freezeDetails } from './entry.ts'
 import type { Details } from './statement.ts'
 
-/** How far unpublished versions may be dated ahead of the clock, ms. Beyond that, further changes share one version. */
+/**
+ * Each change dates the entry at least 1 ms later, so rapid changes run ahead of the clock. Beyond this lead, in ms,
+ * changes that have not been signed yet share one date.
+ */
 const MAX_LEAD_MS = 1000
 
 export interface OwnIdentity {
@@ -16,7 +19,7 @@ export interface OwnIdentity {
 export interface OwnRules {
   /** How far ahead of their own clock peers accept an entry, ms. */
   readonly maxTimeDrift: number
-  /** Throws if the details exceed a limit. */
+  /** Throws if the entry's content exceeds a limit. */
   readonly checkLimits: (details: Details) => void
   /** Whether the entry includes the names of streams and groups. Default true. */
   readonly names?: boolean
@@ -137,8 +140,8 @@ export class OwnEntry {
   }
 
   /**
-   * Tries to date the entry after `updatedAt`, but not after `limit`, the latest date that peers accept. Returns
-   * whether it is now later than `updatedAt`.
+   * Tries to give the entry a date later than `updatedAt`, and returns whether it now has one. The date never exceeds
+   * `limit`, the latest date that peers accept.
    */
   overtake(updatedAt: number, now: number, limit: number): boolean {
     if (this.#updatedAt > updatedAt) return true
@@ -175,7 +178,8 @@ export class OwnEntry {
 
   #nextVersion(now: number): number {
     if (this.#updatedAt > now + this.#rules.maxTimeDrift + MAX_LEAD_MS) {
-      // The clock was ahead and has been corrected. Peers refused the entries dated meanwhile, so start a new run.
+      // The clock was ahead and has been corrected. Peers refused the entries dated meanwhile, so reset `startedAt` as
+      // if the node had restarted.
       this.#startedAt = now
       return now
     }

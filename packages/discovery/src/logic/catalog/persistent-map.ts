@@ -1,4 +1,7 @@
-/** Number of groups, and of buckets in each group. A change copies one group and one bucket. */
+/**
+ * Fan-out of the map's two-level tree: the number of inner nodes, and of buckets in each. A change copies one inner
+ * node and one bucket.
+ */
 const WIDTH = 16
 
 type Bucket<K, V> = ReadonlyMap<K, V>

@@ -12,30 +12,36 @@ export interface Details {
   readonly tags: ReadonlySet<Tag>
   readonly streams: ReadonlySet<StreamId>
   readonly groups: ReadonlySet<GroupId>
-  /** The hint of each group that has one, as 16 hex digits. */
+  /**
+   * For each group that has one, a hint derived from the group's key, as 16 hex digits. It helps to detect mismatched
+   * configurations.
+   */
   readonly hints: ReadonlyMap<GroupId, string>
   readonly tickets: readonly Ticket[]
   readonly about?: About
 }
 
-/** Details with their encoded bytes, and the digest by which a head refers to them. */
+/** An entry's content, together with its encoded bytes and their digest. The entry's signature covers that digest. */
 export interface EncodedDetails extends Details {
   readonly id: UniqueId
   readonly bytes: Uint8Array
 }
 
-/** The fields that order the statements of one peer. */
+/** The fields that order the signed entries and departures of one peer. */
 export interface StatementVersion {
   readonly startedAt: number
   readonly updatedAt: number
   /**
-   * Digest of the head's bytes. It breaks the tie if two nodes with the same key sign at the same moment, so all peers
-   * keep the same statement.
+   * Digest of the signed bytes. It breaks the tie if two nodes with the same key sign at the same moment, so that all
+   * peers keep the same version.
    */
   readonly id: string
 }
 
-/** The signed part of a statement, small enough to be gossiped. A head without details means that the peer has left. */
+/**
+ * The signed part of a peer's entry or departure, small enough to be gossiped. It refers to the entry's content by the
+ * digest `details`, which is undefined if the peer has left.
+ */
 export interface Head extends StatementVersion {
   readonly id: UniqueId
   readonly peerId: PeerId
@@ -48,13 +54,13 @@ export interface Head extends StatementVersion {
 /** A signed message of a peer about itself: its entry, or its departure. */
 export interface Statement {
   readonly head: Head
-  /** Undefined for a departure, like `head.details`. */
+  /** The content of the entry. Undefined for a departure, like `head.details`. */
   readonly details: EncodedDetails | undefined
 }
 
 /**
- * Orders the statements of one peer. The later `updatedAt` wins, also across restarts. Returns a negative number if `a`
- * is older.
+ * Orders two signed entries or departures of one peer. The later `updatedAt` wins, even across restarts. Returns a
+ * negative number if `a` is older.
  */
 export function compareStatementVersions(a: StatementVersion, b: StatementVersion): number {
   if (a.updatedAt !== b.updatedAt) return a.updatedAt - b.updatedAt
@@ -62,14 +68,14 @@ export function compareStatementVersions(a: StatementVersion, b: StatementVersio
   return a.id === b.id ? 0 : a.id < b.id ? -1 : 1
 }
 
-/** Length of a peer key in hex digits (16 bytes). */
+/** Length of a peer key (a hashed peer id, see `keyOf`) in hex digits. That is 16 bytes. */
 export const KEY_DIGITS = 32
 /** Cache for `keyOf`: hashing is slow, and every message needs a key. */
 const keys = new MemoCache<string>(4096)
 
 /**
- * Returns a peer's key, which places it in catalog digests and on the ring: the first 16 bytes of the hash of its id's
- * text, in hex.
+ * Returns a peer's key: the first 16 bytes of the hash of its peer id string, in hex. The key selects the peer's bucket
+ * in the catalog digest, and its position on the ring from which neighbours are chosen.
  */
 export function keyOf(peerId: PeerId): string {
   return keys.get(peerId) ?? keys.add(peerId, uniqueId(peerId).slice(0, KEY_DIGITS), peerId)

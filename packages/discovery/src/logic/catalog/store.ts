@@ -6,11 +6,11 @@ import { signedEntry } from './entry.ts'
 import { type Head, keyOf, type Statement } from './statement.ts'
 
 export interface StoreRules extends AdmissionRules {
-  /** Most live entries of other peers, counting both signed and manually inserted ones. */
+  /** Maximum number of entries of other peers, counting both signed and manually inserted ones. */
   readonly maxPeers: number
-  /** Most departures that are remembered. */
+  /** Maximum number of departures that are remembered. */
   readonly maxDeparted: number
-  /** Largest total size of the details of all signed entries, in bytes. */
+  /** Maximum total size of the content of all signed entries, in bytes. */
   readonly maxBytes: number
 }
 
@@ -20,11 +20,14 @@ export type StoreChange = Exclude<DiscoveryEvent, { type: 'lagged' }>
 export interface Held {
   readonly key: string
   readonly statement: Statement
-  /** Undefined after a departure. */
+  /** The peer's entry, or undefined if the peer has left. */
   readonly entry: PeerEntry | undefined
 }
 
-/** An `AdmissionResult`, or `own` for a statement about this node, or `full` for one that would exceed a limit. */
+/**
+ * An `AdmissionResult` with two more cases: `own` if the entry is about this node, and `full` if storing it would
+ * exceed a limit.
+ */
 export type StoreAdmission = AdmissionResult | 'own' | 'full'
 
 /**
@@ -33,11 +36,11 @@ export type StoreAdmission = AdmissionResult | 'own' | 'full'
  */
 export class Store {
   readonly digest: CatalogDigest = createDigest()
-  /** No statement of another peer expires before this time, ms since the epoch. */
+  /** Earliest time at which another peer's entry or departure can expire, in ms since the epoch. */
   nextExpiry: number = Number.POSITIVE_INFINITY
   /** Incremented whenever a peer with a signed entry is added or removed. */
   membershipVersion = 0
-  /** Called when the last statement of a peer has been removed. */
+  /** Called when the store no longer holds an entry or a departure for a peer. */
   onDropped: (peerId: PeerId) => void = () => {}
   readonly #self: PeerId
   readonly #networkId: NetworkId
@@ -49,11 +52,11 @@ export class Store {
   readonly #unsigned = new Map<PeerId, PeerEntry>()
   readonly #unreachable = new Set<PeerId>()
   /**
-   * For each statement that lies in the future because the clock was set back: the time at which that was noticed.
-   * While it lies in the future, the statement ages from that time.
+   * If the local clock is set back, stored entries and departures can be dated in the future. This map records when
+   * that was noticed for each. Its age is counted from that time, for as long as its own date lies in the future.
    */
   readonly #redated = new WeakMap<Head, number>()
-  /** Upper bound on the dates from which the statements of other peers age. */
+  /** Upper bound on the dates from which the ages of other peers' entries and departures are counted. */
   #latestDate = Number.NEGATIVE_INFINITY
   #bytes = 0
 
@@ -73,7 +76,7 @@ export class Store {
     return this.#unreachable.size
   }
 
-  /** Returns the latest statement of a peer, or of this node. */
+  /** Returns the latest signed entry or departure of a peer, or of this node. */
   get(peerId: PeerId): Held | undefined {
     return this.#held.get(peerId)
   }
@@ -87,7 +90,7 @@ export class Store {
     return this.#held.get(peerId)?.entry ?? this.#unsigned.get(peerId)
   }
 
-  /** Returns all stored statements, including departures and this node's own. */
+  /** Returns all signed entries and departures, including this node's own. */
   held(): Iterable<Held> {
     return this.#held.values()
   }
@@ -99,7 +102,7 @@ export class Store {
     return verdict === 'new' && !this.#hasRoomFor(head) ? 'full' : verdict
   }
 
-  /** Stores a statement that `check` found `new` or `newer`. Returns false if it would exceed `maxBytes`. */
+  /** Stores an entry or departure that `check` found `new` or `newer`. Returns false if it would exceed `maxBytes`. */
   put(statement: Statement): StoreChange | undefined | false {
     const { head, details } = statement
     const before = this.#held.get(head.peerId)
@@ -120,8 +123,8 @@ export class Store {
   }
 
   /**
-   * Records since when a peer has been unreachable, or with undefined that it is reachable. The peer's next statement
-   * also clears the mark.
+   * Marks a peer as unreachable from the time `since`, or as reachable if `since` is undefined. Storing a newer entry
+   * of the peer also makes it reachable.
    */
   markUnreachable(peerId: PeerId, since: number | undefined): StoreChange | undefined {
     const held = this.#held.get(peerId)
@@ -136,12 +139,12 @@ export class Store {
     return { type: 'updated', entry }
   }
 
-  /** Stores this node's current statement. It enters the digest, but is never reported as a change. */
+  /** Stores this node's own signed entry. It is included in the catalog digest, but is never reported as a change. */
   putOwn(statement: Statement): void {
     this.#set(statement, this.#held.get(this.#self))
   }
 
-  /** Whether `purge` may have work to do: a statement may have expired, or the clock has been set back. */
+  /** Whether `purge` may have work to do: an entry or departure may have expired, or the clock has been set back. */
   isPurgeDue(now: number): boolean {
     return now > this.nextExpiry || isFuture({ updatedAt: this.#latestDate }, now, this.#rules)
   }
@@ -194,7 +197,10 @@ export class Store {
     return changes
   }
 
-  /** Whether an unknown peer's statement fits. An unknown peer's departure never evicts that of a known peer. */
+  /**
+   * Whether there is room for an unknown peer's entry or departure. Its departure never evicts a known peer's
+   * departure.
+   */
   #hasRoomFor(head: Head): boolean {
     if (head.details === undefined) return this.#departed.size < this.#rules.maxDeparted
     return this.#unsigned.has(head.peerId) || this.livePeers + this.#unsigned.size < this.#rules.maxPeers
@@ -226,8 +232,8 @@ export class Store {
   }
 
   /**
-   * Returns the last time at which a statement is kept. A departure is kept until all entries that it supersedes are
-   * stale.
+   * Returns the time until which an entry or departure is kept. A departure is kept until all entries that it
+   * supersedes are too old to be accepted.
    */
   #lastMoment(head: Head): number {
     return this.#dateOf(head) + this.#rules.purgeAfter + (head.details === undefined ? this.#rules.maxTimeDrift : 0)

@@ -4,29 +4,30 @@ import type { Held, Store } from '../catalog/store.ts'
 
 /** Length of the abbreviated digests in a summary, in hex digits. */
 export const ABBREVIATED_DIGITS = 16
-/** The details digest that stands for a peer that has left or is unknown. */
+/** Placeholder for the digest of an entry's content, used for a peer that has left or is unknown. */
 const NO_DETAILS = '0'.repeat(ABBREVIATED_DIGITS)
 
 /**
- * A summary of one statement. It suffices to decide which side has the newer one, and whether the details must be sent.
+ * A summary of one peer's entry or departure. It suffices to decide which side of a sync has the newer version, and
+ * whether the entry's content must be sent.
  */
 export interface SummaryItem {
   readonly key: string
   readonly startedAt: number
   readonly updatedAt: number
-  /** First digits of the statement's id. */
+  /** First digits of the id of this version. */
   readonly id: string
-  /** First digits of the digest of the statement's details. */
+  /** First digits of the digest of the entry's content. */
   readonly details: string
 }
 
-/** A request for a peer's statement, with the digest of the details that the requester already has. */
+/** A request for a peer's signed entry. It includes the digest of the content that the requester already has. */
 export interface WantedStatement {
   readonly key: string
   readonly details: string
 }
 
-/** A statement to send, with or without its details. */
+/** A signed entry or departure to send, and whether to include the entry's content. */
 export interface OutgoingStatement {
   readonly statement: Statement
   readonly withDetails: boolean
@@ -42,14 +43,14 @@ function summarize(held: Held): SummaryItem {
   return { key: held.key, startedAt, updatedAt, id: id.slice(0, ABBREVIATED_DIGITS), details: detailsOf(held) }
 }
 
-/** Summarizes every statement in these buckets. */
+/** Summarizes every entry and departure in the given buckets of the catalog digest. */
 export function summarizeBuckets(store: Store, buckets: Iterable<number>): SummaryItem[] {
   return [...heldIn(store, buckets)].map(summarize)
 }
 
 /**
- * Compares these buckets with the peer's summary of them. Returns the statements to send to the peer and those to
- * request.
+ * Compares the given buckets of the catalog digest with the peer's summary of them. Returns the entries and departures
+ * to send to the peer, and the ones to request from it.
  */
 export function deltaOf(
   store: Store,
@@ -66,7 +67,8 @@ export function deltaOf(
     unseen.delete(held.key)
     const mine = summarize(held)
     const order = other === undefined ? 1 : compareStatementVersions(mine, other)
-    // A statement that is misdated by this node's clock is still sent, since the peer checks it against its own clock.
+    // Send a newer entry even if its date looks wrong by this node's clock, since the peer checks it against its own
+    // clock.
     if (order > 0) send.push({ statement: held.statement, withDetails: other?.details !== mine.details })
     if (other === undefined || !isAdmissible(other, now, rules)) continue
     const replacesMisdated = other.startedAt !== mine.startedAt && isFuture(mine, now, rules)
@@ -76,7 +78,9 @@ export function deltaOf(
   return { send, want }
 }
 
-/** Returns those of the requested statements that the store has. Details that the requester already has are omitted. */
+/**
+ * Returns the requested entries and departures that the store has. Content that the requester already has is omitted.
+ */
 export function statementsFor(store: Store, wanted: Iterable<WantedStatement>): OutgoingStatement[] {
   const parcels: OutgoingStatement[] = []
   for (const { key, details } of wanted) {

@@ -2,7 +2,7 @@ import { deriveId, toBytes, uniqueId } from '@mosaik/core'
 import type { UniqueId } from '@mosaik/core'
 import { MemoCache } from '../memo-cache.ts'
 
-/** Number of buckets. The first byte of a peer's key selects its bucket. */
+/** Number of buckets. The first byte of a peer's hashed id selects its bucket. */
 export const BUCKETS = 256
 /** Size of one bucket's hash, in bytes. */
 export const BUCKET_HASH_BYTES = 8
@@ -15,7 +15,7 @@ const hashes = new MemoCache<Uint8Array>(1024)
  * they differ. Hashes are computed on demand, and only for buckets that have changed.
  */
 export interface CatalogDigest {
-  /** Records `id` as the current statement of the peer with this key. */
+  /** Records the id of a peer's current entry or departure. `key` is the peer's hashed id. */
   set(key: string, id: UniqueId): void
   delete(key: string): void
   /**
@@ -24,7 +24,7 @@ export interface CatalogDigest {
    */
   hashes(): Uint8Array
   root(): UniqueId
-  /** Returns the peer keys in a bucket. */
+  /** Returns the keys (hashed peer ids) in a bucket. */
   keysIn(bucket: number): Iterable<string>
 }
 
@@ -95,7 +95,10 @@ export function differingBuckets(a: Uint8Array, b: Uint8Array): number[] {
   return differing
 }
 
-/** Returns the first bytes of the hash of a bucket's statement ids, taken in ascending order of their peer keys. */
+/**
+ * Hashes the ids of a bucket's entries and departures, in ascending order of peer key. Returns the first bytes of the
+ * hash.
+ */
 function hashBucket(bucket: ReadonlyMap<string, UniqueId>): Uint8Array {
   if (bucket.size === 0) return new Uint8Array(BUCKET_HASH_BYTES)
   const keys = [...bucket.keys()].sort()

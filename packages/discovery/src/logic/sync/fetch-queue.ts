@@ -11,7 +11,7 @@ const MAX_ATTEMPTS = 5
 const FIRST_PAUSE = 60
 
 interface Want {
-  /** The latest head that was announced. */
+  /** The signed head of the latest announced version of the entry. */
   head: Head
   /** The peers to ask, in rotation. */
   readonly sources: PeerId[]
@@ -21,9 +21,9 @@ interface Want {
 }
 
 /**
- * Announced statements whose details have yet to be fetched, by peer key. Attempts rotate between the peers that
- * forwarded the announcement and its author. Each source gets one fetch at a time, and a few fetches run concurrently.
- * After `MAX_ATTEMPTS` a statement is left to the next catalog sync.
+ * Queues announced entries whose content has yet to be fetched. Attempts rotate between the entry's author and the
+ * peers that forwarded the announcement. Each of these sources gets one fetch at a time, and a few fetches run
+ * concurrently. After `MAX_ATTEMPTS`, an entry is left to the next catalog sync.
  */
 export class FetchQueue {
   readonly #wants = new Map<string, Want>()
@@ -36,7 +36,9 @@ export class FetchQueue {
     this.#batch = batch
   }
 
-  /** Queues a verified head whose details `sources` may have. Returns false if the queue is full. */
+  /**
+   * Queues a fetch of an entry's content from `sources`. The head must be verified. Returns false if the queue is full.
+   */
   add(head: Head, sources: readonly PeerId[], now: number): boolean {
     const key = keyOf(head.peerId)
     const want = this.#wants.get(key)
@@ -50,7 +52,10 @@ export class FetchQueue {
     return true
   }
 
-  /** Starts the next fetch that is due, and returns the peer to ask and the peer keys to request. */
+  /**
+   * Starts the next fetch that is due. Returns the peer to ask, and the hashed ids of the peers whose entries to
+   * request.
+   */
   take(now: number): { readonly source: PeerId; readonly keys: readonly string[] } | undefined {
     if (this.#busy.size >= this.#concurrency) return undefined
     const inFlight = this.#inFlight()
@@ -69,7 +74,7 @@ export class FetchQueue {
   }
 
   /**
-   * Ends the fetch from `source`. Statements that are still missing are retried later or abandoned. Returns the number
+   * Ends the fetch from `source`. Entries that are still missing are retried later or abandoned. Returns the number
    * abandoned.
    */
   settle(source: PeerId, now: number): number {
@@ -85,7 +90,7 @@ export class FetchQueue {
     return givenUp
   }
 
-  /** Removes a request that a newly stored statement satisfies, wherever that statement came from. */
+  /** Removes the queued fetch for an entry that has just been stored, wherever the entry came from. */
   arrived(head: Head): void {
     if (this.#wants.size === 0) return
     const key = keyOf(head.peerId)
