@@ -78,7 +78,7 @@ async function remoteSource(endpoint: Endpoint, to: string, signal: AbortSignal)
     })
     const answer = decodeReport(bytes)
     if (answer.node.peerId === peer) return answer
-    throw new MosaikError('ERR_PROTOCOL', `${peer} has sent the report of ${answer.node.peerId}`)
+    throw new MosaikError('ERR_PROTOCOL', `${peer} was asked for its own report, but has sent the report of ${answer.node.peerId}`)
   }
   return { report, end: () => void link.close(CloseReasons.Success) }
 }

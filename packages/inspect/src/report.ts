@@ -20,8 +20,8 @@ export interface NodeReport {
   /** One item for each file system that holds a log store of this node. */
   readonly disks: readonly DiskReport[]
   /**
-   * Events that the node has observed since it started, oldest first: the latest 64 each about nodes, elections and
-   * lineages. Nodes of earlier releases do not report this field.
+   * Events that the node has observed since it started, oldest first. It keeps the latest 64 events for each of three
+   * topics: nodes, elections and lineages. Nodes of earlier releases do not report this field.
    */
   readonly history?: readonly HistoryEvent[]
   /** For each list that was truncated to fit the report's limits, the number of omitted items. */
@@ -48,7 +48,7 @@ export interface NodeFacts {
   readonly isOnline: boolean
 }
 
-/** A verified connection to a peer. */
+/** A connection to a peer that has been verified to belong to this network. */
 export interface LinkReport {
   readonly peerId: PeerId
   /** The peer's address on this connection. */
@@ -71,11 +71,11 @@ export interface StreamReport {
   /** True if the `onlineWhen` condition holds. */
   readonly isOnline: boolean
   /**
-   * Traffic since this producer or consumer was created. A producer counts items that matched a consumer; a consumer
-   * counts items that the application took.
+   * Traffic since this producer or consumer was created. A producer counts the items that matched some consumer's
+   * filter. A consumer counts the items that the application has read.
    */
   readonly total: Traffic
-  /** Traffic per second during `measure`. Undefined without that option. */
+  /** Traffic per second, measured over the time given in the `measure` option. Undefined without that option. */
   readonly rate: Traffic | undefined
   /** Maximum number of items in this node's queue for one peer. */
   readonly bufferSize: number
@@ -206,18 +206,20 @@ export interface NodeEventReport {
    * `returned`: it is reachable again.
    */
   readonly type: 'joined' | 'left' | 'lost' | 'returned'
-  /** Time from the event to the report, ms, by a monotonic clock. */
+  /** Time from the event to the report, in ms, measured on a monotonic clock. */
   readonly age: number
   readonly peerId: PeerId
   readonly label: string | undefined
-  /** Start time in the node's entry, which identifies one run of it. */
+  /** The node's start time, from its entry. It tells a restarted node from its previous process. */
   readonly startedAt: number
 }
 
 export interface GroupEventReport {
-  /** Kind of event, as in `GroupTransition`. All kinds but `elected` describe the reporting node's own member. */
+  /**
+   * Kind of event, as in `GroupTransition`. Every kind except `elected` is about the reporting node's own membership.
+   */
   readonly type: GroupTransition['type']
-  /** Time from the event to the report, ms, by a monotonic clock. */
+  /** Time from the event to the report, in ms, measured on a monotonic clock. */
   readonly age: number
   readonly group: GroupId
   /** The group's name. Undefined if the node withholds names. */
@@ -235,7 +237,7 @@ export interface DiskReport {
   readonly path: string | undefined
   /** Groups whose logs are on this disk. */
   readonly groups: readonly GroupId[]
-  /** Bytes that the node may still write. */
+  /** Free space available to the node, in bytes. */
   readonly free: number
   readonly size: number
 }

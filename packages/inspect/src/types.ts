@@ -32,8 +32,8 @@ export interface InspectorOptions {
    */
   names?: boolean
   /**
-   * Validators for which a requesting node must each hold a valid ticket. Default: every node of the network may
-   * request reports.
+   * Ticket validators. A node may request reports only if it holds a valid ticket for each of them. Default: every node
+   * of the network may request reports.
    */
   requireTicket?: TicketValidator | readonly TicketValidator[]
 }

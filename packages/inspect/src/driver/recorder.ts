@@ -9,7 +9,7 @@ export function recordHistory({ discovery, groups }: Inspected, signal: AbortSig
   const stop = groups.onTransition?.((transition) => history.transitioned(transition, clock.monotonic()))
   signal.addEventListener('abort', () => stop?.())
   followCatalog(discovery, history, signal).catch((error: unknown) => {
-    if (!signal.aborted) logger.error('joins and losses of nodes are no longer recorded: %o', error)
+    if (!signal.aborted) logger.error('the event history stopped recording nodes that join or become unreachable: %o', error)
   })
   return history
 }
@@ -28,7 +28,7 @@ async function followCatalog(discovery: Discovery, history: EventHistory, signal
     if (event.type === 'departed') history.removed(event.peerId, clock.monotonic(), clock.now())
     else if (event.type !== 'lagged') history.updated(event.entry, clock.monotonic())
     else {
-      // The events in the backlog are older than the catalog, so they are skipped.
+      // Skip the buffered events, because they are older than the current catalog.
       void events.return?.()
       events = discovery.events({ signal })[Symbol.asyncIterator]()
       compare()

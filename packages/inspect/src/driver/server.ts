@@ -12,13 +12,13 @@ const MAX_LINKS_PER_PEER = 4
 const PER_PEER = { burst: 64, everyMs: 250 }
 /** Maximum number of peers whose rate limit state is stored. */
 const MAX_PEERS = 1024
-/** Maximum lifetime of a link, in ms. A measurement takes at most 10 s. */
+/** Maximum lifetime of a link, in ms. It leaves room for a rate measurement, which takes at most 10 s. */
 const LINK_MS = 20_000
 /** Time for which a report is cached, in ms, so that many concurrent readers cost no more than one. */
 const CACHE_MS = 100
 /**
- * The cache time is extended by this multiple of the report's encoding time, so that encoding uses at most a tenth of
- * the CPU.
+ * A report stays cached for an extra time of this factor times its encoding time, so that encoding uses at most a tenth
+ * of the CPU.
  */
 const CACHE_COST_FACTOR = 9
 
@@ -61,7 +61,7 @@ export class ReportServer {
     })
     this.#serve(link).catch((error: unknown) => {
       if (link.ended !== undefined) return // The link has already ended, and both sides know the reason.
-      logger.error('a report for %s failed: %o', link.peerId, error)
+      logger.error('could not serve an inspection report to %s: %o', link.peerId, error)
       link.abort(CloseReasons.Cancelled)
     })
   }

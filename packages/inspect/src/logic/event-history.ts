@@ -4,7 +4,8 @@ import type { GroupTransition } from '@mosaik/raft'
 import type { GroupEventReport, HistoryEvent, NodeEventReport } from '../report.ts'
 
 /**
- * Tag of nodes that only visit a network, such as the program `mosaik`. A report's `history` omits them.
+ * Tag of nodes that join a network only briefly, such as the `mosaik` command-line program. A report's `history` omits
+ * them.
  *
  * Internal: shared by Mosaik's packages; programs should not need it.
  *
@@ -13,8 +14,8 @@ import type { GroupEventReport, HistoryEvent, NodeEventReport } from '../report.
 export const VISITOR_TAG = 'mosaik-visitor'
 
 /**
- * Number of events kept per topic; the oldest is dropped first. Topics are separate so that many elections cannot
- * displace a lost node or a merge.
+ * Number of events kept per topic (nodes, elections, lineages); the oldest is dropped first. Topics are separate so
+ * that a flood of elections cannot push out the record of a lost node or a merge.
  */
 const MAX_PER_TOPIC = 64
 export const MAX_HISTORY: number = 3 * MAX_PER_TOPIC
@@ -23,7 +24,7 @@ export const MAX_HISTORY: number = 3 * MAX_PER_TOPIC
  * node that never announced its departure.
  */
 const EXPIRED_MS = 300_000
-/** Time within which a restarted node's new entry arrives after its connection, in ms. */
+/** Maximum expected delay between a restarted node's connection and the arrival of its new entry, in ms. */
 const ENTRY_MS = 5_000
 
 type Undated = Omit<NodeEventReport, 'age'> | Omit<GroupEventReport, 'age'>
@@ -60,14 +61,15 @@ export class EventHistory {
     const wasUp = before !== undefined && before.unreachableSince === undefined
     const isUp = entry.unreachableSince === undefined
     if (before?.startedAt === entry.startedAt) {
-      // A new node also learns of losses from before its start. It has not observed these, so they are skipped.
+      // A new node also learns of peers that became unreachable before it started. It did not observe those events, so
+      // they are skipped.
       const isRecent = (entry.unreachableSince ?? before.unreachableSince ?? 0) >= this.#me.startedAt
       if (wasUp !== isUp && isRecent) this.#addNode(isUp ? 'returned' : 'lost', entry, now)
       return
     }
     if (wasUp) this.#restarted(before, now)
-    // A node that is older than this one has not just joined. Uptimes are compared, because each is measured on a
-    // single clock.
+    // A peer that has been running longer than this node has not just joined. Compare uptimes rather than start times,
+    // because the two clocks may differ.
     const isYounger = entry.updatedAt - entry.startedAt < now - this.#startedAt
     // The entry of a lost node expires during a long partition, so its return looks like a new entry.
     if (this.#latestOf(entry)?.event.type === 'lost') this.#addNode('returned', entry, now)
@@ -97,8 +99,9 @@ export class EventHistory {
   }
 
   /**
-   * Handles the restart of a node that appeared to be up. Either its loss went unnoticed and is recorded now, or the
-   * connection of its new run was mistaken for a return, and that event is removed.
+   * Handles the restart of a node that appeared to be up. There are two cases. If its outage went unnoticed, a `lost`
+   * event is recorded now. If the restarted process's connection was mistaken for the old process returning, that
+   * `returned` event is removed.
    */
   #restarted(run: PeerEntry, now: number): void {
     const { nodes } = this.#topics
@@ -107,7 +110,7 @@ export class EventHistory {
     else this.#addNode('lost', run, now)
   }
 
-  /** Returns the latest event about one run of a node. */
+  /** Returns the latest event about the node with this peer id and start time. */
   #latestOf({ peerId, startedAt }: PeerEntry): Dated | undefined {
     return this.#topics.nodes.findLast(({ event }) => 'peerId' in event && event.peerId === peerId && event.startedAt === startedAt)
   }

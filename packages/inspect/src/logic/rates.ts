@@ -4,8 +4,8 @@ const NOTHING: Traffic = { items: 0, bytes: 0, dropped: 0 }
 
 /**
  * Takes two reports of one node, and returns the later one with its `rate` fields set to the rates per second between
- * them. Useful for dashboards that poll. For a stream or channel that appears only in the later report, all its traffic
- * counts for the interval.
+ * them. Useful for dashboards that poll. A stream or channel that appears only in the later report is counted from
+ * zero.
  */
 export function withRates(before: NodeReport, after: NodeReport): NodeReport {
   const seconds = Math.max(1, after.at - before.at) / 1000

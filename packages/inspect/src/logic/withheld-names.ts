@@ -1,12 +1,15 @@
 import { shortId } from '@mosaik/core'
 import type { GroupId, LoggedWarning } from '@mosaik/core'
 
-/** Matches the title at the start of a warning about one group, including a group that has been closed since. */
+/**
+ * Matches the "group NAME" or "collection NAME" prefix of a warning. It also works for groups that have since been
+ * closed.
+ */
 const TITLE = /^(group|collection) .*?(?=(?: waits)?: )/
 
 /**
- * Removes group and collection names from warnings, for a node that withholds names. Those that are still open appear
- * by id instead.
+ * Removes group and collection names from warnings, for a node that is configured not to reveal names. The names of
+ * groups that are still open are replaced with their ids.
  */
 export function withoutGroupNames(
   warnings: readonly LoggedWarning[],

@@ -15,7 +15,7 @@ const MAX_DISPLACED = 5
 const STANDINGS = ['voter', 'learner', 'observer'] as const
 const NODE_EVENTS = ['joined', 'left', 'lost', 'returned'] as const
 const GROUP_EVENTS = ['elected', 'founded', 'recovered', 'merged'] as const
-/** Ten years, in ms. Events with a greater age are skipped. */
+/** Maximum age of an event in a report: ten years, in ms. Older events are skipped. */
 const MAX_AGE = 3650 * 86_400_000
 const KINDS = ['map', 'vec', 'set', 'cell', 'once', 'priority-queue'] as const
 
