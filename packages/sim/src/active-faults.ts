@@ -1,4 +1,7 @@
-/** The faults that are currently in effect. Each is undone after its duration, or earlier when the world heals. */
+/**
+ * The injected faults that are currently in effect. Each is undone after its duration, or earlier when the simulation
+ * ends all faults.
+ */
 export class ActiveFaults {
   readonly #pass: (ms: number) => Promise<void>
   readonly #undo = new Set<() => void>()

@@ -3,7 +3,7 @@ import { GivenUp } from './calls.ts'
 import type { CallConditions } from './calls.ts'
 import type { Draw } from './draw.ts'
 
-/** The ways in which one call of a burst can differ from the ordinary calls. */
+/** A burst is many calls made at once. This lists the ways in which one of them can differ from the ordinary calls. */
 const ODDITIES = [
   'aborted',
   'aborts at once',
@@ -28,13 +28,15 @@ export interface Burst {
   /** The sizes of large commands to choose from, in bytes. */
   readonly largeBytes: readonly number[]
   /**
-   * Makes one call, and resolves when it has ended. `isOrdinary` is true if its conditions give it no reason to fail.
+   * Makes one call, and resolves when it has ended. `isOrdinary` is true if nothing in `limits` should make the call
+   * fail.
    */
   readonly call: (limits: CallConditions, isOrdinary: boolean) => Promise<unknown>
 }
 
 /**
- * Draws the number of calls in a burst. Most bursts are small, to keep seeds cheap; the largest need several frames.
+ * Picks a random number of calls to make at once. Most bursts are small, to keep simulations fast. The largest do not
+ * fit into one network frame.
  */
 export function drawBurstSize(draw: Draw): number {
   const share = draw.float(0, 1)
@@ -48,7 +50,7 @@ export async function playBurst({ draw, size, clock, timeout, flightMs, largeByt
   const oddShare = draw.pick([0, 0.05, 0.4])
   const plain: CallConditions = { timeout, signal: draw.chance(0.3) ? new AbortController().signal : undefined }
   const abort = (controller: AbortController): void => controller.abort(new GivenUp(clock.monotonic()))
-  // Several calls share each of these signals.
+  // Several calls share each of these two abort signals.
   const [afterBurst, inFlight] = [new AbortController(), new AbortController()]
   let large = 0
   const next = (): Promise<unknown> => {
@@ -68,7 +70,7 @@ export async function playBurst({ draw, size, clock, timeout, flightMs, largeByt
   const calls: Promise<unknown>[] = []
   while (calls.length < size) {
     calls.push(next())
-    if (draw.chance(0.05)) await Promise.resolve() // a microtask does not end the event-loop iteration
+    if (draw.chance(0.05)) await Promise.resolve() // yield to other microtasks; this stays within the same event-loop iteration
   }
   abort(afterBurst)
   clock.after(draw.float(0, flightMs), () => abort(inFlight))

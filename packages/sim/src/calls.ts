@@ -32,14 +32,14 @@ export function optionsOf({ timeout, signal }: CallConditions): { timeout: numbe
   return { timeout, ...(signal !== undefined && { signal }) }
 }
 
-/** Whether `error` is the expected rejection for the call's `flaw`. */
+/** Whether `error` is the expected rejection of a call that was deliberately made invalid (see `flaw`). */
 export function isRejectedForFlaw({ flaw, signal }: CallConditions, error: unknown): boolean {
   return flaw === 'aborted' ? error === signal?.reason : flaw === 'unencodable' && MosaikError.is(error, 'ERR_INVALID_DATUM')
 }
 
 /**
- * Checks that a call that has just started ends according to its own timeout and signal, regardless of those of other
- * calls.
+ * Watches a call that has just started, and checks that it obeys its own timeout and abort signal. The timeouts and
+ * signals of other calls must not affect it.
  */
 export function checkEnd(
   call: Promise<unknown>,
@@ -54,8 +54,9 @@ export function checkEnd(
     // `ERR_UNKNOWN` has other causes, too, and only its message tells them apart.
     const isTimedOut = MosaikError.is(error, 'ERR_OFFLINE') || (MosaikError.is(error, 'ERR_UNKNOWN') && error.message.includes('deadline'))
     const reason: unknown = signal?.reason
-    if (flaw !== undefined && (hasSucceeded || now > began)) fail(`is ${flaw}, and was not rejected at once`)
-    else if (isTimedOut && now < began + timeout - 1) fail(`timed out after ${Math.round(now - began)} ms of ${timeout} ms`)
+    if (flaw !== undefined && (hasSucceeded || now > began)) fail(`was ${flaw} from the start, but was not rejected at once`)
+    else if (isTimedOut && now < began + timeout - 1)
+      fail(`timed out after ${Math.round(now - began)} ms, although its timeout is ${timeout} ms`)
     else if (reason instanceof GivenUp && now > Math.max(began, reason.at)) fail(`ended ${now - reason.at} ms after its signal aborted`)
   }
   call.then(

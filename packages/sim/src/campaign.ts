@@ -1,7 +1,7 @@
 import { Worker } from 'node:worker_threads'
 import type { SeedOutcome, WorldName } from './outcome.ts'
 
-/** The message that asks a worker thread to play one seed. */
+/** The message that asks a worker thread to run the simulation for one seed. */
 export interface SeedRequest {
   readonly world: WorldName
   readonly seed: string
@@ -20,12 +20,14 @@ export interface CampaignOptions {
 }
 
 /**
- * A worker thread is replaced after this many seeds. Killed simulated processes leave waits that never end, and Node
- * retains about 3 MB of them per seed.
+ * A worker thread is replaced after this many seeds, to bound its memory. Killed simulated processes leave promises
+ * that never settle, and Node retains about 3 MB of them per seed.
  */
 const SEEDS_OF_A_WORKER = 250
 
-/** Plays seeds on several threads. A seed's outcome does not depend on the thread that plays it. */
+/**
+ * Runs the simulation for many seeds, on several threads. A seed's outcome does not depend on the thread that runs it.
+ */
 export async function runCampaign({ world, from, seeds, nodes, jobs, onOutcome }: CampaignOptions): Promise<void> {
   let next = from
   let end = from + seeds

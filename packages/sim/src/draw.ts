@@ -1,6 +1,9 @@
 import { seededPrng } from '@mosaik/core'
 
-/** A named source of random values. Drawing from one name never affects the values drawn from another. */
+/**
+ * A named, seeded source of random values. Sources with different names are independent: using one never changes the
+ * values of another.
+ */
 export interface Draw {
   /** Returns an integer from `min` to `max`, both included. */
   int(min: number, max: number): number

@@ -8,11 +8,14 @@ const COUNTERS: Readonly<Record<string, Count>> = {
   'mosaik.groups.raft.reads.gathered': 'reads gathered',
 }
 
-/** Sums the product's counters of gathered calls and strong queries over all processes of a run, also those that have ended. */
+/**
+ * Counts how many calls and strong queries the library has batched, summed over all simulated processes, including
+ * those that have ended.
+ */
 export class GatheredCounts {
   readonly counts: Record<Count, number> = { 'calls gathered': 0, 'reads gathered': 0 }
 
-  /** Returns a registry for one machine. */
+  /** Returns a metrics registry for one simulated machine. */
   metrics(): Metrics {
     const registry = createMetrics()
     return {

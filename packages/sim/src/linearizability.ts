@@ -7,7 +7,7 @@ export interface TimedOperation<S> {
   readonly step: (state: S) => S | undefined
 }
 
-/** Maximum number of orderings that the search tries. A burst has too many to try them all. */
+/** Maximum number of orderings that the search tries. Many concurrent calls have too many orderings to try them all. */
 const MAX_TRIED = 200_000
 
 interface Moment {
@@ -15,7 +15,7 @@ interface Moment {
   readonly isCall: boolean
   next: Moment | undefined
   previous: Moment | undefined
-  /** For the start of an operation, the moment of its end. */
+  /** If this list node is the start of an operation, the node for that operation's end. */
   end: Moment | undefined
 }
 

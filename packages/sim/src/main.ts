@@ -1,10 +1,15 @@
 /**
- * `pnpm sim [--world groups|collections|network|operations] [--seeds N] [--from S] [--seconds T] [--nodes n] [--jobs j] [--keep-going]` plays the seeds S to S + N − 1,
- * and starts none after T seconds. N is 100 by default, or unlimited with `--seconds`.
- * `pnpm sim [--world …] --seed X [--nodes n] [--verbose] [--logs]` plays one. `--verbose` prints each step; in `operations`, `--logs` also prints
- * the product's log lines and events, and the outcome of each call.
+ * The command line of the simulator.
  *
- * Exit codes: 0 nothing was violated; 1 something was (it is named, with the command that replays it); 2 bad arguments.
+ * `pnpm sim [--world groups|collections|network|operations] [--seeds N] [--from S] [--seconds T] [--nodes n] [--jobs j] [--keep-going]`
+ * runs one simulation for each seed from S to S + N − 1, and starts no further seed after T seconds. N is 100 by
+ * default, or unlimited with `--seconds`. `--world` selects the kind of simulation.
+ *
+ * `pnpm sim [--world …] --seed X [--nodes n] [--verbose] [--logs]` runs a single seed. `--verbose` prints each step. In
+ * `operations`, `--logs` also prints the library's log lines and events, and the outcome of each call.
+ *
+ * Exit codes: 0 if no invariant was violated; 1 if one was (its name and a replay command are printed); 2 for bad
+ * arguments.
  */
 import { availableParallelism } from 'node:os'
 import { parseArgs } from 'node:util'

@@ -2,18 +2,18 @@ export type WorldName = 'collections' | 'groups' | 'network' | 'operations'
 
 export interface Violation {
   readonly invariant: string
-  /** The promise that was broken, and where it is documented. */
+  /** The guarantee that was broken, and where it is documented. */
   readonly rule: string
   readonly what: string
   /** When the violation occurred, in virtual ms. */
   readonly at: number
 }
 
-/** The result of playing one seed. */
+/** The result of simulating one seed. */
 export interface SeedOutcome {
   readonly world: WorldName
   readonly seed: string
-  /** The plan that the seed drew, if the world can describe it. */
+  /** A description of the test scenario that was generated from the seed, if this kind of simulation provides one. */
   readonly plan?: readonly string[]
   readonly violation: Violation | undefined
   /** Hash of the run's trace, as 16 hex digits. It is the same for every run of the seed. */
@@ -31,9 +31,12 @@ export interface SeedOutcome {
 }
 
 export interface RunOptions {
-  /** The exact number of nodes. Default: drawn from the seed. */
+  /** The exact number of nodes. Default: derived from the seed. */
   readonly nodes?: number
   readonly onLine?: (line: string) => void
-  /** Receives the product's log lines, its events and the outcome of each call. Only `operations` reports them. */
+  /**
+   * Receives the library's log lines, its events and the outcome of each call. Only the `operations` simulation reports
+   * them.
+   */
   readonly onDetail?: (line: string) => void
 }

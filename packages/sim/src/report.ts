@@ -1,8 +1,8 @@
 import type { SeedOutcome } from './outcome.ts'
 
 /**
- * Formats a failed seed for a reader who has never seen it: the violation, the broken promise, the replay command and
- * the preceding events.
+ * Formats the report of a failed simulation: the violation, the broken guarantee, the replay command and the preceding
+ * events.
  */
 export function failureReport({ world, seed, plan, violation, story, wire, hash }: SeedOutcome, nodes?: number): string {
   if (violation === undefined) return `seed ${seed}: nothing failed`
@@ -30,7 +30,7 @@ function inWords(counts: SeedOutcome['counts']): string {
     .join(', ')
 }
 
-/** The accumulated statistics of a campaign. */
+/** The accumulated statistics of simulating many seeds. */
 export class CampaignTotals {
   seeds = 0
   failed = 0

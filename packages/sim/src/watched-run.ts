@@ -1,7 +1,10 @@
 import { GatheredCounts } from './gathered-counts.ts'
 import type { Violation } from './outcome.ts'
 
-/** An invariant: its name, the documented promise that it checks, and a function that creates its probe for one run. */
+/**
+ * An invariant: its name, the documented guarantee that it checks, and a function that creates its probe (a set of
+ * event callbacks) for one simulation.
+ */
 export interface InvariantSpec<Run, Probe> {
   readonly name: string
   readonly rule: string
@@ -15,8 +18,8 @@ interface World {
 }
 
 /**
- * The base class for one run of a seed. It passes events to the invariants' probes, keeps a log, and records the first
- * violation.
+ * The base class for the simulation of one seed. It passes events to the invariants' callbacks, keeps a log, and
+ * records the first violation.
  */
 export abstract class WatchedRun<Probe> {
   abstract readonly world: World
@@ -48,12 +51,12 @@ export abstract class WatchedRun<Probe> {
     this.#probes = invariants.map(({ name, rule, watch }) => watch(this, (what) => this.fail(name, rule, what)))
   }
 
-  /** Calls `what` with each invariant's probe. Does nothing after the first violation. */
+  /** Calls `what` with each invariant's probe (its event callbacks). Does nothing after the first violation. */
   notify(what: (probe: Probe) => void): void {
     for (const probe of this.#probes) if (this.violation === undefined) what(probe)
   }
 
-  /** Calls `what` with each probe, and returns the first result that is not undefined. */
+  /** Calls `what` with each invariant's probe, and returns the first result that is not undefined. */
   ask(what: (probe: Probe) => string | undefined): string | undefined {
     for (const probe of this.#probes) {
       const answer = what(probe)

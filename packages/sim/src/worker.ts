@@ -2,7 +2,7 @@ import { parentPort } from 'node:worker_threads'
 import type { SeedRequest } from './campaign.ts'
 import { WORLDS } from './worlds.ts'
 
-/** The worker thread of a campaign: plays each seed that it receives, and posts the outcome. */
+/** A worker thread of the simulator: simulates each seed that it receives, and posts the outcome. */
 parentPort?.on('message', ({ world, seed, nodes }: SeedRequest) => {
   void WORLDS[world](seed, nodes === undefined ? {} : { nodes }).then((outcome) => parentPort?.postMessage(outcome))
 })

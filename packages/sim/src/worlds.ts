@@ -4,7 +4,7 @@ import { runNetworkSeed } from './network/run-seed.ts'
 import { runOperationsSeed } from './operations/run-seed.ts'
 import type { SeedOutcome, RunOptions, WorldName } from './outcome.ts'
 
-/** For each world, the function that plays one of its seeds. */
+/** For each kind of simulation (world), the function that runs it for one seed. */
 export const WORLDS: Readonly<Record<WorldName, (seed: string, options?: RunOptions) => Promise<SeedOutcome>>> = {
   collections: runCollectionsSeed,
   groups: runGroupsSeed,

@@ -11,7 +11,7 @@ export interface CollectionsRunOptions extends RunOptions {
   readonly invariants?: readonly CollectionInvariant[]
 }
 
-/** Plays one seed of nodes that hold collections. */
+/** Runs the simulation of nodes that hold collections, for one seed. */
 export async function runCollectionsSeed(seed: string, options: CollectionsRunOptions = {}): Promise<SeedOutcome> {
   const sim = new CollectionsSim(drawCollectionsPlan(seed, options), options.onLine)
   sim.watchWith(options.invariants ?? COLLECTION_INVARIANTS)

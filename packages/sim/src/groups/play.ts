@@ -9,8 +9,8 @@ import { type MemberCall, type MemberRun, type MembersSim, elapse } from './worl
 import { Nemesis, type StaleLeader } from './world/nemesis.ts'
 
 /**
- * Time allowed for bonds to return. A bond is redialled at most 10 s × 1.5 after the last attempt, and a refused group
- * is retried when catalog entries change.
+ * Time allowed for bonds to be restored after the faults end, in ms. A bond is redialled at most 10 s × 1.5 after the
+ * last attempt. If a peer refused a group on the bond, that group is retried when catalog entries change.
  */
 const BONDS_MS = 30_000
 const ELECTION_MS = 400
@@ -27,7 +27,7 @@ const PRUNE_MS = 1_000
 const POLL_MS = 50
 const WITHIN_MS = 600_000
 
-/** The workload and goals that are specific to one world of groups. */
+/** The workload and liveness goals that differ between the `groups` and `collections` simulations. */
 export interface Script<Run extends MemberRun> {
   readonly world: SeedOutcome['world']
   readonly ask: ClientAction<Run>
@@ -38,7 +38,7 @@ export interface Script<Run extends MemberRun> {
    */
   readonly writeFresh: (client: number, run: Run, timeout: number) => Promise<void>
   readonly makeStale?: StaleLeader<Run>
-  /** Injects further faults in addition to the nemesis, until the safety phase ends. */
+  /** Injects further faults besides the random ones of `Nemesis`, until the fault phase ends. */
   readonly disturb?: () => Promise<void>
   /** Additional goals that must hold once the group has a single leader. */
   readonly goals: readonly Goal[]
@@ -46,7 +46,9 @@ export interface Script<Run extends MemberRun> {
   readonly counts: () => SeedOutcome['counts']
 }
 
-/** Plays one seed from start to finish. The invariants must already be registered with `watchWith`. */
+/**
+ * Runs the simulation for one seed, from start to finish. The invariants must already be registered with `watchWith`.
+ */
 export async function playSeed<Run extends MemberRun>(sim: MembersSim<Run>, script: Script<Run>): Promise<SeedOutcome> {
   const surprise = (error: unknown): void => {
     const what = error instanceof Error ? (error.stack ?? error.message) : String(error)
@@ -143,7 +145,8 @@ async function freshWrites<Run extends MemberRun>(sim: MembersSim<Run>, write: S
   const writeOn = async (run: Run, i: number): Promise<void> => {
     const [term, snapshot] = [run.group.term, run.asked.snapshot]
     await write(-1 - i, run, WRITE_MS)
-    // A member's first call may end as unknown if both a new leader and a snapshot overtake it (docs/consistency.md, errors). The next one must succeed.
+    // A member's first call may end with an unknown outcome, if a leader change and a snapshot both happen while it is
+    // pending (docs/consistency.md, errors). Its next call must succeed.
     const [first, ...others] = sim.calls.filter((call) => call.run === run)
     if (first?.state !== 'unknown' || others.length > 0 || run.group.term === term || run.asked.snapshot === snapshot) return
     excused.add(first)

@@ -12,7 +12,7 @@ export interface GroupsRunOptions extends RunOptions {
   readonly invariants?: readonly RegisterInvariant[]
 }
 
-/** Plays one seed of members that hold registers. */
+/** Runs the simulation of groups that replicate an array of registers, for one seed. */
 export async function runGroupsSeed(seed: string, options: GroupsRunOptions = {}): Promise<SeedOutcome> {
   const sim = new GroupsSim(drawGroupsPlan(seed, options), options.onLine)
   sim.watchWith(options.invariants ?? GROUP_INVARIANTS)

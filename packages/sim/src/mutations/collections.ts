@@ -1,6 +1,6 @@
 import type { Fault } from './mutation.ts'
 
-/** Faults in `@mosaik/collections` that the `collections` world must catch. */
+/** Deliberate bugs in `@mosaik/collections` that the `collections` simulation must catch. */
 export const COLLECTIONS_FAULTS: readonly Fault[] = [
   {
     name: 'ineffective-write-not-reported',

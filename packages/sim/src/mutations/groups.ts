@@ -1,6 +1,6 @@
 import type { Fault } from './mutation.ts'
 
-/** Faults in `@mosaik/raft` that the `groups` world must catch. */
+/** Deliberate bugs in `@mosaik/raft` that the `groups` simulation must catch. */
 export const GROUPS_FAULTS: readonly Fault[] = [
   {
     name: 'learners-count-for-commit',

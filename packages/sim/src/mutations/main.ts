@@ -8,15 +8,16 @@ import type { Mutation } from './mutation.ts'
 import { checkMutation, type Verdict } from './verdict.ts'
 
 /**
- * `pnpm sim:mutations [--only NAME|WORLD]… [--search N] [--verbose]` checks that the simulator catches each listed fault.
+ * `pnpm sim:mutations [--only NAME|WORLD]… [--search N] [--verbose]` checks that the simulator catches each listed
+ * mutation (a deliberate bug).
  *
- * Exit codes: 0 all were caught; 1 a mutation survived or is invalid; 2 bad arguments.
+ * Exit codes: 0 if all were caught; 1 if a mutation survived or is invalid; 2 for bad arguments.
  */
 
 const HELP = 'pnpm sim:mutations [--only NAME|WORLD]… [--search N] [--verbose]'
-/** Default number of seeds to search in each world: those that `pnpm test` plays. */
+/** Default number of seeds to try for each kind of simulation. These are the seeds that `pnpm test` runs. */
 const SEARCH: Readonly<Record<WorldName, number>> = { groups: 130, collections: 130, network: 30, operations: 50 }
-/** Real time after which a seed counts as an endless loop. */
+/** Wall-clock time after which a simulation is considered to be in an endless loop, in ms. */
 const HANG_MS = 300_000
 
 interface CliOptions {
@@ -38,7 +39,7 @@ function readArguments(): CliOptions {
   return { mutations: [...new Set(named ?? MUTATIONS)], search, verbose: values.verbose }
 }
 
-/** Plays seeds on a worker thread, with the mutation applied if one is given. */
+/** Runs simulations on a worker thread, with the mutation applied if one is given. */
 class Player {
   readonly #mutation: Mutation | undefined
   #worker: Worker | undefined

@@ -12,9 +12,9 @@ export interface SourceEdit {
 /** A deliberate bug. */
 export interface Fault extends SourceEdit {
   readonly name: string
-  /** Further edits, where a second mechanism would hide the bug. */
+  /** Further edits that disable any second safeguard that would otherwise hide the bug. */
   readonly also?: readonly SourceEdit[]
-  /** The invariant or goal that `seed` violates first with this fault. */
+  /** The first invariant or liveness goal that fails when `seed` is simulated with this bug. */
   readonly invariant: string
   readonly seed: number
 }

@@ -1,6 +1,6 @@
 import type { Fault } from './mutation.ts'
 
-/** Faults in `@mosaik/discovery` and `@mosaik/streams` that the `network` world must catch. */
+/** Deliberate bugs in `@mosaik/discovery` and `@mosaik/streams` that the `network` simulation must catch. */
 export const NETWORK_FAULTS: readonly Fault[] = [
   {
     name: 'departure-without-tombstone',

@@ -1,20 +1,23 @@
 import type { SourceEdit, Fault } from './mutation.ts'
 
-/** Collections propose their commands again, as raw groups do, instead of contributing their state. */
+/**
+ * A source edit that makes collections resubmit their commands in a merge, as plain groups do, instead of merging their
+ * state.
+ */
 const REPLAY: SourceEdit = {
   file: 'raft/src/driver/machine-host.ts',
   find: 'this.merging = mergingOf(machine)',
   replacement: 'this.merging = undefined',
 }
 
-/** Only the ancestry decides which commands are proposed again. */
+/** A source edit that chooses the commands to resubmit in a merge from the lineages' ancestry alone. */
 const NO_COVERAGE: SourceEdit = {
   file: 'raft/src/driver/lineage/state-merger.ts',
   find: 'return this.coverage.has(session, number)',
   replacement: 'return false',
 }
 
-/** Faults in deployments and merges that the `operations` world must catch. */
+/** Deliberate bugs in deployments and merges that the `operations` simulation must catch. */
 export const OPERATIONS_FAULTS: readonly Fault[] = [
   {
     name: 'merge-keeps-removed-entries',

@@ -1,7 +1,7 @@
 import type { Violation } from '../outcome.ts'
 import type { Mutation } from './mutation.ts'
 
-/** Plays a seed and returns its first violation. Rejects if the code does not load, crashes or hangs. */
+/** Simulates a seed and returns its first violation. Rejects if the code does not load, crashes or hangs. */
 export type Play = (seed: number) => Promise<Violation | undefined>
 
 export type Verdict =
@@ -10,12 +10,12 @@ export type Verdict =
   | { readonly type: 'invalid'; readonly reason: string }
 
 /**
- * Matches the errors of a replacement that no longer fits the code around it. The simulator reports them as violations,
- * but they do not count as catching the mutation.
+ * Matches the errors caused by an outdated mutation, whose replacement text no longer fits the code around it. The
+ * simulator reports them as violations, but they do not count as catching the mutation.
  */
 const MISTAKE = /SyntaxError|ReferenceError|is not defined|is not a function|is not iterable|Cannot read properties of/
 
-/** Plays the recorded seed, then seeds 1 to `search`, until one fails with the mutation and passes without it. */
+/** Simulates the recorded seed, then seeds 1 to `search`, until one fails with the mutation and passes without it. */
 export async function checkMutation(mutation: Pick<Mutation, 'seed'>, search: number, mutated: Play, original: Play): Promise<Verdict> {
   const seeds = new Set([mutation.seed, ...Array.from({ length: search }, (_, i) => i + 1)])
   try {

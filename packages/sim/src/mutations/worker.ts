@@ -1,4 +1,7 @@
-/** A thread that loads the sources, with one fault if `workerData` names one, and plays the seeds that it receives. */
+/**
+ * A worker thread that loads the sources, applies the mutation that `workerData` names (if any), and simulates the
+ * seeds that it receives.
+ */
 import { enableCompileCache, flushCompileCache, registerHooks } from 'node:module'
 import { fileURLToPath } from 'node:url'
 import { parentPort, workerData } from 'node:worker_threads'
@@ -10,7 +13,8 @@ const fault = workerData as Fault | undefined
 const edits = fault === undefined ? [] : editsOf(fault)
 const unapplied = new Set(edits)
 
-// Every mutation loads all sources again, which costs more than its seed. Node checks cached code against the source that the hook returns.
+// Cache compiled code, because every mutation loads all sources again, which takes longer than its simulation. This is
+// safe, because Node validates cached code against the mutated source.
 enableCompileCache(fileURLToPath(new URL('../../../../node_modules/.cache/mutations', import.meta.url)))
 if (fault !== undefined) {
   const editsByUrl = Map.groupBy(edits, (edit) => urlOf(edit).href)

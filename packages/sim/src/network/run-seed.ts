@@ -19,7 +19,10 @@ import { NetworkNemesis } from './world/nemesis.ts'
 import { type NetworkInvariant, elapseNetwork, NetworkSim } from './world/network-sim.ts'
 
 const TICK_MS = 500
-/** Time allowed for reconnecting and syncing, in addition to the time that entries take to expire after clock steps. */
+/**
+ * Time allowed for reconnecting and syncing after the faults end, in ms. It comes on top of the time that old or
+ * misdated entries take to expire.
+ */
 const SETTLE_MS = 60_000
 /**
  * Time allowed for items to flow again. It exceeds the time for which a producer reserves a disconnected consumer's
@@ -37,7 +40,7 @@ export interface NetworkRunOptions extends RunOptions {
   readonly invariants?: readonly NetworkInvariant[]
 }
 
-/** Plays one seed of discovery and streams from start to finish. */
+/** Runs the simulation of discovery and streams for one seed, from start to finish. */
 export async function runNetworkSeed(seed: string, options: NetworkRunOptions = {}): Promise<SeedOutcome> {
   const sim = new NetworkSim(drawNetworkPlan(seed, options), options.onLine)
   const onRejection = (error: unknown): void =>

@@ -7,7 +7,7 @@ import type { Ending, OperationsKind } from './plan.ts'
 import { ObservedReplica } from './replica.ts'
 import type { OperationsRun } from './run.ts'
 
-/** A `client` writes as an observer. */
+/** The role of a simulated process. A `client` writes, but joins its groups as an observer. */
 export type ProcessRole = 'writer' | 'reader' | 'client'
 
 /** The identity and disk that a process keeps when it restarts. */
@@ -34,22 +34,29 @@ export interface Process {
 
 /** A writer that has been online for this long has been promoted to voter, if the group needs one. */
 const PROMOTED_MS = 12_000
-/** A killed voter's seat is refilled within this time, by a writer that has been online for `CAUGHT_UP_MS`. */
+/**
+ * Time within which a killed voter is replaced by another writer, in ms, provided that writer has been online for
+ * `CAUGHT_UP_MS`.
+ */
 const REFILLED_MS = 5_000
 const CAUGHT_UP_MS = 1_000
-/** A killed voter has lost its vote after this long, also if no learner replaces it. */
+/** Time after which a killed voter has been removed from the voters, even if no learner replaces it, in ms. */
 const REMOVED_MS = 30_000
-/** A little less than the minute for which a vacancy lasts. */
+/**
+ * Time for which the simulator relies on a former voter's seat staying open for a successor, in ms. The group keeps it
+ * open for a minute.
+ */
 const VACANCY_MS = 50_000
 
 /**
- * The processes of a run. It starts and ends them, and tells the oracles which losses and pauses each ending may cause.
+ * The processes of one simulation. This class starts and ends them, and tells the checkers (oracles) which data loss
+ * and which write pauses each termination may cause.
  */
 export class OperationsCluster {
   readonly processes: Process[] = []
   /**
-   * Whether a voter's disk is gone without a handover, so that the group may wait until an operator calls `recover()`.
-   * Cleared when the system settles.
+   * Whether a voter has lost its disk without handing over its role first. The group may then wait until an operator
+   * calls `recover()`. Cleared when the system is stable again.
    */
   mayNeedRecovery = false
   /** Number of sides of the current partition. */
@@ -211,7 +218,10 @@ export class OperationsCluster {
     if (discardsDisk && !availability.isCalm) this.mayNeedRecovery = true
   }
 
-  /** Whether enough writers have been there for long enough that the loss of any one must leave a majority. */
+  /**
+   * Whether the group must survive the loss of any one writer by now, because enough writers have been online long
+   * enough to be voters.
+   */
   #isMajorityDue(): boolean {
     const { now, availability, plan } = this.#run
     const onlineFor = (ms: number): number =>
@@ -248,8 +258,8 @@ export class OperationsCluster {
   }
 
   /**
-   * Allows a new lineage if this close may require one. None is needed if another writer can take over and the
-   * remaining voters can commit.
+   * Tells the availability check to accept a new lineage, if closing this process may require one. None is needed if
+   * another writer can take over and the remaining voters can commit.
    */
   #allowForClose({ machine, replicas }: Process, neighbours: readonly Process[], i: number, returns: boolean): void {
     const { availability } = this.#run

@@ -13,13 +13,17 @@ const BURST_STEP_WRITES = 10
 const BURST_STEP_MS = 5
 const PRELOAD_BATCH = 500
 const LONG_TIMEOUT_MS = 120_000
-/** Large values stay in the state and in each snapshot, so they are smaller than in the other worlds. */
+/**
+ * Sizes of large values, in bytes. They are smaller than in the other simulations, because here the values stay in the
+ * state and in each snapshot.
+ */
 const LARGE_BYTES = [17_000, 17_000, 70_000]
 
 /** The simulated application, which writes through the running processes. */
 export class Load {
   /**
-   * Whether writes to a Once are held back. A Once accepts only one write, so that write waits for the planned fork.
+   * Whether writes to a Once collection are held back. A Once accepts only one write, so that write is saved until the
+   * scenario has split the group into two lineages.
    */
   holdsOnce: boolean
   readonly #run: OperationsRun
@@ -55,7 +59,7 @@ export class Load {
     }
   }
 
-  /** Starts the plan's bursts, and resolves while they are in flight. */
+  /** Starts the scenario's bursts of writes, and resolves while they are still in flight. */
   async burst(): Promise<void> {
     await this.#burstSteadily()
     if (this.callAtOnce()) await this.#run.pass(this.#atOnce.float(0, 2 * this.#run.plan.system.maxLatencyMs))
@@ -95,7 +99,7 @@ export class Load {
     await this.#run.pass(this.#draw.float(0, steps * BURST_STEP_MS))
   }
 
-  /** Makes writes of any method on any of these processes, without waiting for them. */
+  /** Makes `count` writes, each with a random method on a random one of `writers`, without waiting for them. */
   write(count: number, writers: readonly Process[] = this.#cluster.writers): void {
     for (let n = 0; n < count && writers.length > 0 && !this.#isStopped; n++) {
       const i = this.#draw.int(0, this.#sources.length - 1)
@@ -112,7 +116,7 @@ export class Load {
     return (await Promise.all(calls)).every(Boolean)
   }
 
-  /** Draws a write of a new value for a collection, without making it. */
+  /** Generates a write that adds a new value to a collection, without performing it. */
   addition(collection: number): DrawnWrite {
     return (this.#sources[collection] as WriteSource).addition(0)
   }

@@ -7,7 +7,10 @@ import type { Deployment, Ending, Interruption, Operation } from './plan.ts'
 import type { ObservedReplica } from './replica.ts'
 import type { OperationsRun } from './run.ts'
 
-/** Longest wait for a system without faults: a redial, a recovery timeout and a merge, twice over. */
+/**
+ * Maximum time for the system to stabilize once faults have ended, in ms. It is twice the sum of a redial, a recovery
+ * timeout and a merge.
+ */
 const SETTLE_MS = 120_000
 /** How long the operator waits for a new process during a fault, and for a stuck group before calling `recover()`. */
 const SHORT_TIMEOUT_MS = 6_000
@@ -17,13 +20,13 @@ type Of<Type extends Operation['type']> = Extract<Operation, { type: Type }>
 
 const isOnline = ({ replicas }: Process): boolean => replicas.every(({ handle }) => handle.isOnline)
 
-/** Carries out the operations of a plan. */
+/** The simulated operator, which carries out the deployments, partitions and other operations of a test scenario. */
 export class Operator {
   readonly #run: OperationsRun
   readonly #cluster: OperationsCluster
   readonly #load: Load
   readonly #draw: Draw
-  /** Machines that were scaled away, and that return with their key and disk when the system grows. */
+  /** Machines that were removed by scaling down. They return with their key and disk when the system is scaled up. */
   #parked: ClusterMachine[] = []
 
   constructor(run: OperationsRun, cluster: OperationsCluster, load: Load) {
@@ -33,7 +36,10 @@ export class Operator {
     this.#draw = run.draw.under('operator')
   }
 
-  /** Starts the first processes together, as on an overloaded machine if the plan says so. */
+  /**
+   * Starts the initial processes together. If the test scenario says so, they are paused at random, as on an overloaded
+   * machine.
+   */
   async launch(): Promise<void> {
     const { writers, readers, storage, stallsAtStart } = this.#run.plan.system
     const roles = [...Array<ProcessRole>(writers).fill('writer'), ...Array<ProcessRole>(readers).fill('reader')]
@@ -57,7 +63,9 @@ export class Operator {
     if (this.#draw.chance(0.75)) await this.settle()
   }
 
-  /** Waits until all replicas are online in one lineage that takes a write. Does nothing in a system without writers. */
+  /**
+   * Waits until all replicas are online in one lineage that accepts a write. Does nothing in a system without writers.
+   */
   async settle(): Promise<void> {
     const [run, cluster] = [this.#run, this.#cluster]
     const isUnited = (): boolean =>
@@ -69,7 +77,8 @@ export class Operator {
     const probe = async (): Promise<void> => {
       isProbing = true
       const answers = await Promise.all(cluster.writers.map((writer) => this.#load.add(writer, SHORT_TIMEOUT_MS)))
-      // A Once whose writes are held back cannot be probed, so wait until it must have noticed any fault.
+      // A Once collection whose writes are held back cannot be tested with a write, so wait long enough for it to
+      // notice any fault.
       if (this.#load.holdsOnce && run.oracles.some(({ kind }) => kind === 'once')) await run.pass(SHORT_TIMEOUT_MS)
       isSettled = answers.every(Boolean) && isUnited()
       isProbing = false
@@ -83,7 +92,7 @@ export class Operator {
     cluster.mayNeedRecovery = false
   }
 
-  /** Waits until all replicas have the same version, and gives their state to the oracles. */
+  /** Waits until all replicas have the same version, and passes their state to the final checks. */
   async conclude(): Promise<void> {
     const [run, cluster] = [this.#run, this.#cluster]
     run.log('== the end')
@@ -146,8 +155,8 @@ export class Operator {
     const surplus = this.#draw.some(cluster.writers, Math.max(0, cluster.writers.length - to))
     for (const victims of together ? [surplus] : surplus.map((victim) => [victim])) {
       if (victims.length > 0) await this.#end(victims, ending, false)
-      // A disk that was removed during a fault may hold its own lineage. Its return would be a fork that no later
-      // operation explains.
+      // Keep machines for reuse only if no fault is active. A disk removed during a fault may hold a separate lineage,
+      // and its later return would look like an unexplained fork.
       if (this.#run.plan.system.keepsIdentity && this.#run.availability.isCalm) this.#parked.push(...victims.map(({ machine }) => machine))
     }
   }
@@ -194,7 +203,7 @@ export class Operator {
     if (recover) this.recover()
     await run.until(() => cluster.writers.every(isOnline), end - run.now, 250)
     this.#load.holdsOnce = false
-    // Each side writes more than its log retains, before and after the deployment.
+    // Each side of the partition writes more entries than its log retains, both before and after the deployment.
     for (const wait of [deployed, undefined]) {
       for (let n = 0; n < 4; n++) {
         this.#load.write(this.#draw.int(0, 8 * sides))
@@ -207,7 +216,7 @@ export class Operator {
     await this.#interrupt(interruption, 20_000)
   }
 
-  /** Replaces a process as soon as a replica is between two lineages. */
+  /** Replaces a process in the middle of a merge, as soon as some replica is moving from one lineage to another. */
   async #interrupt(ending: Interruption, withinMs: number): Promise<void> {
     const [run, cluster] = [this.#run, this.#cluster]
     const merging = (): Process[] =>
@@ -244,13 +253,13 @@ export class Operator {
     if (withBurst) await this.#load.burst()
     await this.#run.pass(0)
     const ended = this.#cluster.end(victims, ending, returns)
-    // These writes measure the pause, also in a system that is otherwise idle.
+    // These writes measure how long the restart blocks writing, even in a system that is otherwise idle.
     if (this.#draw.chance(0.7)) this.#load.write(2)
     await ended
     this.#load.write(1)
   }
 
-  /** Waits for new processes as a readiness probe does, and then for the gap. */
+  /** Waits until the new processes are online, as a readiness probe does, and then for another `gapMs`. */
   async #ready(processes: readonly Process[], gapMs: number): Promise<void> {
     const [run, cluster] = [this.#run, this.#cluster]
     const areOnline = (): boolean => processes.every(isOnline)
@@ -260,7 +269,10 @@ export class Operator {
     await run.pass(gapMs)
   }
 
-  /** Waits for something that must happen, and calls `recover()` where the documentation asks an operator to. */
+  /**
+   * Waits for a condition that must become true. Meanwhile, calls `recover()` in the situations in which the
+   * documentation tells an operator to.
+   */
   async #await(failure: string, holds: () => boolean): Promise<void> {
     const run = this.#run
     for (let waited = 0; waited < SETTLE_MS; waited += SHORT_TIMEOUT_MS) {
@@ -282,7 +294,8 @@ export class Operator {
         this.#run.log(`recover ${oracle.kind} on ${name}`)
         this.#run.count('recoveries by hand')
         this.#parked = []
-        handle.group.recover().catch(() => {}) // The caller waits for the effect, and reports if there is none.
+        // Ignore a failure: the caller waits for the group to recover, and reports a violation if it does not.
+        handle.group.recover().catch(() => {})
       }
     }
   }

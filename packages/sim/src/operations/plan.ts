@@ -7,8 +7,8 @@ export type OperationsKind = (typeof OPERATIONS_KINDS)[number]
 export type Ending = 'close' | 'kill'
 
 /**
- * An operation that must neither fork nor stall the group. `gapMs` is how long a new process is online before the next
- * step.
+ * A deployment: an operation that must neither split the group into two lineages nor stall it. `gapMs` is how long a
+ * new process is online before the next step.
  */
 export type Deployment =
   | { readonly type: 'rolling'; readonly ending: Ending; readonly surge: boolean; readonly gapMs: number }
@@ -28,8 +28,8 @@ export type Operation =
       readonly type: 'partition'
       readonly sides: number
       /**
-       * Whether an operator calls `recover()` on each side. That forks sooner than the recovery timeout would, and also
-       * forks durable groups.
+       * Whether an operator calls `recover()` on each side of the partition. That starts separate lineages sooner than
+       * the recovery timeout would, and does so even in groups that store their log on disk.
        */
       readonly recover: boolean
       readonly ms: number
@@ -41,14 +41,20 @@ export interface SystemPlan {
   readonly kinds: readonly OperationsKind[]
   readonly capacity: number | undefined
   readonly storage: 'memory' | 'disk' | 'mixed'
-  /** Whether a process that is replaced without surge keeps its key, address and disk. */
+  /**
+   * Whether a replacement process keeps the key, address and disk of the old one. Applies only if the old process stops
+   * before the new one starts (no surge).
+   */
   readonly keepsIdentity: boolean
-  /** Number of writers at the start. With 0, only jobs write. */
+  /** Number of long-running writers at the start. With 0, only short-lived jobs write. */
   readonly writers: number
   readonly readers: number
-  /** The `quorum` option. If it is set, fewer than twice that many writers ever run at once. */
+  /** The `quorum` option. If it is set, the number of running writers always stays below twice its value. */
   readonly quorum: number | undefined
-  /** The `retention` option. If it is undefined, the default applies and `preload` exceeds it. */
+  /**
+   * The `retention` option. If it is undefined, the default applies, and the initial writes (`preload`) exceed that
+   * default.
+   */
   readonly retention: { readonly entries: number; readonly bytes: number; readonly resubmitBytes: number } | undefined
   readonly preload: { readonly writes: number; readonly valueBytes: number }
   readonly stallsAtStart: boolean
@@ -133,7 +139,7 @@ function drawFault(draw: Draw, system: SystemPlan): Operation {
   }
 }
 
-/** Formats part of a plan as one line for the run's log. */
+/** Formats part of a test scenario as one line for the simulation's log. */
 export function describePlan(part: object): string {
   return JSON.stringify(part).replaceAll('"', '').replaceAll(',', ', ').replaceAll(':', ': ')
 }

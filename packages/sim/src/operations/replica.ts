@@ -18,7 +18,10 @@ type Displaced = readonly { readonly kept?: unknown; readonly value: unknown }[]
 export const REPLICA_CALL_MS = 15_000
 const UNKNOWN_OUTCOMES = ['ERR_UNKNOWN', 'ERR_SUPERSEDED', 'ERR_CLOSED'] as const
 
-/** One collection on one process. It makes the calls, and reports to the oracle all that the handle shows. */
+/**
+ * One collection on one simulated process. It makes the calls, and reports everything that the handle shows to the
+ * checker (oracle).
+ */
 export class ObservedReplica {
   readonly name: string
   readonly handle: Collection<unknown>
@@ -34,7 +37,10 @@ export class ObservedReplica {
   readonly #run: OperationsRun
   /** The pending calls, and for each whether the replica had been online before it. */
   readonly #pending = new Map<RecordedCall, boolean>()
-  /** States at recent versions: a `reset` is read after later writes may have been applied. */
+  /**
+   * The replica's states at recent versions. They are kept because a `reset` change may be read after later writes have
+   * been applied.
+   */
   readonly #states = new Map<string, unknown>()
   readonly #answers: CallResults
   #callCount = 0
@@ -59,8 +65,8 @@ export class ObservedReplica {
   }
 
   /**
-   * Makes a call and resolves when it has ended, with true if it returned a result. Never rejects. `given` is its
-   * conditions or its timeout.
+   * Makes a call, and resolves when it has ended: to true if the call returned a result. Never rejects. `given` is
+   * either the call's conditions or just its timeout in ms.
    */
   async call(write: DrawnWrite, given?: CallConditions | number): Promise<boolean> {
     const limits = typeof given === 'object' ? given : { timeout: given ?? REPLICA_CALL_MS, signal: undefined }
@@ -92,14 +98,14 @@ export class ObservedReplica {
       const isAborted = limits.signal?.aborted === true && error === limits.signal.reason
       if (!isUnsent && !isAborted && !UNKNOWN_OUTCOMES.some((code) => MosaikError.is(error, code))) this.#onError(error)
       if (!this.#isKilled) this.#end(call, isUnsent ? 'unsent' : 'unknown')
-      // A call of a burst that was abandoned early may still take effect.
+      // A call that was aborted, or had an unusually short timeout, may still take effect.
       if (isAborted || (given === limits && limits.timeout < REPLICA_CALL_MS))
         call.endedAt = Math.max(call.endedAt, call.at + REPLICA_CALL_MS)
       return false
     }
   }
 
-  /** Checks a running replica. The caller is a timer, so every change has been read. */
+  /** Checks a running replica. This is called from a timer, so all pending changes have already been read. */
   observe(): void {
     const { handle, oracle } = this
     if (this.#hasLagged) this.#replace(handle.version, handle.snapshot(), [])
@@ -166,7 +172,8 @@ export class ObservedReplica {
       const { type: _type, result, version, method, ...named } = change
       const write = { method: method as string, args: Object.values(named) }
       this.#answers.reported({ write, version, result })
-      // The content has only the number of a padded value, so it cannot compare it.
+      // Use the reported result of a compare-and-exchange. The local copy stores large values without their padding, so
+      // it cannot repeat the comparison.
       const isMismatch = result === false && write.method.startsWith('compareExchange')
       const effect = isMismatch ? { added: [], removed: [], touched: [] } : this.content.apply(write.method, write.args)
       this.oracle.applied(this.copy, write, version, effect, this.#isCurrent && this.handle.isOnline)

@@ -1,6 +1,6 @@
 import { FAILS_ALONE } from '../calls.ts'
 
-/** The invariants of this world, and what each of them promises. */
+/** The invariants of the `operations` simulation, and the guarantee that each one checks. */
 export const RULES = {
   'nothing-lost': 'an acknowledged write stays until it is removed, overwritten or reported, if a copy survives (docs/consistency.md)',
   'nothing-twice': 'no value is in a collection twice (docs/consistency.md)',
@@ -23,7 +23,10 @@ export const RULES = {
   'no-surprises': 'calls fail only as their documentation says, and no rejection is unhandled',
 } as const
 
-/** Situations that the campaign must reach, and the excuses that the oracle grants. Every seed reports all of them. */
+/**
+ * Names of the counters that every simulation reports: situations that the tests should reach, and cases in which the
+ * checker tolerated an anomaly ("excused").
+ */
 export const COUNTS = [
   'processes',
   'closes',
@@ -48,7 +51,7 @@ export const COUNTS = [
   "excused: each side dropped the other's value",
 ] as const
 
-/** The interface through which the oracles and the operator report to the run. */
+/** The interface through which the checkers (oracles) and the simulated operator report violations and statistics. */
 export interface RunReporter {
   /** The current virtual time in ms. */
   readonly now: number

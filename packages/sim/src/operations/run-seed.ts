@@ -10,7 +10,10 @@ import type { Scenario } from './scenarios.ts'
 const OBSERVE_MS = 100
 const WITHIN_MS = 3_600_000
 
-/** Plays one seed of deployments, partitions and merges. `nodes` is the number of writers at the start. */
+/**
+ * Runs the simulation of deployments, partitions and merges for one seed. `nodes` is the number of writers at the
+ * start.
+ */
 export async function runOperationsSeed(seed: string, options: RunOptions = {}): Promise<SeedOutcome> {
   const drawn = drawOperationsPlan(seed, options.nodes)
   const scenario = options.nodes === undefined ? scenarioOf(seed) : undefined
@@ -44,8 +47,8 @@ export async function runOperationsSeed(seed: string, options: RunOptions = {}):
   }
   run.isOver = true
   await world.close()
-  // Node retains a combined AbortSignal, and with it the whole run, until it aborts. Closing the networks aborts those
-  // signals. The closes never finish, since virtual time has stopped.
+  // Close the networks to avoid a memory leak: Node retains a combined AbortSignal, and with it the whole simulation,
+  // until the signal aborts. Do not await the closes; they never finish, since virtual time has stopped.
   for (const { network } of cluster.processes) network.close().catch(() => {})
   return outcome
 }

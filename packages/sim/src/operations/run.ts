@@ -12,7 +12,7 @@ import type { RunReporter } from './rules.ts'
 
 const STORY_LINES = 60
 
-/** One run of one seed: its simulated world, its oracles and its log. */
+/** The simulation of one seed: the simulated network, the checkers (oracles) and the log. */
 export class OperationsRun extends WatchedRun<never> implements RunReporter {
   readonly plan: OperationsPlan
   readonly world: SimWorld
@@ -25,7 +25,8 @@ export class OperationsRun extends WatchedRun<never> implements RunReporter {
   /** Prints a line that is too detailed for the run's log. Undefined unless `--logs` was given. */
   readonly detail: ((line: string) => void) | undefined
   /**
-   * Whether the outcome is final. Later violations are ignored, because closing the world fails the remaining calls.
+   * Whether the outcome is final. Later violations are ignored, because shutting down the simulation fails the
+   * remaining calls.
    */
   isOver = false
 
@@ -56,7 +57,7 @@ export class OperationsRun extends WatchedRun<never> implements RunReporter {
     return this.names.get(peerId ?? '') ?? 'none'
   }
 
-  /** Lets virtual time pass. Never resolves once the world is closed. */
+  /** Lets virtual time pass. Never resolves once the simulation has ended. */
   pass(ms: number): Promise<void> {
     return new Promise((resolve) => void this.world.clock.after(ms, resolve))
   }

@@ -13,7 +13,7 @@ export interface ScenarioContext {
   readonly operator: Operator
 }
 
-/** A situation that drawn operations reach too rarely. The seed still decides latencies and timing. */
+/** A hand-written situation that random operations reach too rarely. The seed still decides latencies and timing. */
 export interface Scenario {
   readonly system?: Partial<SystemPlan>
   play(stage: ScenarioContext): Promise<void>
@@ -23,7 +23,7 @@ const LONG_TIMEOUT_MS = 120_000
 /** A writer that has stayed for this long has been promoted to voter, if the group needs one. */
 const PROMOTED_MS = 12_000
 
-/** The default system of a scenario. Snapshots are frequent, but each store keeps all entries that it has ever had. */
+/** The default configuration of a hand-written scenario. Snapshots are frequent, but no store ever prunes its log. */
 const SYSTEM: Omit<SystemPlan, 'maxLatencyMs'> = {
   kinds: ['vec'],
   capacity: undefined,
@@ -57,8 +57,8 @@ const SCENARIOS: readonly Scenario[] = [
 ]
 
 /**
- * Returns the scenario for a seed, if any. In each block of 200 seeds, those from 38 on play one scenario each, so
- * `pnpm test` covers them all.
+ * Returns the hand-written scenario for a seed, if it has one. In each block of 200 seeds, the seeds from 38 on run one
+ * scenario each, so that `pnpm test` covers them all.
  */
 export function scenarioOf(seed: string): Scenario | undefined {
   return SCENARIOS[(Number(seed) % 200) - 38]
@@ -68,7 +68,10 @@ export function planOf(scenario: Scenario, { seed, system }: OperationsPlan): Op
   return { seed, system: { ...SYSTEM, maxLatencyMs: system.maxLatencyMs, ...scenario.system }, operations: [] }
 }
 
-/** Each writer is killed a few seconds after its successor is online, long before the killed voter before it would expire. */
+/**
+ * A rolling deployment that kills each writer a few seconds after its replacement is online. The kills come much faster
+ * than a dead voter would time out.
+ */
 async function killedRollout(stage: ScenarioContext): Promise<void> {
   const { run, cluster, load } = stage
   await run.pass(PROMOTED_MS)
@@ -82,7 +85,10 @@ async function killedRollout(stage: ScenarioContext): Promise<void> {
   }
 }
 
-/** The successors are too new for a vote, but fill the vacated places, so the kill leaves a majority. */
+/**
+ * Kills the leader right after a rolling deployment. The new processes are too young for normal promotion, but they
+ * have taken the old voters' seats, so a majority must remain.
+ */
 async function killAfterRollout({ run, cluster, operator }: ScenarioContext): Promise<void> {
   await run.pass(PROMOTED_MS)
   await operator.perform({ type: 'rolling', ending: 'close', surge: true, gapMs: 2_000 })
@@ -147,7 +153,7 @@ async function growthUnderLoad(stage: ScenarioContext): Promise<void> {
     run.world.shapePath(first.network, network, { latency: run.draw.int(80, 120) })
   const voters = (): number => replicaOf(first).handle.group.members.value.filter(({ standing }) => standing === 'voter').length
   for (const end = run.now + 2 * PROMOTED_MS; voters() < 3; await run.pass(50)) {
-    if (run.now > end) return run.violate('roles-follow-health', `${voters()} of three writers vote after ${2 * PROMOTED_MS} ms`)
+    if (run.now > end) return run.violate('roles-follow-health', `only ${voters()} of three writers are voters after ${2 * PROMOTED_MS} ms`)
     load.write(1, [first])
   }
 }
@@ -174,22 +180,25 @@ async function sleepThroughTwoLineages(stage: ScenarioContext): Promise<void> {
 }
 
 /**
- * Short-lived jobs write next to a reader. The reader has received each job's goodbye, so the next job can write within
- * the default timeout.
+ * Runs short-lived writing jobs one after another, while one reader stays up. The reader knows that each earlier job
+ * has left, so the next job must be able to write within the default timeout.
  */
 async function jobsBesideReader(stage: ScenarioContext): Promise<void> {
   await start(stage, 'reader')
   await runJobs(stage, 6, REPLICA_CALL_MS)
 }
 
-/** Each job continues in a child lineage, until there are more ancestors than a lineage remembers. Only the readers have the whole log. */
+/**
+ * Runs short-lived jobs that each start a child lineage, until the chain of ancestors is longer than a lineage can
+ * record. Only the readers have the whole log.
+ */
 async function longAncestry(stage: ScenarioContext): Promise<void> {
   const { cluster, operator } = stage
   await start(stage, 'reader')
   await start(stage, 'reader')
   await runJobs(stage, 18, LONG_TIMEOUT_MS)
-  // The second writer is only a learner, so only its side forks a child, and the two sides remember different
-  // ancestors.
+  // The second writer is only a learner, so only its side of the partition starts a child lineage. The two sides then
+  // record different ancestors.
   for (let n = 0; n < 2; n++) {
     await start(stage)
     await operator.settle()
@@ -199,8 +208,8 @@ async function longAncestry(stage: ScenarioContext): Promise<void> {
 }
 
 /**
- * On each side of a fork, one member has the whole log and a late joiner only its end. The late joiner has the faster
- * link to the other side.
+ * Merges two lineages that each have one member with the whole log, and one that joined late and has only its end. The
+ * late joiner has the faster link to the other lineage.
  */
 async function lateJoinersInFork(stage: ScenarioContext): Promise<void> {
   const { run, cluster, operator } = stage
@@ -219,8 +228,8 @@ async function lateJoinersInFork(stage: ScenarioContext): Promise<void> {
 }
 
 /**
- * Each side of a fork fails to take a lock that the other side releases. The refused calls must stay without effect
- * after the merge.
+ * During a partition, each side fails to take a lock that the other side releases. The refused calls must not take
+ * effect after the merge either.
  */
 async function refusedLock(stage: ScenarioContext): Promise<void> {
   const { cluster, load, operator } = stage
@@ -240,8 +249,8 @@ async function refusedLock(stage: ScenarioContext): Promise<void> {
 }
 
 /**
- * The only member of the yielding lineage is closed as soon as it follows the other leader, while it still has several
- * pieces to send.
+ * During a merge, closes the only member of the absorbed lineage as soon as it follows the new leader. At that point it
+ * still has several chunks of its state to send.
  */
 async function closeDuringMerge(stage: ScenarioContext): Promise<void> {
   const { run, cluster, operator } = stage

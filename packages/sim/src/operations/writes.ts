@@ -14,7 +14,9 @@ export interface DrawnWrite {
   readonly values: readonly number[]
 }
 
-/** Keys that all writers use, so that lineages conflict. Every other key is the first value that was stored under it. */
+/**
+ * Keys that all writers use, so that lineages conflict. Any other key equals the first value that was stored under it.
+ */
 const SHARED_KEYS = [-1, -2, -3, -4]
 
 const weighted = (weights: Readonly<Record<string, number>>): readonly string[] =>
@@ -32,7 +34,7 @@ const METHODS: Readonly<Record<OperationsKind, readonly string[]>> = {
   }),
 }
 
-/** Draws the writes of one collection. Values are the numbers from 1. */
+/** Generates random writes for one collection. The values are consecutive numbers, starting at 1. */
 export class WriteSource {
   readonly #kind: OperationsKind
   readonly #draw: Draw
@@ -44,7 +46,10 @@ export class WriteSource {
     this.#draw = draw
   }
 
-  /** Draws a write of any method, with arguments that mostly fit the content that the caller sees. */
+  /**
+   * Generates a write with a random method. Its arguments are usually, but not always, valid for `content`, the state
+   * that the caller sees.
+   */
   any(content: Content): DrawnWrite {
     this.#values = []
     const method = this.#draw.pick(METHODS[this.#kind])
@@ -52,7 +57,10 @@ export class WriteSource {
     return { method, args, values: this.#values }
   }
 
-  /** A write that adds an entry and removes none, as far as the kind allows. With `bytes`, the value is padded to a text of that length. */
+  /**
+   * Generates a write that adds an entry and, if the kind of collection allows, removes none. With `bytes`, the value
+   * is padded to a string of that length.
+   */
   addition(bytes = 0): DrawnWrite {
     this.#values = []
     const key = this.#fresh()
@@ -63,7 +71,7 @@ export class WriteSource {
     return { method: { vec: 'pushBack', set: 'insert', cell: 'write', once: 'write' }[this.#kind], args: [value], values }
   }
 
-  /** An addition whose value cannot be encoded. */
+  /** Generates a write whose value cannot be encoded. */
   unencodable(): DrawnWrite {
     const { method, args } = this.addition()
     return { method, args: args.with(-1, UNENCODABLE), values: [] }
@@ -127,7 +135,10 @@ export class WriteSource {
     return this.#draw.int(this.#draw.chance(0.5) ? 1 : Math.max(1, this.#lastValue - 20), Math.max(1, this.#lastValue))
   }
 
-  /** Priorities are practically never equal, so the oracle needs no rule for ties. */
+  /**
+   * Returns a priority for a queue entry. Priorities are practically never equal, so the checker needs no rule for
+   * ties.
+   */
   #priority(): number {
     return this.#draw.float(0, 1)
   }

@@ -40,7 +40,7 @@ function unencodableWrite({ plan: { kind, keys } }: CollectionRun): CollectionWr
   return { method: 'insert', args: [...{ map: [key], vec: [0], set: [], queue: [0, key] }[kind], UNENCODABLE] }
 }
 
-/** Makes the strong query by which a replica learns that it is current. */
+/** Makes the strong (linearizable) query that a replica uses to confirm that it is up to date. */
 async function readStrongly(sim: CollectionsSim, run: CollectionRun, limits: CallConditions): Promise<void> {
   const calledAt = sim.moment()
   const work = checkIsolation(sim, run, run.group.query(null, optionsOf(limits)), 'a strong query', limits).then(

@@ -6,7 +6,10 @@ import { jsonOf } from '../world/text.ts'
 import type { NumberedWrite } from '../world/watched.ts'
 import { inWords, shownAt, writeAt } from './states.ts'
 
-/** Replays the changes that each reader receives on a model of the state that the reader started from. */
+/**
+ * Checks `changes()` by replaying the changes that each reader receives on a reference model, starting from the
+ * reader's initial state.
+ */
 export const changes: CollectionInvariant = {
   name: 'changes-tell-all',
   rule: '`changes()` reports every write in order, announces any gap, and replaying it reproduces the state (Collection.changes)',
@@ -58,8 +61,8 @@ function problemOf({ run, at }: ChangeReader, model: Model, change: Change): str
 }
 
 /**
- * Describes the gap between two versions: a write that lies between them, or the reason why `next` does not follow
- * `after`.
+ * Checks that version `next` directly follows version `after`. If it does not, describes the write that was skipped, or
+ * why `next` cannot come after `after`.
  */
 function missing({ oracle }: CollectionRun, after: Version, next: Version): string | undefined {
   if (next.index <= after.index) return 'a higher index'

@@ -16,8 +16,8 @@ interface Effect extends Held {
 const EMPTY: Held = { value: undefined }
 
 /**
- * Checks linearizability from what clients saw: the start, end and result of each write. For a write without a result,
- * the logs show whether it was applied.
+ * Checks linearizability from what clients saw: the start, end and result of each write. If a write returned no result,
+ * the Raft logs are used to determine whether it was applied.
  */
 export const linearizableKeys: CollectionInvariant = {
   name: 'linearizable',
@@ -93,7 +93,7 @@ function effectOf({ change: { method, args } }: CollectionCall, { kind }: Collec
       return { value: undefined }
     case 'clear':
       return kind === 'map' ? { value: undefined } : { value: undefined, result: held }
-    default: // insert, write, set, and remove, which has no value
+    default: // the remaining methods: insert, write, set and remove (whose value is undefined)
       return { value: a, result: held }
   }
 }

@@ -3,8 +3,8 @@ import type { CollectionsSim } from '../world/collections-sim.ts'
 import { unreportedWrite } from './changes.ts'
 
 /**
- * Every reader eventually receives every write. This is a goal, not an invariant, because changes arrive just after the
- * write.
+ * Checks that every reader of `changes()` eventually receives every write. This cannot be required at every moment,
+ * because a change is delivered shortly after its write.
  */
 export function allReported(sim: CollectionsSim): Goal {
   return {

@@ -14,7 +14,8 @@ export const onceForEver: CollectionInvariant = {
         const isEmpty = shown.startsWith('[true')
         const of = `${run.plan.index} ${version.lineage}`
         const value = seen.get(of)
-        if (value !== undefined && !isEmpty && value !== shown) fail(`${run.name} shows ${shown}, and ${value} was seen before`)
+        if (value !== undefined && !isEmpty && value !== shown)
+          fail(`${run.name} shows ${shown}, but this Once already had the value ${value}`)
         if (!isEmpty) seen.set(of, shown)
       },
       end: () => {

@@ -3,8 +3,8 @@ import type { CollectionInvariant } from '../world/collections-sim.ts'
 import { inWords, isPast } from './states.ts'
 
 /**
- * A handle that comes online has every write that succeeded before it went offline. It may lack later ones, because it
- * checks the group's progress some time before it comes online.
+ * Checks that a handle that comes online has every write that succeeded before it went offline. It may lack later
+ * writes, because it asks for the group's progress some time before it comes online.
  */
 export const onlineIsCurrent: CollectionInvariant = {
   name: 'online-is-current',

@@ -1,7 +1,9 @@
 import type { CollectionRun, CollectionInvariant } from '../world/collections-sim.ts'
 import { inWords, shownAt } from './states.ts'
 
-/** Equal versions show equal states. Checked on every read and whenever a handle's version changes. */
+/**
+ * Replicas at the same version must show the same state. Checked on every read and whenever a handle's version changes.
+ */
 export const replicas: CollectionInvariant = {
   name: 'same-version-same-state',
   rule: 'the same version is the same state on every member (docs/reference/collections.md, reading)',
@@ -23,7 +25,8 @@ export const forwards: CollectionInvariant = {
       onRead: ({ run, version, member }) => {
         const of = `${version.lineage} ${member}`
         const before = newest.get(run)
-        if (before?.of === of && version.index < before.index) fail(`${run.name} is at ${inWords(version)}, and was at ${before.index}`)
+        if (before?.of === of && version.index < before.index)
+          fail(`${run.name} went back to version ${inWords(version)} from index ${before.index}`)
         newest.set(run, { of, index: version.index })
       },
     }

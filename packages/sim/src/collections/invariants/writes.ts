@@ -13,7 +13,7 @@ export const asWritten: CollectionInvariant = {
       if (first !== undefined) return
       const call = sim.callOf(change.id)
       const [wrote, applied] = [call?.change, change as NumberedWrite].map((one) => one && asSent(one))
-      if (wrote !== applied) fail(`${applied} was applied, and ${wrote} was written by ${call?.run.name}`)
+      if (wrote !== applied) fail(`${applied} was applied, but ${call?.run.name} had written ${wrote}`)
     },
   }),
 }

@@ -9,7 +9,7 @@ export interface CollectionWrite {
   readonly args: readonly unknown[]
 }
 
-/** The inputs for drawing a random write. */
+/** The inputs for generating a random write. */
 export interface WriteContext<Handle> {
   readonly draw: Draw
   readonly plan: CollectionPlan
@@ -36,14 +36,14 @@ export function drawKey({ draw, plan }: Pick<WriteContext<unknown>, 'draw' | 'pl
   return draw.pick(plan.keys)
 }
 
-/** Draws the items of a batch: between 0 and 3. */
+/** Generates between 0 and 3 items for a batch write. */
 export function some<T>(draw: Draw, item: () => T): T[] {
   return Array.from({ length: draw.int(0, 3) }, item)
 }
 
 /**
- * Draws the expected value for a compare-and-exchange: usually a copy of the value that the member sees, sometimes
- * undefined or a wrong value.
+ * Picks the expected value for a random compare-and-exchange: usually a copy of the value that the member sees,
+ * sometimes undefined or a wrong value.
  */
 export function expectedOf(draw: Draw, held: Value | undefined, value: () => Value): Value | undefined {
   const what = draw.float(0, 1)
@@ -51,7 +51,7 @@ export function expectedOf(draw: Draw, held: Value | undefined, value: () => Val
   return what < 0.9 ? undefined : value()
 }
 
-/** Draws the new value for a compare-and-exchange. It is sometimes undefined, which removes the entry. */
+/** Picks the new value for a random compare-and-exchange. It is sometimes undefined, which removes the entry. */
 export function nextOf(draw: Draw, value: () => Value): Value | undefined {
   return draw.chance(0.8) ? value() : undefined
 }

@@ -50,7 +50,7 @@ export const queue: SimulatedKind<Handle> = {
   },
 }
 
-/** Draws one of only four priorities, so that ties are frequent. */
+/** Picks one of only four priorities at random, so that ties are frequent. */
 function drawPriority(draw: Draw): number {
   return draw.pick([-1.5, 0, 1, 2])
 }

@@ -16,7 +16,7 @@ export const vec: SimulatedKind<Handle> = {
   shown: (handle) => [handle.length, [...handle], handle.front() ?? null, handle.back() ?? null],
   model: vecModel,
   write: ({ draw, handle, value }) => {
-    /** Draws an index that is in range or just outside it. */
+    /** Picks a random index that is in range or just outside it. */
     const index = (): number => draw.int(-1, handle.length + 1)
     const method = draw.pick(METHODS)
     switch (method) {

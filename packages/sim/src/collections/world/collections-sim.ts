@@ -25,11 +25,14 @@ export interface CollectionProbe extends MemberProbe {
   /** A handle was read. This also happens whenever its version changes. */
   onRead?(reading: HandleReading): void
   onChange?(reader: ChangeReader, change: Change): void
-  /** A write has succeeded. `reading` is what its handle shows at that same moment. */
+  /** Called when a write has succeeded. `reading` is the content and version of the writer's handle at that moment. */
   onWritten?(call: CollectionCall, reading: HandleReading): void
-  /** A handle has come online, after being offline since the moment `since`. */
+  /** Called when a handle comes online. `since` is the logical time at which it went offline. */
   onOnline?(reading: HandleReading, since: number): void
-  /** A wait for another member's version has ended: the version has been reached (`isThere`), or never will be. */
+  /**
+   * Called when a wait for the version `wanted` ends. `isThere` is true if the handle has reached that version, and
+   * false if it never will.
+   */
   onReached?(wanted: Version, isThere: boolean, reading: HandleReading): void
 }
 
@@ -58,14 +61,18 @@ export class CollectionRun extends MemberRun implements CollectionObserver {
   declare readonly plan: CollectionPlan
   readonly kind: SimulatedKind
   handle!: Collection<unknown>
-  /** The background tasks that follow the handle until it closes. */
+  /** The background tasks that observe the handle until it closes. */
   readonly following: Promise<void>[] = []
   /**
-   * Whether the member is about to leave its lineage, and has added its uncommitted entries or an earlier contribution
-   * to its state. Until its position changes, that state matches no version.
+   * True while the member is about to leave its lineage and has already folded extra data into its state: its
+   * uncommitted entries, or an earlier contribution to a merge. Such a state corresponds to no version, until the
+   * member's log position changes.
    */
   isLeaving = false
-  /** The writes that the member applied while leaving its lineage, as `lineage index`. */
+  /**
+   * The uncommitted writes that the member applied while leaving its lineage. Each is a string of lineage id and log
+   * index.
+   */
   readonly tail = new Set<string>()
   readonly #sim: CollectionsSim
   #isCovered: ((stamp: Stamp) => boolean) | undefined
@@ -127,7 +134,7 @@ export class CollectionRun extends MemberRun implements CollectionObserver {
 
   merged(isCovered: (stamp: Stamp) => boolean): void {
     this.#isCovered = isCovered
-    this.isLeaving = true // cleared at once if this merge came from a committed `end` piece
+    this.isLeaving = true // reset at once if the merge was triggered by the committed last entry (`end`) of a state transfer
   }
 
   #onPosition(index: number): void {
@@ -145,13 +152,13 @@ export class CollectionRun extends MemberRun implements CollectionObserver {
   }
 }
 
-/** The simulated world of nodes that hold collections. */
+/** The simulation of nodes that hold collections. */
 export class CollectionsSim extends MembersSim<CollectionRun, CollectionProbe> {
   readonly plan: CollectionsPlan
   readonly calls: CollectionCall[] = []
   /** Id of the call that is being made right now, or 0. */
   calling = 0
-  /** The stamp of each call that a machine has accepted. */
+  /** For each call that a state machine has accepted, the stamp that identifies its write in a merge. */
   readonly stamps = new Map<number, Stamp>()
   readonly readers: ChangeReader[] = []
   /** Number of `write` and `reset` changes that readers have received. */
@@ -183,7 +190,7 @@ export class CollectionsSim extends MembersSim<CollectionRun, CollectionProbe> {
   }
 }
 
-/** Observes a handle's online status until it closes. With `isRead`, also consumes its changes. */
+/** Observes a handle's online status until it closes. If `isRead` is true, also consumes the handle's `changes()`. */
 function followHandle(sim: CollectionsSim, run: CollectionRun, isRead: boolean): void {
   run.following.push(followOnline(sim, run))
   if (isRead) readChanges(sim, run)

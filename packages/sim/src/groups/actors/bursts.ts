@@ -4,21 +4,30 @@ import type { Draw } from '../../draw.ts'
 import { type MemberRun, type MembersSim, elapse } from '../world/members-sim.ts'
 import { CALL_MS } from './calling.ts'
 
-/** Mean time between two bursts that are not timed to a fault, in ms. */
+/** Mean time between two random bursts of calls, in ms. Bursts that are timed to coincide with a fault are extra. */
 const EVERY_MS = 2_000
-/** Sizes that just exceed a follower's initial send window, one fragment of a bond frame, and one append. */
+/**
+ * Command sizes in bytes, chosen to just exceed three limits: a follower's initial send window, one fragment of a bond
+ * frame, and one append message.
+ */
 const LARGE_BYTES = [17_000, 17_000, 17_000, 70_000, 70_000, 270_000]
-/** The client numbers of calls that may fail (`CLIENT`) and of calls that must succeed (`SURE_CLIENT`). */
+/**
+ * Client ids under which a burst's calls are recorded: `CLIENT` for calls that may fail, `SURE_CLIENT` for calls that
+ * must succeed.
+ */
 const CLIENT = 200
 const SURE_CLIENT = 201
 
-/** The calls that make up a world's bursts. Each function resolves when its call has ended. */
+/** The kinds of call that a burst (many calls at once) consists of. Each function resolves when its call has ended. */
 export interface BurstCalls<Run> {
   readonly write: (client: number, run: Run, draw: Draw, limits: CallConditions) => Promise<unknown>
   readonly readStrongly: (run: Run, draw: Draw, limits: CallConditions) => Promise<void>
 }
 
-/** Makes many calls of one member in one event-loop iteration, if the plan has bursts. */
+/**
+ * Generates bursts: many calls on one member in one event-loop iteration. Active only if the test scenario enables
+ * bursts.
+ */
 export class Bursts<Run extends MemberRun> {
   readonly #sim: MembersSim<Run>
   readonly #calls: BurstCalls<Run>
@@ -45,13 +54,18 @@ export class Bursts<Run extends MemberRun> {
     await Promise.all(this.#begun)
   }
 
-  /** Called when a fault is due in `ms`. Sometimes starts a burst that will be in flight at that moment. */
+  /**
+   * Called when a fault will be injected in `ms`. Sometimes starts a burst of calls that will still be in flight then.
+   */
   beforeFault(ms: number): void {
     if (!this.#sim.plan.hasBursts || this.#draw.chance(0.4)) return
     void elapse(this.#sim, ms - this.#draw.float(0, this.#flightMs)).then(() => this.#begin())
   }
 
-  /** Makes a burst in a group without faults, where each ordinary write must succeed within `timeout` ms. */
+  /**
+   * Makes a final burst of calls after all faults have ended. Each ordinary write in it must succeed within `timeout`
+   * ms.
+   */
   async last(timeout: number): Promise<void> {
     const sim = this.#sim
     // A member's first call may end with an unknown outcome, so pick a member that has written before.
@@ -61,7 +75,11 @@ export class Bursts<Run extends MemberRun> {
     await this.#play(this.#draw.pick(runs), this.#draw.int(2, 20), SURE_CLIENT, timeout)
     const failed = sim.calls.find(({ client, state }) => client === SURE_CLIENT && state !== 'done')
     if (failed !== undefined)
-      sim.fail('calls-fail-alone', FAILS_ALONE, `change ${failed.change.id} at ${failed.run.name} is ${failed.state} without any fault`)
+      sim.fail(
+        'calls-fail-alone',
+        FAILS_ALONE,
+        `change ${failed.change.id} at ${failed.run.name} ended as '${failed.state}', although no fault was active`,
+      )
   }
 
   #running(): Run[] {
@@ -82,8 +100,8 @@ export class Bursts<Run extends MemberRun> {
     const readShare = run.mayWrite ? draw.pick([0, 0.1, 0.1, 0.5]) : 1
     sim.log(`burst of ${size} calls at ${run.name}`)
     sim.seen.bursts += 1
-    // This member reads while the burst is in flight, and again as soon as a write has ended.
-    // The second read must not share the first one's confirmation.
+    // This member makes a strong read while the burst is in flight, and another as soon as a write has ended. The
+    // second read must get its own confirmation from the leader, and not reuse that of the first.
     const reader = draw.pick(this.#running().filter(({ plan }) => plan === run.plan))
     const read = async (): Promise<void> => {
       if (reader.proc.state === 'running') await readStrongly(reader, draw, { timeout, signal: undefined })

@@ -5,8 +5,8 @@ import { type CallState, type MemberRun, type MembersSim, elapse } from '../worl
 
 export const CALL_MS = 6_000
 /**
- * Time after its deadline by which a call must have settled. A member checks deadlines every half heartbeat interval
- * (50 ms).
+ * How long after its deadline a call may still be pending, in ms. A member checks deadlines only every half heartbeat
+ * interval (50 ms).
  */
 const SETTLE_MS = 200
 
@@ -32,7 +32,9 @@ export async function runClient<Run extends MemberRun>(
   }
 }
 
-/** Draws a call's timeout and signal. Some calls are abandoned early, so that their outcome is unknown. */
+/**
+ * Picks a random timeout and abort signal for a call. Some calls are abandoned early, so that their outcome is unknown.
+ */
 export function drawLimits(sim: MembersSim, draw: Draw): CallConditions {
   const timeout = draw.chance(0.1) ? draw.int(20, 400) : CALL_MS
   if (!draw.chance(0.06)) return { timeout, signal: undefined }
@@ -41,7 +43,7 @@ export function drawLimits(sim: MembersSim, draw: Draw): CallConditions {
   return { timeout, signal: controller.signal }
 }
 
-/** Returns the call, and checks that no other call's deadline, signal or command ends it. */
+/** Returns `call`, and checks that it does not fail because of another call's deadline, abort signal or command. */
 export function checkIsolation<T>(sim: MembersSim, run: MemberRun, call: Promise<T>, what: string, limits: CallConditions): Promise<T> {
   checkEnd(call, limits, run.proc.endpoint.clock, (problem) =>
     sim.fail('calls-fail-alone', FAILS_ALONE, `${what} at ${run.name} ${problem}`),
@@ -64,7 +66,7 @@ export async function checkSettles(sim: MembersSim, run: MemberRun, work: Promis
   sim.fail('everything-settles', rule, `${what} at ${run.name} did not end within ${timeout} ms`)
 }
 
-/** Like `outcomeOfError`, for a call that may have a flaw. */
+/** Like `outcomeOfError`, but also accepts the expected rejection of a call that was deliberately made invalid. */
 export function outcomeOfFailedCall(sim: MembersSim, run: MemberRun, limits: CallConditions, error: unknown): CallState {
   return isRejectedForFlaw(limits, error) ? 'lost' : outcomeOfError(sim, run, limits.signal, error)
 }

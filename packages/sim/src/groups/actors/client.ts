@@ -80,7 +80,8 @@ export async function change(sim: GroupsSim, { client, run, kind, changes, limit
     ({ index, replies }) => settle('done', index, replies),
     (error: unknown) => {
       const commands = MosaikError.is(error, 'ERR_OFFLINE') || MosaikError.is(error, 'ERR_UNKNOWN') ? error.commands : changes
-      if (!isDeepStrictEqual(commands, changes)) sim.fail('calls-fail-alone', FAILS_ALONE, `${what} at ${run.name} got other commands back`)
+      if (!isDeepStrictEqual(commands, changes))
+        sim.fail('calls-fail-alone', FAILS_ALONE, `${what} at ${run.name} got back different commands than it submitted`)
       settle(outcomeOfFailedCall(sim, run, limits, error))
     },
   )
@@ -106,7 +107,7 @@ export interface RegisterReadOptions {
   readonly draw: Draw
   readonly isStrong: boolean
   readonly key: number
-  /** The conditions of the call. Default: drawn at random. */
+  /** The timeout, abort signal and other conditions of the call. Default: chosen at random. */
   readonly limits?: CallConditions
 }
 

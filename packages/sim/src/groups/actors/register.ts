@@ -51,7 +51,9 @@ export function changed(before: Register, change: RegisterChange): RegisterReply
   return { value: ok ? change.value : before.value, count: before.count, ok }
 }
 
-/** The state machine of the `groups` world: an array of registers. Each member has its own instance. */
+/**
+ * The state machine that the `groups` simulation replicates: an array of registers. Each member has its own instance.
+ */
 export class RegisterMachine implements StateMachine<RegisterChange, number, RegisterQueryResult, RegisterReply, RegistersState> {
   readonly name = 'registers'
   readonly #observer: RegisterObserver

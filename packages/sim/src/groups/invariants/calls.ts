@@ -1,7 +1,10 @@
 import type { MemberInvariant, MemberRun } from '../world/members-sim.ts'
 import type { Applied } from '../world/oracle.ts'
 
-/** Covers `feed` and batch offsets. The index and reply of `execute` are checked by `exactly-once`. */
+/**
+ * Checks that each call has its own log entry, including the index that `feed` returns and the offsets within a batch.
+ * The `exactly-once` invariant checks the index and reply of `execute`.
+ */
 export const ownIndex: MemberInvariant = {
   name: 'own-index',
   rule: 'each call has a log entry of its own, and `feed` returns the index of that entry (docs/consistency.md, promise 2)',
@@ -16,7 +19,8 @@ export const ownIndex: MemberInvariant = {
         const entries = run.oracle.lineages.get(lineage)?.entries.get(index)
         const entry = entries?.find((one) => one.term === term)
         const id = entry?.data.kind === 'commands' ? entry.applied[0]?.change.id : entry?.data.kind
-        if (id !== undefined && id !== change.id) fail(`change ${change.id} was fed at ${run.name} with index ${index}, which holds ${id}`)
+        if (id !== undefined && id !== change.id)
+          fail(`change ${change.id} was fed at ${run.name} with index ${index}, but that entry holds change ${id}`)
       }
     },
   }),
@@ -49,7 +53,7 @@ export const currentReads: MemberInvariant = {
   name: 'strong-reads-are-current',
   rule: 'a strong query sees all that was acknowledged or strongly read in its lineage before it began (docs/consistency.md, promise 3)',
   watch: (sim, fail) => {
-    /** For each lineage, the moments at which callers learned of a higher index than before. */
+    /** For each lineage, the highest log index that any caller has seen, with the logical time of each increase. */
     const known = new Map<string, { readonly at: number; readonly index: number }[]>()
     const stepsOf = ({ plan }: MemberRun, lineage: string): { readonly at: number; readonly index: number }[] => {
       const key = `${plan.index} ${lineage}`

@@ -11,7 +11,7 @@ export const committedStays: MemberInvariant = {
     onTruncate: (run, dropped) => {
       const lost = dropped.find((entry) => run.lineage !== undefined && run.oracle.isCommittedIn(run.lineage, entry))
       if (lost !== undefined)
-        fail(`${run.name} drops ${lost.index} of term ${lost.term}, which is committed in ${run.lineage?.slice(0, 8)}`)
+        fail(`${run.name} drops entry ${lost.index} of term ${lost.term}, which is committed in ${run.lineage?.slice(0, 8)}`)
     },
   }),
 }

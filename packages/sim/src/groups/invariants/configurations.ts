@@ -14,17 +14,17 @@ export const configurations: MemberInvariant = {
       const known = before === undefined ? undefined : configurationOf(before)
       if (before === undefined || known === undefined) return
       const changes = difference(known, entry.data.configuration) + difference(entry.data.configuration, known)
-      if (changes !== 1) fail(`the configuration at ${entry.index} at ${run.name} has ${changes} changes`)
-      if (entry.askedOf.size > 1) return // the remaining checks ran when the leader appended this entry
+      if (changes !== 1) fail(`the configuration at index ${entry.index} on ${run.name} changes ${changes} voters instead of exactly one`)
+      if (entry.askedOf.size > 1) return // on a follower, skip the remaining checks: they ran when the leader appended this entry
       const isOf = (one: SeenEntry): boolean => run.lineage !== undefined && run.oracle.isCommittedIn(run.lineage, one)
       if (!isOf(before) && !hasMajority(known, before.holders))
-        fail(`${run.name} appends a configuration at ${entry.index}, while that at ${before.index} is not committed`)
+        fail(`${run.name} appends a configuration at ${entry.index}, while the previous one at ${before.index} is not committed`)
       const opening = entries.find(({ term }) => term === entry.term)
-      // An entry of this term is known to be committed if earlier entries of the term were pruned, or the previous
-      // configuration is of this term.
+      // A leader must commit an entry of its own term before it changes the configuration. That is certain if earlier
+      // entries of the term have been pruned, or if the previous configuration is from the same term.
       if (opening?.previousTerm === entry.term || before.term === entry.term) return
-      // The term's first entry may have been committed under an earlier configuration, while later voters started from
-      // a snapshot.
+      // Accept a majority of any configuration in the log. The term's first entry may have been committed under an
+      // earlier configuration, and voters added later may have received it only in a snapshot.
       const choices = entries.flatMap((one) => configurationOf(one) ?? [])
       if (opening !== undefined && !isOf(opening) && !choices.some((choice) => hasMajority(choice, opening.holders)))
         fail(`${run.name} appends a configuration at ${entry.index}, before anything of term ${entry.term} is committed`)

@@ -16,8 +16,8 @@ export const durableFirst: MemberInvariant = {
 }
 
 /**
- * Returns every content that the store may have after a crash: any prefix of the pending writes, combined with any
- * subset of the other pending work, before or after them.
+ * Returns every content that the store may have after a crash. Any prefix of the pending log writes may have completed.
+ * So may any subset of the pending snapshot saves and prunes, before or after those writes.
  */
 function possible({ durable, pending }: MemberRun): StoreContents[] {
   const writes = [...pending].filter(({ isWrite }) => isWrite)

@@ -15,7 +15,7 @@ export const forwardOnly: MemberInvariant = {
     onApply: (run, { entry, offset }) => {
       const { index, offset: last } = run.applied
       if (entry.index < index || (entry.index === index && offset <= last))
-        fail(`${run.name} applied ${entry.index}.${offset} after ${index}.${last}`)
+        fail(`${run.name} applied log position ${entry.index}.${offset} out of order, after ${index}.${last}`)
     },
   }),
 }

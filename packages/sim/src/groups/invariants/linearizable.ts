@@ -4,8 +4,9 @@ import type { GroupsSim, RegisterInvariant } from '../world/groups-sim.ts'
 import type { LineageRecord, GroupOracle } from '../world/oracle.ts'
 
 /**
- * Checks linearizability from what clients saw: the start, end and result of each call. A lineage is checked with its
- * ancestors' commands up to the fork, and with the queries that its own members served.
+ * Checks linearizability from what clients saw: the start, end and result of each call. Each lineage is checked
+ * separately. Its operations are its own commands, the commands that it inherited from its ancestors, and the queries
+ * that its own members served.
  */
 export const linearizable: RegisterInvariant = {
   name: 'linearizable',
@@ -32,7 +33,7 @@ interface Part {
   readonly key: number
 }
 
-/** Returns the operations on one key in log order. Each query follows the index at which it was served. */
+/** Returns the operations on one key in log order. Each query is placed after the log index at which it was served. */
 function operationsOf(sim: GroupsSim, { oracle, history, key }: Part): TimedOperation<Register>[] {
   const operations: (TimedOperation<Register> & { readonly index: number })[] = []
   for (const { change, entry } of oracle.changesOf(history.id)) {

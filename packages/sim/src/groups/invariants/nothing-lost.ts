@@ -12,7 +12,7 @@ interface LineageSwitch {
   readonly to: LineageId
   /** The last index of `from` that the member's state machine had applied. */
   readonly upTo: Index
-  /** Ids of the changes that the event listed. */
+  /** Ids of the commands that the `superseded` event listed. */
   readonly told: ReadonlySet<number>
   /** Whether the event included the state machine's whole state. */
   readonly hasState: boolean
@@ -59,7 +59,10 @@ export const nothingLost: MemberInvariant = {
   },
 }
 
-/** The same check as a liveness goal, since resubmitting the commands of an ended lineage takes time. */
+/**
+ * The `nothingLost` check as a condition that must hold eventually, since resubmitting the commands of an ended lineage
+ * takes time.
+ */
 export const allArrives: Goal = { name: nothingLost.name, rule: RULE, missing: (sim) => sim.ask((probe) => probe.lacking?.()) }
 
 function problemOf(sim: MembersSim, { oracle, plan }: MemberRun, id: number, passages: readonly LineageSwitch[]): string | undefined {

@@ -11,7 +11,8 @@ export const onAQuorum: MemberInvariant = {
   rule: 'a minority commits nothing, and a success is in the stores of a majority of the voters (docs/consistency.md, promise 4 and "edges")',
   watch: (sim, fail) => ({
     onCommit: (run, entry, known) => {
-      // Skip the founding entry and entries inherited from a parent lineage, which are agreed on differently.
+      // Skip a lineage's first (`founding`) entry and the entries inherited from its parent. They are not committed by
+      // the usual majority rule.
       if (known !== undefined || entry.data.kind === 'founding' || entry.lineage !== run.lineage) return
       // An observer only learns of commits from a leader.
       if (run.proc.machine.plan.preference === 'observer') return

@@ -21,10 +21,10 @@ export const ownTerm: MemberInvariant = {
         const then = before.get(run)
         const entry = run.asked.log.at(index)
         if (!isLeader || then?.term !== term || index <= then.index || entry === undefined || entry.term === term) return
-        // Nothing commits beyond a `yield` entry, so the commit index stops there even though a majority has the
-        // leader's own entry.
+        // A `yield` entry ends the lineage, so nothing after it commits. The commit index may therefore stop at a
+        // `yield` of an earlier term, even though a majority has an entry of the leader's own term.
         if (entry.data.kind === 'yield' && run.asked.log.last.term === term) return
-        fail(`${run.name}, leader of term ${term}, commits ${index}, which is of term ${entry.term}`)
+        fail(`${run.name}, leader of term ${term}, commits entry ${index} of the earlier term ${entry.term}`)
       },
     }
   },

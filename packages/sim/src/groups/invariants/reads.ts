@@ -9,21 +9,22 @@ export const reads: RegisterInvariant = {
   watch: (sim, fail) => {
     const newest = new WeakMap<MemberRun, { readonly member: string; readonly index: number }>()
     return {
-      // Checked on every event as well, because few queries come right after a restart. A weak query would return this
-      // position with this state.
+      // Check the member's position against its state on every event too, because few queries come right after a
+      // restart. A weak query at this moment would return both.
       onEvent: (run) => {
         const { index } = run.group.position.value
         if (run.isOpen && !run.mayFail && index < run.applied.index)
-          fail(`${run.name} is at position ${index} with a state of ${run.applied.index}`)
+          fail(`${run.name} reports log position ${index}, but its state is that of index ${run.applied.index}`)
       },
       onRead: ({ run, index, seen, member, lineage }) => {
         // Between two incarnations, a member still shows the state of the previous one.
         if (lineage === undefined) return
         const before = newest.get(run)
         if (before !== undefined && before.member === member && index < before.index)
-          fail(`a query at ${run.name} was answered at ${index}, after one at ${before.index}`)
+          fail(`a query at ${run.name} was answered at index ${index}, but an earlier query had already seen index ${before.index}`)
         newest.set(run, { member, index })
-        if (seen.last.index > index) fail(`a query at ${run.name} was answered at ${index} by a state of ${seen.last.index}`)
+        if (seen.last.index > index)
+          fail(`a query at ${run.name} was answered at index ${index}, but from the state of the later index ${seen.last.index}`)
       },
       end: () => {
         for (const { run, key, seen, index, lineage } of sim.readings) {

@@ -12,7 +12,7 @@ export const recovery: MemberInvariant = {
     onAppend: (run, entry) => {
       if (entry.data.kind !== 'founding' || entry.data.parent === undefined || entry.data.founder.peerId !== run.proc.peerId) return
       const { parent, lineage } = entry.data
-      // Once a child of this parent exists, other members need not wait for the missing voters either.
+      // If the parent lineage already has another child, this member need not wait for the missing voters either.
       if ([...run.oracle.lineages.values()].some((one) => one.parent === parent && one.id !== lineage)) return
       const { entries } = run.asked.log
       const before = entries.findLast((one) => one.index < entry.index && configurationOf(one) !== undefined)
@@ -23,7 +23,9 @@ export const recovery: MemberInvariant = {
       const here = voters.filter(({ peerId, incarnation }) => isOpen(sim, run, `${peerId}/${incarnation}`, parent))
       // Waiting is required only if the voters that are down would restore a majority.
       if (down.length > 0 && (down.length + here.length) * 2 > voters.length)
-        fail(`${run.name} forks a child lineage, though ${down.map(({ name }) => name).join(', ')}, a durable voter, is only down`)
+        fail(
+          `${run.name} forks a child lineage, though ${down.map(({ name }) => name).join(', ')}, a durable voter, is only stopped and may return`,
+        )
     },
   }),
 }
@@ -39,7 +41,7 @@ function isOpen(sim: MembersSim, { plan }: MemberRun, member: string, lineage: L
   })
 }
 
-/** Returns the voter's last run, if its process was killed a while ago and its disk still exists. */
+/** Returns the record of the voter's last process, if that process was killed a while ago and its disk still exists. */
 function waiting(sim: MembersSim, { plan }: MemberRun, member: string): MemberRun | undefined {
   for (const { proc, before } of sim.machines) {
     const last = before.get(plan.index)

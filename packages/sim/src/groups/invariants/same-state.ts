@@ -8,7 +8,8 @@ export const sameState: MemberInvariant = {
     onApply: (run, { change, chain, reply, entry, offset }, first) => {
       if (first === undefined) return
       const where = `${entry.index}.${offset} of ${entry.lineage.slice(0, 8)}`
-      if (first.change.id !== change.id) fail(`${run.name} applied change ${change.id} at ${where}, others ${first.change.id}`)
+      if (first.change.id !== change.id)
+        fail(`${run.name} applied change ${change.id} at ${where}, but other members applied change ${first.change.id} there`)
       else if (first.chain !== chain || !isDeepStrictEqual(first.reply, reply))
         fail(`the state of ${run.name} after ${where} differs from that of other members`)
     },

@@ -16,14 +16,16 @@ export const snapshots: RegisterInvariant = {
     return {
       onTaken: (run, state) => void taken.set(run, [...(taken.get(run) ?? []).slice(-63), state]),
       onSnapshot: (run, { lineage: named, index, root }) => {
-        // A snapshot before a fork names the parent, although only the child may have committed its entries.
+        // A snapshot at an index before a fork is labelled with the parent lineage. Look it up in the member's own
+        // lineage, because its entries may have been committed only there.
         const isOfParent = run.lineage !== undefined && run.oracle.ownerOf(run.lineage, index) === named.id
         const lineage = isOfParent ? { id: run.lineage } : named
         const key = `${run.plan.index} ${run.oracle.ownerOf(lineage.id, index)} ${index}`
         const known = roots.get(key)
         if (known !== undefined && known !== root) fail(`${run.name} keeps a snapshot of ${index} with a different root from other members`)
         roots.set(key, root)
-        // The saved state is either the fetched one, or a local one that was already about to be saved.
+        // The snapshot must hold either the state fetched from another member, or one that this member captured
+        // earlier.
         const state = installed.get(run)
         const choices = [...(taken.get(run) ?? []), ...(state === undefined ? [] : [state])]
         const last = lastApplied(run.oracle, lineage.id, index)
@@ -34,7 +36,7 @@ export const snapshots: RegisterInvariant = {
       onInstall: (run, state) => {
         const { snapshot } = run.asked
         if (run.lineage === undefined) return // the member is restarting as a new incarnation
-        // A fetched state is installed first, and saved afterwards.
+        // A state fetched from another member is installed before it is saved, so remember it until then.
         if (snapshot === undefined || problemOf(lastApplied(run.oracle, snapshot.lineage.id, snapshot.index), state) !== undefined)
           installed.set(run, state)
       },

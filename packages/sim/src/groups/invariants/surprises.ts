@@ -1,8 +1,8 @@
 import type { MemberInvariant, MemberRun } from '../world/members-sim.ts'
 
 /**
- * A member fails only if its state machine is broken or its disk is corrupt. It never diverges, or drops its log
- * silently.
+ * Checks that a member fails only if its state machine is broken or its disk is corrupt. It must never diverge from the
+ * other members, and never drop its log without an event.
  */
 export const surprises: MemberInvariant = {
   name: 'nobody-fails',
@@ -13,7 +13,7 @@ export const surprises: MemberInvariant = {
       onEvent: (run, event) => {
         if (event.type === 'failed' && run.isOpen && !run.mayFail)
           fail(`${run.name} has failed: ${event.error.stack ?? event.error.message}`)
-        if (event.type === 'diverged') fail(`${run.name} says that it differs from the majority at ${event.index}`)
+        if (event.type === 'diverged') fail(`${run.name} reports that its state differs from the majority's at index ${event.index}`)
         if (event.type === 'superseded') gaveWay.add(run)
       },
       onReset: (run, dropped) => {

@@ -1,6 +1,9 @@
 import type { MemberInvariant } from '../world/members-sim.ts'
 
-/** Without the binding, two leaders with different views of the command counts could yield to each other. */
+/**
+ * Checks that a lineage yields in a merge only after the other lineage has promised to absorb it, with a `meet` entry.
+ * Otherwise, two leaders that disagree on which lineage has more commands could each yield to the other.
+ */
 export const yielding: MemberInvariant = {
   name: 'yields-to-a-bound-lineage',
   rule: 'a lineage yields only to one that has bound itself to absorb it, with a meet entry (docs/protocol/groups.md, merging lineages)',

@@ -8,8 +8,8 @@ export interface PlanLimits {
 }
 
 /**
- * The parameters in which the `groups` and `collections` worlds differ. Each list holds choices; repeating a value
- * makes it more likely.
+ * The scenario parameters in which the `groups` and `collections` simulations differ. Each list holds the values to
+ * choose from at random; repeating a value makes it more likely.
  */
 export interface PlanShape<Group extends MembershipPlan> {
   readonly members: readonly number[]
@@ -19,7 +19,7 @@ export interface PlanShape<Group extends MembershipPlan> {
   readonly groups: (draw: Draw) => readonly Group[]
 }
 
-/** Draws the plan for one seed of the world called `name`. */
+/** Generates a random test scenario from the seed, for the simulation called `name`. */
 export function drawMembersPlan<Group extends MembershipPlan>(
   name: string,
   seed: string,

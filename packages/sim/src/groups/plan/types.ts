@@ -1,4 +1,7 @@
-/** Everything that a seed decides before the run starts. Choices that depend on the run's course are drawn later. */
+/**
+ * A test scenario: everything that is derived from the seed before the simulation starts. Random choices that depend on
+ * how the simulation unfolds are made later.
+ */
 export interface MembersPlan {
   readonly seed: string
   readonly world: {
@@ -49,7 +52,7 @@ export interface MembershipPlan {
   readonly minMembers: number
   /** Number of entries that the log retains after a snapshot. */
   readonly retention: number
-  /** This option and the next two are in ms. Undefined means the default. */
+  /** The group's `memberGrace` option. It and the next two options are in ms, and undefined means the default. */
   readonly memberGrace: number | undefined
   readonly recoveryTimeout: number | undefined
   readonly bootstrapDelay: number | undefined

@@ -11,7 +11,10 @@ const SLOW_MS = 150
 
 type Disturbance = (sim: GroupsSim, leader: RegisterRun, draw: Draw) => Promise<void>
 
-/** In five of eight seeds, disturbs the elections of the first group until the faults end. Random faults rarely hit these few milliseconds. */
+/**
+ * Injects faults that are timed to the elections of the first group, until the fault phase ends. Active for five in
+ * eight seeds. Random faults would rarely hit the few milliseconds that an election takes.
+ */
 export async function disturbElections(sim: GroupsSim): Promise<void> {
   const draw = sim.draw.under('elections')
   const disturb = [startRivals, cutAfterWrite, cutNextLeader, returnOldLeader, slowProbe][draw.int(0, 7)]
@@ -30,7 +33,10 @@ const startRivals: Disturbance = async (sim, leader, draw) => {
   }
 }
 
-/** Cuts off a leader that has just acknowledged a write. Reads then wait at its successor, which does not know that the write is committed. */
+/**
+ * Isolates a leader that has just acknowledged a write. Reads must then wait at the new leader, which does not yet know
+ * that the write is committed.
+ */
 const cutAfterWrite: Disturbance = async (sim, leader, draw) => {
   const key = draw.int(0, leader.plan.keys - 1)
   await writeRegister(sim, leader, key)
@@ -39,7 +45,10 @@ const cutAfterWrite: Disturbance = async (sim, leader, draw) => {
   await Promise.all(others(sim, leader).map((run) => read(sim, run, { draw, isStrong: true, key })))
 }
 
-/** Cuts off each new leader before the first entry of its term is committed, mostly for less than an election timeout. */
+/**
+ * Isolates each new leader before the first entry of its term is committed. The isolation usually lasts less than an
+ * election timeout.
+ */
 const cutNextLeader: Disturbance = async (sim, present, draw) => {
   for (let known = present.group.term; isOn(sim); await elapse(sim, POLL_MS)) {
     const leader = running(sim).find(({ group }) => group.isLeader && group.term > known)
@@ -70,7 +79,10 @@ const returnOldLeader: Disturbance = async (sim, old, draw) => {
   await written
 }
 
-/** A new leader probes a lagging follower over a slow path. It repeats the probe, so the follower receives committed entries twice. */
+/**
+ * Makes a new leader probe a lagging follower's log over a slow path. The leader repeats the probe, so the follower
+ * receives committed entries twice.
+ */
 const slowProbe: Disturbance = async (sim, old, draw) => {
   const voters = old.group.members.value.filter(({ standing }) => standing === 'voter').map(({ peerId }) => peerId)
   const following = others(sim, old).filter(({ group, proc }) => group.leader === old.proc.peerId && voters.includes(proc.peerId))
@@ -98,7 +110,7 @@ function others(sim: GroupsSim, run: RegisterRun): RegisterRun[] {
   return running(sim).filter((other) => other !== run)
 }
 
-/** Returns a function that ends the cut early. */
+/** Isolates a member for `ms`. Returns a function that ends the isolation early. */
 function cut(sim: GroupsSim, run: RegisterRun, ms: number): () => void {
   sim.log(`cut the leader ${run.name} for ${ms} ms`)
   const rejoin = sim.world.partition(run.proc.endpoint)

@@ -67,7 +67,7 @@ export class RegisterRun extends MemberRun {
   }
 }
 
-/** The simulated world of members that hold registers. */
+/** The simulation of groups that replicate an array of registers. */
 export class GroupsSim extends MembersSim<RegisterRun, RegisterProbe> {
   readonly plan: GroupsPlan
   readonly calls: RegisterCall[] = []

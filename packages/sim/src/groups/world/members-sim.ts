@@ -32,7 +32,7 @@ export interface MemberMachine {
   isCorrupt: boolean
   /** How often the disk has been replaced with an empty one. */
   wiped: number
-  /** For each group number, the latest run that opened that group's store. */
+  /** For each group number, the record of the member that last opened that group's store on this machine. */
   readonly before: Map<number, MemberRun>
 }
 
@@ -125,7 +125,7 @@ export interface StrongRead {
  * its event happens.
  */
 export interface MemberProbe {
-  /** A store was opened. `before` is the previous run that used it. */
+  /** Called when a log store has been opened. `before` is the member that used the store before a restart. */
   onOpened?(run: MemberRun, before: MemberRun | undefined): void
   /** A store was asked to append an entry. */
   onAppend?(run: MemberRun, entry: SeenEntry): void
@@ -140,7 +140,8 @@ export interface MemberProbe {
   /** A store was asked to save a snapshot. */
   onSnapshot?(run: MemberRun, snapshot: SnapshotMeta): void
   /**
-   * The member considers the entry committed. `known` is the entry that others have committed at that index, if any.
+   * Called when a member considers an entry committed. `known` is the entry that other members have committed at that
+   * index, if any.
    */
   onCommit?(run: MemberRun, entry: SeenEntry, known: SeenEntry | undefined): void
   /** A change was applied. `first` is its first application on any member, or undefined if this is the first. */
@@ -205,7 +206,7 @@ export abstract class MemberRun {
       writing: (write) => this.#onWriting(write),
       saving: (snapshot, also) => this.#onSaving(snapshot, also),
       pruning: (upTo) => {
-        this.markCommitted(upTo) // only what has been applied is pruned
+        this.markCommitted(upTo) // a member prunes only applied entries, so these must be committed
         sim.notify((probe) => probe.onPrune?.(this, upTo))
         return this.#change((holding) => holding.log.prune(upTo))
       },
@@ -317,7 +318,8 @@ export abstract class MemberRun {
     const { oracle } = this
     oracle.learn(snapshot.lineage)
     const lineage = oracle.ownerOf(snapshot.lineage.id, snapshot.index)
-    // A snapshot that is saved with a hard state moves the member to another lineage, as a new incarnation.
+    // Saving a snapshot together with a hard state means that the member moves to another lineage, as a new
+    // incarnation.
     const state = also?.hardState === undefined ? undefined : readStoredState(also.hardState)
     if (state !== undefined) this.#moveOn(state)
     this.#sim.notify((probe) => probe.onSnapshot?.(this, snapshot))
@@ -336,7 +338,10 @@ export abstract class MemberRun {
     this.#sim.notify((probe) => probe.onState?.(this, before, state))
   }
 
-  /** Applies a change to `asked` now. Returns a function that applies it to `durable` when the store confirms it. */
+  /**
+   * Records a store operation in the expected contents (`asked`) now. Returns a function that records it in the
+   * confirmed contents (`durable`), to be called when the store confirms it.
+   */
   #change(change: Pending['change']): () => void {
     change(this.asked)
     return this.#pend(false, change)
@@ -371,8 +376,8 @@ export abstract class MemberRun {
   }
 
   /**
-   * Marks the entries up to `upTo` as committed. A member that applies or commits an entry implies this for all earlier
-   * ones.
+   * Marks the entries up to `upTo` as committed. When a member applies or commits an entry, all earlier entries must be
+   * committed too.
    */
   protected markCommitted(upTo: Index): void {
     const { log } = this.asked
@@ -394,8 +399,8 @@ export abstract class MemberRun {
 }
 
 /**
- * Returns the position before the first entry of a reopened log. The term is taken from the previous run's log, or is 0
- * if unknown.
+ * Returns the position before the first entry of a reopened log. The term is taken from the log as it was before the
+ * restart, or is 0 if unknown.
  */
 function boundaryOf(oracle: GroupOracle, left: LogMirror | undefined, state: StoredState | undefined, index: Index): Boundary {
   const lineage = state?.lineage === undefined ? undefined : oracle.ownerOf(state.lineage.id, index)
@@ -408,7 +413,8 @@ const STORY_LINES = 60
 const TRACE_LINES = 25
 
 /**
- * One run of one seed: the simulated world, its members and the invariants. It has a global view that no real node has.
+ * The simulation of one seed: the simulated network, the group members and the invariants. It has a global view that no
+ * real node has.
  */
 export abstract class MembersSim<Run extends MemberRun = MemberRun, Probe extends MemberProbe = MemberProbe> extends WatchedRun<Probe> {
   abstract readonly plan: MembersPlan
@@ -419,13 +425,13 @@ export abstract class MembersSim<Run extends MemberRun = MemberRun, Probe extend
   /** Every process's membership in every group, including those of ended processes. */
   readonly runs: Run[] = []
   abstract readonly calls: MemberCall[]
-  /** Counts of situations that a campaign should reach. */
+  /** Counts how often rare situations occurred, to show that the simulations exercise them. */
   readonly seen = { superseded: 0, fetched: 0, bursts: 0 }
   phase: 'safety' | 'healing' | 'farewell' = 'safety'
   readonly #callsById = new Map<number, MemberCall>()
   #moment = 0
 
-  /** `name` identifies the world and the seed, and determines all random choices. */
+  /** `name` identifies the kind of simulation and the seed, and determines all random choices. */
   constructor(name: string, plan: MembersPlan, onLine?: (line: string) => void) {
     super(STORY_LINES, onLine)
     this.draw = createDraw(`${name} run`)
@@ -441,7 +447,7 @@ export abstract class MembersSim<Run extends MemberRun = MemberRun, Probe extend
     this.oracles = plan.groups.map(() => new GroupOracle())
   }
 
-  /** Makes a process join the groups of the plan. Returns the object to close when the process leaves. */
+  /** Makes a process join the groups of the test scenario. Returns the object to close when the process leaves. */
   abstract enter(proc: MemberProcess): { close(): Promise<void> }
 
   record(call: this['calls'][number]): void {
@@ -484,7 +490,7 @@ export abstract class MembersSim<Run extends MemberRun = MemberRun, Probe extend
   }
 }
 
-/** Waits for `ms` of virtual time. Never resolves once the world is closed. */
+/** Waits for `ms` of virtual time. Never resolves once the simulation has ended. */
 export function elapse(sim: MembersSim, ms: number): Promise<void> {
   return new Promise((resolve) => void sim.world.clock.after(ms, resolve))
 }

@@ -7,7 +7,7 @@ import { type MemberProcess, type MemberMachine, type MemberRun, type MembersSim
 /** Injects the fault that makes `old` a stale leader. `cut` isolates a member for the given time in ms. */
 export type StaleLeader<Run> = (old: Run, draw: Draw, cut: (run: Run, ms: number) => void) => Promise<void>
 
-/** Injects random faults during the safety phase, and undoes them all afterwards. */
+/** Injects random faults during the first phase of a simulation, and undoes them all afterwards. */
 export class Nemesis<Run extends MemberRun> {
   readonly #sim: MembersSim<Run>
   readonly #makeStale: StaleLeader<Run> | undefined
@@ -162,8 +162,8 @@ export class Nemesis<Run extends MemberRun> {
   }
 
   /**
-   * Crashes processes, and usually restarts them later. The last process is spared unless its disk survives, so that
-   * some state remains to check.
+   * Crashes processes, and usually restarts them later. The last running process is crashed only if its disk survives,
+   * so that some state remains to check.
    */
   #end(victims: readonly MemberProcess[], isWiped: boolean): void {
     const sim = this.#sim
@@ -200,7 +200,7 @@ export class Nemesis<Run extends MemberRun> {
     })
   }
 
-  /** Makes a machine join and leave repeatedly until the safety phase ends. */
+  /** Makes a machine join and leave repeatedly until the fault phase ends. */
   async #churn(machine: MemberMachine): Promise<void> {
     const sim = this.#sim
     if (this.#churning.has(machine)) return
@@ -232,7 +232,7 @@ export class Nemesis<Run extends MemberRun> {
     run.isBroken = true
   }
 
-  /** Restarts a machine after `ms`, unless it has been restarted already or the safety phase has ended. */
+  /** Restarts a machine after `ms`, unless it has been restarted already or the fault phase has ended. */
   #again(machine: MemberMachine, number: number, ms: number): void {
     const sim = this.#sim
     void elapse(sim, ms).then(async () => {

@@ -17,7 +17,10 @@ import type {
 export interface LogObserver {
   /** The store has been opened, and contains exactly `entries`. */
   opened(store: LogStore, entries: readonly LogEntry[]): void
-  /** A write was requested. Like the next two methods, it returns a function to call once the operation is durable. */
+  /**
+   * Called when a write is requested. This method and the next two return a function to call once the operation is
+   * durable.
+   */
   writing(write: LogWrite): () => void
   saving(snapshot: NewSnapshot, also: LogWrite | undefined): () => void
   pruning(upTo: Index): () => void

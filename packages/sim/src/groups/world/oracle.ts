@@ -14,7 +14,7 @@ interface Answered {
   readonly lineage: LineageId | undefined
 }
 
-/** The first application of a change on any member. */
+/** The record of the first time that any member applied a given command. */
 export interface Applied {
   readonly change: Numbered
   readonly reply: unknown
@@ -24,13 +24,13 @@ export interface Applied {
   readonly offset: number
 }
 
-/** A merge of another lineage's state, as it was first applied. */
+/** The record of a merge of another lineage's state, made when the first member applied it. */
 export interface Merge {
   /** Digest of the state after the merge. */
   readonly chain: string
-  /** The changes that the other state included. */
+  /** Ids of the commands that the other lineage's state included. */
   readonly changes: ReadonlySet<number>
-  /** The value of each key afterwards, where the machine has keys. */
+  /** The value of each key after the merge, if the state machine has keys. */
   readonly values: ReadonlyMap<unknown, unknown>
 }
 
@@ -61,11 +61,14 @@ export interface LineageRecord extends Lineage {
 /** The global view of one group, assembled from all of its stores and state machines. */
 export class GroupOracle {
   readonly lineages = new Map<LineageId, LineageRecord>()
-  /** All applications of each change, by the change's id. */
+  /** For each command id, every log position at which the command was applied. */
   readonly places = new Map<number, Applied[]>()
-  /** Merges of states, by the entry of their last piece. */
+  /**
+   * The merges of another lineage's state. That state is transferred in several log entries, and the last of them is
+   * the key.
+   */
   readonly merges = new Map<SeenEntry, Merge>()
-  /** Changes that a merge of states does not carry, because the machine refused them. */
+  /** Ids of the commands that the state machine refused. A merge does not carry them over to another lineage. */
   readonly refused = new Set<number>()
 
   /** Whether a lineage has applied a change, or merged a state that included it. */
@@ -92,8 +95,8 @@ export class GroupOracle {
   }
 
   /**
-   * Returns the application that matches a call's result. The lineage matters, because another one may have the same
-   * command at the same index.
+   * Returns the record of the command that was applied at the lineage and index that a call returned. The lineage
+   * matters, because another lineage may have the same command at the same index.
    */
   placeOf({ change, index, lineage }: Answered): Applied | undefined {
     return this.places
@@ -149,7 +152,10 @@ export class GroupOracle {
     entries.set(entry.index, entries.get(entry.index)?.filter((one) => one !== entry) ?? [])
   }
 
-  /** If the entry creates a child lineage, marks the founder's `log` up to the fork as committed in that child. */
+  /**
+   * If the entry starts a child lineage, marks the earlier entries of `log` as committed in that child. `log` belongs
+   * to the member that started the child.
+   */
   inherit({ data }: SeenEntry, log: { at(index: Index): SeenEntry | undefined }): void {
     if (data.kind !== 'founding' || data.parent === undefined || data.fork === undefined) return
     const child = this.learn({ id: data.lineage })

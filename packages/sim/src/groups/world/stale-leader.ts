@@ -6,7 +6,7 @@ import { elapse } from './members-sim.ts'
 const POLL_MS = 1
 const WAIT_MS = 600
 const CALL_MS = 2_000
-/** The client number for this fault's calls, which no regular client uses. */
+/** The client id under which this fault's calls are recorded. No regular client uses it. */
 const CLIENT = -1_000
 
 /**

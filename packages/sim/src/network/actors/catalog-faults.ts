@@ -11,10 +11,10 @@ const SYNC_MS = 90_000
 /** A clock offset that changes by more than this during a call means that the clock was stepped. */
 const LEAP_MS = 500
 export const RENEW_EVERY_MS = 4_000
-/** Lifetime of a ticket that lapses. It expires within the safety phase, even on a slow clock. */
+/** Lifetime of a ticket that is never renewed, in ms. It expires during the fault phase, even on a slow clock. */
 const LAPSES_AFTER_MS = 3_000
 
-/** Adds a node's ticket, and renews it if the plan says so. */
+/** Adds a node's ticket, and keeps renewing it if the test scenario says so. */
 export async function runPass(proc: NodeProcess): Promise<void> {
   const { discovery } = proc.network
   const { pass: kind } = proc.machine.plan
@@ -28,7 +28,7 @@ export async function runPass(proc: NodeProcess): Promise<void> {
   }
 }
 
-/** Randomly changes a node's own entry and edits its catalog, until the safety phase ends. */
+/** Randomly changes a node's own entry and edits its catalog, until the fault phase ends. */
 export async function injectCatalogFaults(sim: NetworkSim, proc: NodeProcess, draw: Draw): Promise<void> {
   const carried: { readonly from: NodeProcess; readonly bytes: Uint8Array }[] = []
   for (;;) {
@@ -90,8 +90,8 @@ async function sync(sim: NetworkSim, proc: NodeProcess, other: NodeProcess): Pro
     if (MosaikError.is(error)) return
     throw error
   }
-  // The call may take seconds. Meanwhile a peer may lose entries through a restart or a clock step, or replace one with
-  // a version dated too far ahead.
+  // Skip the check if the peer has stopped or a clock has jumped during the call, which may take seconds. The peer may
+  // then have lost entries, or replaced one with a version dated too far ahead.
   if (!other.isOpen || offsets().some((offset, i) => Math.abs(offset - (before[i] ?? 0)) > LEAP_MS)) return
   const { catalog, me } = other.network.discovery
   const latest = began + sim.plan.discovery.maxTimeDrift

@@ -99,8 +99,8 @@ async function poll(sim: NetworkSim, run: ConsumerRun, draw: Draw): Promise<void
 }
 
 /**
- * Delays a reader during the safety phase. A `slow` reader pauses after every item, and a `moody` one occasionally
- * stops for seconds.
+ * Delays a reader during the fault phase. A `slow` reader pauses after every item, and a `moody` one occasionally stops
+ * for seconds.
  */
 async function hesitate(sim: NetworkSim, run: ConsumerRun, draw: Draw): Promise<void> {
   if (sim.phase !== 'safety' || run.plan.reader === 'fast') return

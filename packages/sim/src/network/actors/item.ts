@@ -2,8 +2,8 @@ import { cbor } from '@mosaik/core'
 import type { Codec } from '@mosaik/core'
 
 /**
- * The item type of the simulated streams. `run` is the id of the `ProducerRun` that sent it, and `seq` its position in
- * that run.
+ * The item type of the simulated streams. `run` is the id of the producer that sent the item, and `seq` is the item's
+ * sequence number at that producer.
  */
 export interface StreamItem {
   readonly run: number

@@ -14,7 +14,7 @@ const MAX_WAITING = 6
 const KINDS = ['a', 'b', 'c'] as const
 /** Time allowed for closing a producer: 2 s to drain its queues, then 1.5 s for consumers to disconnect. */
 const CLOSE_PRODUCER_MS = 3_600
-/** Interval between sends after the safety phase, long enough for every consumer to keep up. */
+/** Interval between sends after the fault phase, in ms. It is long enough for every consumer to keep up. */
 const CALM_GAP_MS = 700
 
 /** Runs one producer while its node runs: opens it, sends items, and occasionally closes and reopens it. */

@@ -5,8 +5,8 @@ import { passValidator } from './pass.ts'
 export type Ruled = Pick<ProducerPlan, 'requireTag'> & { readonly needsPass?: boolean }
 
 /**
- * Whether a producer or consumer with this plan accepts the peer at time `now`. It is a reference model of `require`
- * and `requireTicket`.
+ * Whether a producer or consumer with these settings accepts the peer at time `now`. It is a reference model of the
+ * `require` and `requireTicket` options.
  */
 export function accepts(plan: Ruled, entry: PeerEntry, now: number): boolean {
   if (plan.requireTag !== undefined && !entry.hasTag(plan.requireTag)) return false
@@ -22,7 +22,7 @@ function isValid(data: Uint8Array, { peerId, networkId }: PeerEntry, now: number
   }
 }
 
-/** Whether a producer and a consumer accept each other, given their plans and their nodes' own entries. */
+/** Whether a producer and a consumer accept each other, given their settings and their nodes' own entries. */
 export function belong(producer: ProducerPlan, ofProducer: PeerEntry, consumer: ConsumerPlan, ofConsumer: PeerEntry, now: number): boolean {
   return accepts(producer, ofConsumer, now) && accepts(consumer, ofProducer, now)
 }

@@ -25,7 +25,8 @@ export const admission: NetworkInvariant = {
     const forbidden = (proc: NodeProcess, peer: PeerId, { requireTag, needsPass = false }: Ruled): boolean => {
       const view = views.get(proc)?.get(peer)
       if (view === undefined || view.since >= sim.now || proc.runsSince >= sim.now || peer === proc.peerId) return false
-      if (proc.network.discovery.catalog.value.get(peer) !== view.entry) return false // the entry changed at this very moment
+      // The entry has only just changed, so the node has had no time to react.
+      if (proc.network.discovery.catalog.value.get(peer) !== view.entry) return false
       return (
         view.entry === undefined ||
         !accepts({ requireTag, needsPass: needsPass && !stepped.has(proc) }, view.entry, proc.clock.now() - NOTICED_MS)
@@ -37,13 +38,15 @@ export const admission: NetworkInvariant = {
       onArrival: ({ run, info }, { item }) => {
         if (!forbidden(run.proc, info.peerId, run.plan)) return
         fail(
-          `consumer ${run.id} on ${run.proc.name} got #${item.seq} of producer ${item.run} on ${sim.nameOf(info.peerId)}, which its rules forbid by now`,
+          `consumer ${run.id} on ${run.proc.name} got #${item.seq} of producer ${item.run} on ${sim.nameOf(info.peerId)}, although its admission rules now exclude that peer`,
         )
       },
       onTaken: (run) => {
         for (const { info } of connectedConsumers(sim, run)) {
           if (forbidden(run.proc, info.peerId, run.plan))
-            fail(`producer ${run.id} on ${run.proc.name} sends to ${sim.nameOf(info.peerId)}, which its rules forbid by now`)
+            fail(
+              `producer ${run.id} on ${run.proc.name} sends to ${sim.nameOf(info.peerId)}, although its admission rules now exclude that peer`,
+            )
         }
       },
     }

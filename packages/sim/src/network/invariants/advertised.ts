@@ -12,7 +12,7 @@ export const advertised: NetworkInvariant = {
         const expected = new Set(offered.map(({ plan }) => uniqueId(sim.plan.streams[plan.stream] as string)))
         const { streams } = proc.network.discovery.me
         if (expected.symmetricDifference(streams).size > 0)
-          fail(`${proc.name} advertises ${streams.size} streams and offers ${expected.size}`)
+          fail(`${proc.name} advertises ${streams.size} streams, which do not match the ${expected.size} that it produces`)
       }
     },
   }),

@@ -20,16 +20,17 @@ export const bounds: NetworkInvariant = {
     onTaken: (run) => {
       const served = connectedConsumers(sim, run)
       if (served.length > (run.plan.maxConsumers ?? served.length)) {
-        fail(`producer ${run.id} on ${run.proc.name} serves ${served.length}, maxConsumers is ${run.plan.maxConsumers}`)
+        fail(`producer ${run.id} on ${run.proc.name} serves ${served.length} consumers, but maxConsumers is ${run.plan.maxConsumers}`)
       }
-      // Subscriptions that are kept for an absent consumer count too: a new one replaces them.
+      // Also count the subscriptions that are kept for a disconnected consumer, because a new subscription must replace
+      // them.
       const { consumers } = run.producer
       for (const info of consumers) {
         const ofPeer = consumers.filter((other) => other.peerId === info.peerId).length
         const asked = criteriaOf(sim, info.peerId, run.plan.stream)
         if (ofPeer > asked)
           fail(
-            `producer ${run.id} on ${run.proc.name} serves ${sim.nameOf(info.peerId)} ${ofPeer} times, which asks for ${asked} selections`,
+            `producer ${run.id} on ${run.proc.name} serves ${sim.nameOf(info.peerId)} ${ofPeer} times, but that node has only ${asked} distinct filters`,
           )
       }
     },
@@ -43,8 +44,9 @@ function criteriaOf(sim: NetworkSim, peer: PeerId, stream: number): number {
 }
 
 /**
- * Returns the queue limit for a consumer that may share its subscription. Credit that the other consumers granted
- * before it joined is not revoked. `left` counts items from its earlier channels.
+ * Returns how many items may be queued for a consumer that shares its subscription with others on its node. The limit
+ * allows for flow-control credit that they granted before it joined, which is not revoked. `left` is the number of
+ * items still queued from its earlier channels.
  */
 function sharedLimit(run: ConsumerRun, left: number): number {
   const sharing = run.proc.machine.plan.consumers.filter(({ stream, where }) => stream === run.plan.stream && where === run.plan.where)

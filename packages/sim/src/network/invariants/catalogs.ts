@@ -6,10 +6,11 @@ export const catalogs: NetworkInvariant = {
   watch: (sim, fail) => ({
     onCatalog: (proc, catalog) => {
       const entries = [...catalog]
-      if (entries.length !== catalog.size) fail(`${proc.name}: size ${catalog.size}, ${entries.length} entries`)
-      if (new Set(entries.map(({ peerId }) => peerId)).size !== entries.length) fail(`${proc.name} shows a peer twice`)
+      if (entries.length !== catalog.size)
+        fail(`${proc.name}: catalog.size is ${catalog.size}, but iteration yields ${entries.length} entries`)
+      if (new Set(entries.map(({ peerId }) => peerId)).size !== entries.length) fail(`${proc.name} lists a peer twice in its catalog`)
       if (entries.some((entry) => catalog.get(entry.peerId) !== entry || !catalog.has(entry.peerId)))
-        fail(`${proc.name}: get() and iteration disagree`)
+        fail(`${proc.name}: catalog.get() and iterating the catalog give different entries`)
       if (catalog.me.peerId !== proc.peerId || catalog.has(proc.peerId))
         fail(`${proc.name}: catalog.me is not the local node, or the catalog lists it`)
     },

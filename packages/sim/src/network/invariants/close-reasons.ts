@@ -2,8 +2,8 @@ import type { NetworkInvariant } from '../world/network-sim.ts'
 import type { ConsumerChannel, ProducerChannel } from '../world/records.ts'
 
 /**
- * For this long after a fault, one end may not have received the other's close reason. A connection is dropped after
- * 3.7 s of silence.
+ * For this long after a fault, in ms, one end of a channel may have missed the other end's close reason. It exceeds the
+ * 3.7 s of silence after which a connection is dropped.
  */
 const AFTERMATH_MS = 5_000
 
@@ -39,16 +39,16 @@ export const closeReasons: NetworkInvariant = {
 }
 
 /**
- * Whether this is its node's only consumer of the stream. A shared subscription stays open when one of its consumers
- * closes.
+ * Whether the channel's consumer is the only consumer of the stream on its node. Otherwise the subscription may be
+ * shared, and stay open when this consumer closes.
  */
 function isAlone({ run }: ConsumerChannel): boolean {
   return run.proc.machine.plan.consumers.filter(({ stream }) => stream === run.plan.stream).length === 1
 }
 
 /**
- * Returns the producer's end of a consumer channel: its latest channel to that node at the time when the consumer
- * connected.
+ * Returns the producer's end of a consumer's channel. That is the producer's most recent channel to the consumer's
+ * node, as of the time when the consumer connected.
  */
 function counterpart({ from, run, connectedAt }: ConsumerChannel): ProducerChannel | undefined {
   const own = [...(from?.channels.values() ?? [])].filter(

@@ -22,7 +22,9 @@ export const dates: NetworkInvariant = {
         const { purgeAfter, maxTimeDrift } = sim.plan.discovery
         const ahead = updatedAt - proc.clock.now()
         if (ahead <= maxTimeDrift && ahead >= -purgeAfter) return
-        fail(`${proc.name} took an entry of ${sim.nameOf(peerId)} dated ${ahead} ms ahead (drift ${maxTimeDrift}, purge ${purgeAfter})`)
+        fail(
+          `${proc.name} accepted an entry of ${sim.nameOf(peerId)} dated ${ahead} ms ahead (maxTimeDrift ${maxTimeDrift}, purgeAfter ${purgeAfter})`,
+        )
       },
     }
   },

@@ -5,11 +5,14 @@ import type { NetworkInvariant } from '../world/network-sim.ts'
 
 interface Memory {
   readonly entries: Map<PeerId, PeerEntry>
-  /** For each peer, the `startedAt` of the processes whose goodbye this node has received. */
+  /** For each peer, the `startedAt` of the processes whose departure announcement this node has received. */
   readonly gone: Map<PeerId, Set<number>>
 }
 
-/** A `departed` event counts as a goodbye, and not as an expiry, if the peer's entry was still fresh. */
+/**
+ * Checks that a process does not reappear in a catalog after announcing its departure. A `departed` event counts as
+ * such an announcement, and not as an expiry, if the peer's entry was still fresh.
+ */
 export const departures: NetworkInvariant = {
   name: 'departed-stay-away',
   rule: 'after a goodbye no entry of that process is admitted again, from any source (Discovery, departures)',
@@ -34,7 +37,7 @@ export const departures: NetworkInvariant = {
         memory.entries.set(entry.peerId, entry)
         if (!entry.signed || memory.gone.get(entry.peerId)?.has(entry.startedAt) !== true) return
         fail(
-          `${proc.name} has received the goodbye of ${sim.nameOf(entry.peerId)}, but shows version ${entry.updatedAt} of that process again`,
+          `${proc.name} has received the departure of ${sim.nameOf(entry.peerId)}, but shows version ${entry.updatedAt} of that process again`,
         )
       },
     }

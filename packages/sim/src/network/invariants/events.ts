@@ -32,7 +32,9 @@ export const events: NetworkInvariant = {
         if (event.type === 'lagged') return fail(`${proc.name} reported lag to a reader that kept up`)
         const peer = event.type === 'departed' ? event.peerId : event.entry.peerId
         if (known.has(peer) === (event.type === 'discovered'))
-          fail(`${proc.name}: ${event.type} ${sim.nameOf(peer)}, which it had ${known.has(peer) ? '' : 'not '}shown`)
+          fail(
+            `${proc.name}: unexpected '${event.type}' event for ${sim.nameOf(peer)}, which was ${known.has(peer) ? '' : 'not '}in its catalog`,
+          )
         if (event.type === 'departed') known.delete(peer)
         else known.set(peer, event.entry)
       },

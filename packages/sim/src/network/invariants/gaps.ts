@@ -11,19 +11,22 @@ export const gaps: NetworkInvariant = {
       const name = describe(channel, item.seq, producer.id)
       if (producer.plan.lagging !== 'drop') {
         if (channel.missed > 0 || dropped > 0)
-          fail(`${name}: ${channel.missed} missed and ${dropped} counted under ${producer.plan.lagging}`)
+          fail(`${name}: ${channel.missed} items missed and ${dropped} counted as dropped, but '${producer.plan.lagging}' allows no drops`)
         return
       }
-      if (channel.missed > dropped) fail(`${name}: ${channel.missed} missed, but only ${dropped} counted as dropped`)
+      if (channel.missed > dropped) fail(`${name}: ${channel.missed} items missed, but only ${dropped} counted as dropped`)
       if (channel.first === undefined || hasPending(producer.sendings, item.seq)) return
       const counted = dropped - channel.first.dropped
       const missed = channel.missed - channel.first.missed
-      if (counted !== missed) fail(`${name}: ${missed} missed since its first item, ${counted} counted as dropped`)
+      if (counted !== missed) fail(`${name}: ${missed} items missed since the first arrival, but ${counted} counted as dropped`)
     },
   }),
 }
 
-/** Whether a recent send is still pending, in which case it is unknown whether its item belongs to the gap. */
+/**
+ * Whether a `send` shortly before sequence number `before` is still pending. If so, it is not yet known whether its
+ * item counts as missed.
+ */
 function hasPending(sendings: readonly SendRecord[], before: number): boolean {
   for (let at = before - 1; at >= 0 && at > before - 64; at--) if (sendings[at]?.state === 'pending') return true
   return false

@@ -18,11 +18,11 @@ export const gauges: NetworkInvariant = {
         for (const { producer, sendings, id } of proc.producers) {
           const passed = sendings.filter(({ state, undelivered }) => state === 'taken' && !undelivered).length
           if (producer.stats.datums !== passed)
-            fail(`${proc.name}: producer ${id} counts ${producer.stats.datums} datums, ${passed} were sent to somebody`)
+            fail(`${proc.name}: producer ${id} counts ${producer.stats.datums} datums, but ${passed} were sent to some consumer`)
         }
         for (const { consumer, taken, id } of proc.consumers) {
           if (consumer.stats.datums !== taken)
-            fail(`${proc.name}: consumer ${id} counts ${consumer.stats.datums} datums, ${taken} were taken`)
+            fail(`${proc.name}: consumer ${id} counts ${consumer.stats.datums} datums, but the application read ${taken}`)
         }
       }
     },

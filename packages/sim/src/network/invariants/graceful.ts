@@ -3,7 +3,8 @@ import type { NetworkInvariant } from '../world/network-sim.ts'
 import type { ConsumerChannel, ProducerRun } from '../world/records.ts'
 
 /**
- * A close that is faster than this has hit neither of its deadlines (2 s and 1.5 s), so it waited for all consumers.
+ * If a producer closes faster than this, in ms, it has hit neither of its timeouts (2 s and 1.5 s). It must then have
+ * waited for all consumers.
  */
 const UNHURRIED_MS = 1_450
 

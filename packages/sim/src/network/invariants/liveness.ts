@@ -39,8 +39,8 @@ export const catalogsConverge: NetworkGoal = {
 }
 
 /**
- * Describes how a catalog entry differs from the node's own. An older renewal is acceptable, but outdated content or an
- * earlier process is not.
+ * Describes how a catalog's entry for a node differs from that node's own entry. An older date is acceptable, but
+ * outdated content or an entry from before a restart is not.
  */
 function differs(shown: PeerEntry | undefined, { network, clock }: NodeProcess): string | undefined {
   const { me } = network.discovery
@@ -108,7 +108,7 @@ function isFull({ plan }: ProducerRun, consumers: readonly ConsumerRun[]): boole
   return plan.maxConsumers !== undefined && subscriptions(consumers) > plan.maxConsumers
 }
 
-/** Checks that a producer with more candidates than `maxConsumers` serves exactly that many. */
+/** Checks that a producer with more eligible consumers than `maxConsumers` serves exactly `maxConsumers` of them. */
 function crowded(sim: NetworkSim, producer: ProducerRun): string | undefined {
   const served = connectedConsumers(sim, producer).length
   return served === producer.plan.maxConsumers ? undefined : `serves ${served} of at most ${producer.plan.maxConsumers}`

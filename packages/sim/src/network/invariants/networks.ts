@@ -12,9 +12,9 @@ export const networks: NetworkInvariant = {
       const network = sim.machineOf(entry.peerId)?.plan.network
       if (entry.signed && network !== proc.machine.plan.network)
         fail(`${proc.name} of ${proc.machine.plan.network} shows ${sim.nameOf(entry.peerId)} of ${network}`)
-      // The event fires before `insert()` returns, so `tick` is the place to compare with `inserted`.
+      // The event fires before `insert()` returns, so `inserted` is not up to date yet. `tick` does that check instead.
       if (!entry.signed && sim.machineOf(entry.peerId) !== undefined && network !== proc.machine.plan.network)
-        fail(`${proc.name} took an unsigned entry of another network`)
+        fail(`${proc.name} accepted an unsigned entry of another network`)
     },
     tick: () => {
       for (const proc of sim.running) {

@@ -14,7 +14,7 @@ export const online: NetworkInvariant = {
       )
     },
     onTaken: (run, { item, waits, wasOnline }) => {
-      if (!waits && !wasOnline) fail(`producer ${run.id} on ${run.proc.name} took #${item.seq} while it was offline`)
+      if (!waits && !wasOnline) fail(`producer ${run.id} on ${run.proc.name} accepted item #${item.seq} while it was offline`)
     },
   }),
 }

@@ -14,14 +14,15 @@ export const order: NetworkInvariant = {
         const last = ofRun.get(item.run)
         if (last !== undefined && item.seq <= last) fail(`${name} after #${last}`)
         if (state === 'refused') fail(`${name}, which the producer had refused`)
-        if (undelivered) fail(`${name}, which the producer had called undelivered`)
+        if (undelivered) fail(`${name}, which the producer had reported as undelivered`)
         ofRun.set(item.run, item.seq)
       },
       onTaken: (run, sending) => {
-        // Items are accepted in call order. Only `send` is checked, because its result arrives a microtask later than
-        // that of `trySend`.
+        // Items must be accepted in call order. Check only items passed to `send`: the result of `trySend` is known a
+        // microtask earlier, so it can appear to overtake a `send`.
         const before = run.sendings[sending.item.seq - 1]
-        if (sending.waits && before?.state === 'pending') fail(`producer ${run.id} took #${sending.item.seq} before #${before.item.seq}`)
+        if (sending.waits && before?.state === 'pending')
+          fail(`producer ${run.id} accepted item #${sending.item.seq} before the earlier item #${before.item.seq}`)
       },
     }
   },

@@ -2,7 +2,7 @@ import { channelTo, connectedConsumers } from '../world/channels.ts'
 import type { NetworkInvariant, NetworkSim } from '../world/network-sim.ts'
 import type { ConsumerRun, ProducerRun } from '../world/records.ts'
 
-/** Without faults, all items in flight arrive and their credit returns within this time. */
+/** Without faults, all items in flight arrive and their flow-control credit returns within this time, in ms. */
 const UNDER_WAY_MS = 1_400
 /** For this long after a fault, a connection may be lost without either end having noticed. */
 const AFTERMATH_MS = 6_000

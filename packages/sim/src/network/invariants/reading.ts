@@ -7,7 +7,9 @@ export const reading: NetworkInvariant = {
     onReceived: (run, item, oldest) => {
       if (oldest?.run === item.run && oldest.seq === item.seq) return
       const expected = oldest === undefined ? 'nothing' : `#${oldest.seq} of producer ${oldest.run}`
-      fail(`consumer ${run.id} on ${run.proc.name} read #${item.seq} of producer ${item.run}, and ${expected} was due`)
+      fail(
+        `consumer ${run.id} on ${run.proc.name} read #${item.seq} of producer ${item.run}, but the next one in the queue was ${expected}`,
+      )
     },
     quiet: () => undefined,
   }),

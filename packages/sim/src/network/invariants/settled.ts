@@ -9,7 +9,7 @@ export const settled: NetworkInvariant = {
     const check = (proc: NodeProcess): void => {
       for (const { what, since, within } of proc.awaited.values()) {
         if (sim.now - Math.max(since, proc.runsSince) > within)
-          fail(`${what} on ${proc.name} has been waited for since ${Math.round(since)} ms, at most ${within} ms were promised`)
+          fail(`${what} on ${proc.name} has been pending since ${Math.round(since)} ms, but must settle within ${within} ms`)
       }
     }
     return {

@@ -6,7 +6,7 @@ export const syncing: NetworkInvariant = {
   name: 'syncs-bring-everything',
   rule: 'after `syncWith` a node has every entry that the other node had at the call, or a newer version (Discovery.syncWith)',
   watch: (sim, fail) => {
-    /** Peers that have left at some point. A node may hold their goodbye instead of an entry. */
+    /** Peers that have left at some point. A node may have stored their departure instead of an entry. */
     const left = new Set<PeerId>()
     return {
       onLeaving: ({ peerId }) => void left.add(peerId),

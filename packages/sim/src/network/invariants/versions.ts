@@ -21,7 +21,7 @@ export const versions: NetworkInvariant = {
         if (entry.updatedAt === before.updatedAt && entry.startedAt >= before.startedAt) return
         const isMisdated = before.updatedAt > proc.clock.now() + sim.plan.discovery.maxTimeDrift
         if (isMisdated && entry.startedAt !== before.startedAt) return
-        fail(`${proc.name} went from ${before.updatedAt} of ${sim.nameOf(entry.peerId)} back to ${entry.updatedAt}`)
+        fail(`${proc.name} went from version ${before.updatedAt} of the entry of ${sim.nameOf(entry.peerId)} back to ${entry.updatedAt}`)
       },
     }
   },

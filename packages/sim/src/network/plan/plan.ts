@@ -7,7 +7,7 @@ const STREAMS = ['prices', 'orders', 'news', 'logs'] as const
 export const MAX_NODES = 20
 
 export interface NetworkPlanLimits {
-  /** The exact number of nodes. Default: drawn between 3 and 20. */
+  /** The exact number of nodes. Default: a random number between 3 and 20. */
   readonly nodes?: number
 }
 
@@ -35,7 +35,9 @@ export function drawNetworkPlan(seed: string, limits: NetworkPlanLimits = {}): N
   }
 }
 
-/** Draws the number of nodes. Small clusters find most bugs and cost the least, so only one in fifteen is large. */
+/**
+ * Picks a random number of nodes. Small clusters find most bugs and cost the least, so only one in fifteen is large.
+ */
 function drawSize(draw: Draw): number {
   if (draw.chance(0.07)) return draw.int(13, MAX_NODES)
   return draw.chance(0.35) ? draw.int(7, 12) : draw.int(3, 6)

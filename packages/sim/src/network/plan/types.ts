@@ -1,7 +1,10 @@
 import type { Lagging } from '@mosaik/streams'
 import type { WhereName } from '../actors/filters.ts'
 
-/** Everything that a seed decides before the run starts. Choices that depend on the run's course are drawn later. */
+/**
+ * A test scenario: everything that is derived from the seed before the simulation starts. Random choices that depend on
+ * how the simulation unfolds are made later.
+ */
 export interface NetworkPlan {
   readonly seed: string
   readonly world: {
@@ -60,7 +63,7 @@ export interface ProducerPlan {
   readonly requireTag: string | undefined
   readonly needsPass: boolean
   readonly minimumOf: number
-  /** Mean time between bursts, ms. */
+  /** Mean time between two bursts of sent items, in ms. */
   readonly everyMs: number
   readonly burst: number
   readonly padMax: number

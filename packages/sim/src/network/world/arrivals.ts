@@ -30,8 +30,9 @@ export function arrive(sim: NetworkSim, run: ConsumerRun, item: StreamItem): voi
 }
 
 /**
- * Returns the number of items that a channel missed before this one. Between two arrivals, that is every accepted item
- * that matches the filter. Before the first arrival, it is the items that the channel was owed.
+ * Returns the number of items that a channel missed just before this one. Normally, these are the items since the
+ * previous arrival that the producer accepted and that match the filter. For the channel's first item, only those sent
+ * while the channel was connected count.
  */
 function missedBefore(channel: ConsumerChannel, producer: ProducerRun, { seq }: StreamItem): number {
   const { holds } = FILTERS[channel.run.plan.where]

@@ -13,7 +13,7 @@ function isAnchor({ machine }: NodeProcess, sim: NetworkSim): boolean {
   return sim.plan.nodes.findIndex(({ network }) => network === machine.plan.network) === machine.plan.index
 }
 
-/** Injects random faults during the safety phase, and undoes them all afterwards. */
+/** Injects random faults during the first phase of a simulation, and undoes them all afterwards. */
 export class NetworkNemesis {
   readonly #sim: NetworkSim
   readonly #draw: Draw

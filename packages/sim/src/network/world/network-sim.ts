@@ -16,7 +16,10 @@ export interface NetworkProbe {
   onStep?(proc: NodeProcess, ms: number): void
   onEvent?(proc: NodeProcess, event: DiscoveryEvent): void
   onCatalog?(proc: NodeProcess, catalog: Catalog): void
-  /** `syncWith` has resolved; `known` are the entries that the other node showed when it was called, its own included. */
+  /**
+   * Called when `proc` has completed `syncWith(other)`. `known` holds the entries that `other` had when the call began,
+   * including its own.
+   */
   onSynced?(proc: NodeProcess, other: NodeProcess, known: readonly PeerEntry[]): void
   /** A process is about to leave gracefully. */
   onLeaving?(proc: NodeProcess): void
@@ -53,7 +56,8 @@ export interface Disturbance {
 }
 
 /**
- * One run of one seed: the simulated world, its nodes and the invariants. It has a global view that no real node has.
+ * The simulation of one seed: the simulated network, its nodes and the invariants. It has a global view that no real
+ * node has.
  */
 export class NetworkSim extends WatchedRun<NetworkProbe> {
   readonly plan: NetworkPlan
@@ -102,7 +106,7 @@ export class NetworkSim extends WatchedRun<NetworkProbe> {
   }
 }
 
-/** Waits for `ms` of virtual time, unaffected by paused processes. Never resolves once the world is closed. */
+/** Waits for `ms` of virtual time, unaffected by paused processes. Never resolves once the simulation has ended. */
 export function elapseNetwork(sim: NetworkSim, ms: number): Promise<void> {
   return sim.world.run(ms).catch(() => new Promise<never>(() => undefined))
 }

@@ -6,8 +6,8 @@ import { ensure } from './ensure.ts'
 const GRACEFUL_PAUSE_MS = 1_000
 const KILL_PAUSE_MS = 3_000
 /**
- * If a lineage accepts writes both before and after another lineage does, within this time, the two count as
- * simultaneous.
+ * Two lineages count as accepting writes simultaneously if one acknowledges a write, then the other, then the first
+ * again, all within this time in ms.
  */
 const SIMULTANEOUS_MS = 2_000
 
@@ -18,7 +18,7 @@ const SIMULTANEOUS_MS = 2_000
 export type AllowedDisruption = 'pause' | 'lineage' | 'fork'
 const RANKS = { none: 0, pause: 1, lineage: 2, fork: 3 } as const
 
-/** Consecutive acknowledgements of one lineage. */
+/** A period in which all acknowledged writes came from the same lineage. */
 interface Turn {
   readonly lineage: string
   readonly firstEndedAt: number
@@ -26,7 +26,7 @@ interface Turn {
   lastCalledAt: number
 }
 
-/** Checks that writes continue and that lineages begin and fork only for a reason. */
+/** Checks that writes keep succeeding, and that a new lineage starts only when an operation or fault justifies it. */
 export class Availability {
   lastKillAt = -Infinity
   readonly #reporter: RunReporter
@@ -66,10 +66,16 @@ export class Availability {
     known.add(lineage)
     this.#reporter.count('lineages')
     if (known.size === 1 || RANKS[this.#allowed] >= RANKS.lineage) return
-    this.#reporter.violate('no-needless-lineage', `${collection} has the new lineage ${lineage.slice(0, 6)}`)
+    this.#reporter.violate(
+      'no-needless-lineage',
+      `${collection} started the new lineage ${lineage.slice(0, 6)}, although no fault or operation required one`,
+    )
   }
 
-  /** Checks how long a call of a replica that had been online has waited so far. Returns whether a bound applies. */
+  /**
+   * Checks that a call has not been waiting too long. It is meant for calls on a replica that has been online before.
+   * Returns whether a time limit applies to the call.
+   */
   checkWait(collection: string, call: RecordedCall): boolean {
     if (!this.isCalm || call.at < this.#settledAt) return false
     const { now } = this.#reporter
@@ -97,11 +103,12 @@ export class Availability {
       .sort()
       .join(' and ')}`
     if (this.#hasQuorum && call.endedAt - before.lastEndedAt < SIMULTANEOUS_MS) {
-      this.#reporter.violate('quorum-excludes', `${pair} take writes at the same time`)
+      this.#reporter.violate('quorum-excludes', `${pair} accept writes at the same time, despite the quorum option`)
     }
     if (this.#forks.has(pair)) return
     this.#forks.add(pair)
     this.#reporter.count('forks')
-    if (this.#allowed !== 'fork') this.#reporter.violate('no-needless-lineage', `${pair} both take writes`)
+    if (this.#allowed !== 'fork')
+      this.#reporter.violate('no-needless-lineage', `${pair} both accept writes, although no fault or operation allows a fork`)
   }
 }

@@ -59,9 +59,9 @@ export class CallLog {
   }
 
   /**
-   * Returns how many of the `missing` entries cannot be explained by calls that no replica has reported. A closing
-   * process has no `changes()`, so a call that began before `blindUntil` may have run only there and reached the other
-   * replicas in a snapshot.
+   * Returns how many of the `missing` entries are really lost. An entry is not counted if a call that no replica has
+   * reported could have removed it. Such calls exist because a closing process no longer reports `changes()`: a call
+   * that began before `blindUntil` may have run only there, and reached the other replicas in a snapshot.
    */
   unexplained(missing: readonly { readonly key: number; readonly at: number }[], blindUntil: number, isBounded: boolean): number {
     let rest = [...missing]
@@ -81,8 +81,8 @@ export class CallLog {
   }
 
   /**
-   * Checks that each execution was reported to its caller, or belongs to a call that may legitimately have run
-   * unreported.
+   * Checks that every execution of a call is accounted for. Either its caller received the result, or the call is one
+   * that may legitimately run without its caller knowing.
    */
   checkRuns(): void {
     for (const [text, { calls, runs }] of this.#alike) {

@@ -12,7 +12,10 @@ export interface WriteEffect {
 export interface Content {
   readonly size: number
   get(key: number): number | undefined
-  /** Key and value of each entry. A Vec's are in order, and their keys are their values. */
+  /**
+   * Returns the key and value of each entry. For a Vec, the entries are in order, and each value also serves as its
+   * key.
+   */
   entries(): (readonly [key: number, value: number])[]
   apply(method: string, args: readonly unknown[]): WriteEffect
 }

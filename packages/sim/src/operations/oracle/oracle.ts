@@ -7,12 +7,17 @@ import type { RecordedCall } from './calls.ts'
 import type { Content, WriteEffect } from './content.ts'
 import { ensure } from './ensure.ts'
 
-/** `v` says that the value v was stored; `-v` says that it was removed, overwritten or displaced. */
+/**
+ * An event in the life of a value, as a signed number: `v` means that value v was stored; `-v` means that it was
+ * removed, overwritten or displaced.
+ */
 type Fact = number
 
 /** One copy of a collection's data: in the memory of a process, or on a disk. */
 export class DataCopy {
-  /** The causal history of all states that this copy has had, as far as it was observed, with the virtual ms at which each fact arrived. */
+  /**
+   * Every insertion and removal that this copy is known to have seen, with the virtual time in ms at which it saw each.
+   */
   readonly facts = new Map<Fact, number>()
   isAlive = true
 }
@@ -26,7 +31,7 @@ interface Value {
   wasShown: boolean
   /** Whether the value was swapped, or its priority was updated. */
   wasTouched: boolean
-  /** The values of the same key that this one replaced in some lineage. */
+  /** The earlier values of the same key that this value has overwritten in some lineage. */
   readonly successorOf: Set<number>
 }
 
@@ -34,9 +39,9 @@ interface Value {
 const UNSYNCED_MS = 100
 
 /**
- * Checks the values of one collection against their causal history. It sees only calls, changes and states, never the
- * internal stamps. An online replica has merged everything that it ever held, so at that moment its copy and its
- * lineage have the same facts.
+ * Checks that the values of one collection are consistent with the insertions and removals (facts) that each replica
+ * has seen. It observes only calls, changes and states, never the library's internal metadata. It relies on one rule:
+ * an online replica has merged everything that it ever held, so its copy and its lineage then have the same facts.
  */
 export class Oracle {
   readonly kind: OperationsKind
@@ -48,9 +53,12 @@ export class Oracle {
   readonly #values = new Map<number, Value>()
   readonly #valuesOfKey = new Map<number, number[]>()
   readonly #copies: DataCopy[] = []
-  /** For each lineage, an index from which its state includes each fact. */
+  /** For each lineage and each insertion or removal, a log index from which the lineage's state reflects it. */
   readonly #lineages = new Map<string, Map<Fact, number>>()
-  /** All facts that any copy has had. `#forfeited` holds those that were lost with their last copy. */
+  /**
+   * All insertions and removals that any copy of the data has seen. `#forfeited` holds the ones that were lost with
+   * their last copy.
+   */
   readonly #facts = new Set<Fact>()
   readonly #forfeited = new Set<Fact>()
   readonly #excused = new Set<Fact>()
@@ -79,8 +87,8 @@ export class Oracle {
   }
 
   /**
-   * Records that a replica has applied a write. `isCurrent` is true if the replica is online, so that its facts are
-   * those of its lineage.
+   * Records that a replica has applied a write. `isCurrent` is true if the replica is online, in which case its lineage
+   * has seen the same insertions and removals as the replica.
    */
   applied(copy: DataCopy, write: Pick<DrawnWrite, 'method' | 'args'>, version: Version, effect: WriteEffect, isCurrent: boolean): void {
     const { added, removed, touched } = effect
@@ -103,7 +111,8 @@ export class Oracle {
       this.#value(loser).droppedAt = this.#reporter.now
       if (kept !== undefined) this.#value(kept).successorOf.add(loser)
       this.#learn(copy, loser)
-      // A queue's entry can lose to the same value with another priority.
+      // In a priority queue, an entry can be displaced by the same value with another priority. The value is then not
+      // removed.
       if (loser !== kept) this.#learn(copy, -loser)
     }
     for (const [key, value] of content.entries()) {
@@ -113,7 +122,9 @@ export class Oracle {
     for (const [fact, index] of this.#lineage(version)) if (index <= version.index) this.#learn(copy, fact)
   }
 
-  /** Checks the state of a replica that is online against all that its copy and its lineage have seen. */
+  /**
+   * Checks the state of an online replica against all insertions and removals that the replica or its lineage has seen.
+   */
   checkOnline(copy: DataCopy, version: Version, content: Content, name: string): void {
     const lineage = this.#lineage(version)
     for (const [fact, index] of lineage) if (index <= version.index) this.#learn(copy, fact)
@@ -121,13 +132,17 @@ export class Oracle {
     this.#check(new Set(copy.facts.keys()), content, `${name} at ${versionText(version)}`)
   }
 
-  /** Drops the most recent facts from a disk's copy, because its process was killed. */
+  /**
+   * Forgets the most recent insertions and removals of a copy on disk, because its process was killed and may not have
+   * synced them.
+   */
   dropUnsynced(copy: DataCopy): void {
     for (const [fact, at] of copy.facts) if (at > this.#reporter.now - UNSYNCED_MS) copy.facts.delete(fact)
   }
 
   /**
-   * Excuses the loss of all facts that no surviving copy has. Called when a copy ends without a majority or a handover.
+   * Permits the loss of every insertion and removal that no surviving copy of the data has seen. Called when a copy is
+   * destroyed and neither a majority nor a handover preserves its data.
    */
   forfeitOrphans(): void {
     const alive = this.#copies.filter(({ isAlive }) => isAlive)
@@ -135,10 +150,13 @@ export class Oracle {
     this.#lastLossAt = this.#reporter.now
   }
 
-  /** Checks the state on which all replicas have converged against all that has happened anywhere. */
+  /**
+   * Checks the final state, on which all replicas have converged, against the insertions and removals seen anywhere.
+   */
   checkEnd(content: Content): void {
     const present = new Set(content.entries().map(([, value]) => value))
-    // A removal is certain to have survived only if it was committed, which is proven by a surviving copy that has it.
+    // Require an event that was marked as lost only if a surviving copy has seen it. For a removal, only that proves
+    // that it was committed.
     const alive = this.#copies.filter(({ isAlive }) => isAlive)
     const owed = [...this.#facts].filter((fact) => !this.#forfeited.has(fact) || alive.some(({ facts }) => facts.has(fact)))
     this.#check(new Set(owed), content, 'the final state')
@@ -147,9 +165,9 @@ export class Oracle {
       if (this.#forfeited.has(number) && !present.has(number) && droppedAt === undefined)
         this.#reporter.count('excused: every copy was lost')
       if (wasShown && calls.every(({ state, spansLeaders }) => state === 'unsent' || (state === 'refused' && !spansLeaders))) {
-        this.#reporter.violate('refusals-hold', `${this.#describe(number)} was stored`)
+        this.#reporter.violate('refusals-hold', `${this.#describe(number)} was stored, although its call was refused or never sent`)
       }
-      // No removal can have seen an insertion that began after all of them.
+      // A value that was inserted again after its last possible removal must be present.
       const since = Math.max(droppedAt ?? Infinity, this.#lastLossAt, this.blindUntil)
       if (!present.has(number) && calls.slice(1).some(({ state, at }) => state === 'acknowledged' && at > since)) {
         this.#reporter.violate('nothing-lost', `the final state lacks ${this.#describe(number)}, which was inserted again`)
@@ -177,7 +195,8 @@ export class Oracle {
 
   #checkLoss(missing: readonly number[], where: string): void {
     const entries = missing.map((number) => {
-      // No replica may have shown the value. It is missing because it was acknowledged, so it has a call.
+      // The key is unknown if no replica ever showed the value. In that case take it from the call, which exists
+      // because only acknowledged values count as missing.
       const { key, calls } = this.#value(number)
       const call = calls[0] as RecordedCall
       return { key: key ?? this.#keyOf(call, number), at: call.at }
