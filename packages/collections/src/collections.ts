@@ -21,7 +21,7 @@ import type { CollectionOptions, Version } from './types/index.ts'
 
 /** Options for opening a collection that concern only this node. */
 export interface OpenOptions {
-  /** The log store on this node. Replaces the `storage` of the definition. */
+  /** The store for the collection's Raft log on this node. Overrides the `storage` option of the definition. */
   readonly storage?: LogStore
   /**
    * This node's role in the collection's consensus. It is not part of the id.
@@ -35,7 +35,7 @@ export interface OpenOptions {
   readonly preference?: Preference
   /** How much of the collection's log this node keeps, as in `groups.join`. Not part of the id. */
   readonly retention?: JoinOptions['retention']
-  /** Replaces the `quorum` of the definition. */
+  /** Number of members that must confirm each write. Overrides the `quorum` option of the definition. */
   readonly quorum?: number
 }
 
@@ -104,7 +104,7 @@ interface Shared {
   readonly definition: Definition<unknown, unknown>
   readonly options: CollectionOptions
   readonly replica: CollectionReplica<unknown>
-  /** The schemas or codecs of the first handle, which apply to all handles. */
+  /** The schemas or codecs with which the first handle was opened. Later handles of the collection use them too. */
   readonly types: readonly unknown[]
   handles: number
 }
@@ -196,17 +196,20 @@ class NodeCollections implements Collections {
     return handle
   }
 
-  /** Returns the existing replica if `group` is a second handle on its group member, and closes that extra handle. */
+  /**
+   * Returns this node's existing replica of the collection, or undefined if a new one is needed. If the replica exists,
+   * `group` is a second handle on the same group member, and is closed here.
+   */
   #share({ types }: Parts, group: Joined): Shared | undefined {
     const shared = this.#shared.get(group.id)
     if (shared === undefined || shared.replica.group.position !== group.position) return undefined
     if (types.some((type, i) => type !== shared.types[i])) {
       this.#logger().warn(
-        'collection %s: a further handle on this node was opened with different types; the types of the first handle apply',
+        'collection %s: another handle on this node was opened with different types; the types of the first handle apply',
         shared.replica.publicName,
       )
     }
-    void group.close() // the member keeps the preference of this join
+    void group.close() // the member keeps the leadership preference that this handle asked for
     return shared
   }
 
@@ -253,8 +256,8 @@ const DEFINITION: OptionNames = optionNames<CollectionOptions & { capacity?: num
 })
 
 /**
- * The names allowed in the second argument of `defineMap` and `definePriorityQueue`, where options are easily put by
- * mistake.
+ * The names allowed in the second argument of `defineMap` and `definePriorityQueue`, which holds the types. Callers
+ * often put options there by mistake, so the warning for an option's name points to the third argument.
  */
 const TYPES: OptionNames = optionNames<{ priority?: unknown; key?: unknown; value?: unknown }>(
   'an object of types',

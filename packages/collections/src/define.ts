@@ -109,8 +109,11 @@ export function defineOnce<T, Input = never>(
 }
 
 /**
- * Defines replicated entries that are ordered by priority. Above `capacity`, the entries with the lowest priority are
- * evicted. It is at least 1, unlimited by default, and part of the group's id. Names and types work as in `defineMap`.
+ * Defines a replicated priority queue: entries with unique keys, ordered by priority. Names and types work as in
+ * `defineMap`.
+ *
+ * `capacity` is the maximum number of entries; beyond it, the entries with the lowest priority are evicted. It must be
+ * at least 1, is unlimited by default, and is part of the group's id.
  */
 export function definePriorityQueue<P extends Priority, K, V, PriorityInput = never, KeyInput = never, ValueInput = never>(
   name: string,

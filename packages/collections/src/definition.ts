@@ -7,8 +7,8 @@ import type { CollectionMachine, MachineOptions } from './machines/index.ts'
 import type { CollectionOptions } from './types/index.ts'
 
 /**
- * Key under which a definition stores its parts. It is a registered symbol, so all copies of this package in a process
- * share it.
+ * The hidden property in which a definition keeps its factories and options. It is a registered symbol, so all copies
+ * of this package in a process share it.
  */
 const PARTS: unique symbol = Symbol.for('mosaik.collection') as never
 const MAX_NAME = 1_024
@@ -31,9 +31,12 @@ export type WriterOf<D> = D extends Definition<unknown, infer W> ? W : never
 
 /** Creates the state machine and the handles of one kind of collection. */
 export interface KindFactory<State, Reader, Writer> {
-  /** The schema or codec of each part: priority, key and value, as far as the kind has them. */
+  /** The schemas or codecs of the priority, key and value, for those that this kind of collection has. */
   readonly types: readonly unknown[]
-  /** The caller's object of types, for the kinds that take one. Its keys are checked for misplaced options. */
+  /**
+   * The `{ priority, key, value }` object of types that the caller passed for a Map or PriorityQueue. It is kept to
+   * detect options that were put into it by mistake.
+   */
   readonly named?: object | undefined
   machine(options: MachineOptions): CollectionMachine<State>
   reader(context: HandleContext<State>): Reader
@@ -76,13 +79,13 @@ export function define<State, Reader, Writer>(
       ...(sync !== undefined && { sync }),
     },
   }
-  parts.machine({ id }) // throws now for invalid types, and not at first use
+  parts.machine({ id }) // builds a throwaway machine, so that invalid types throw now and not at first use
   const definition: Definition<Reader, Writer> = { id, name }
   Object.defineProperty(definition, PARTS, { value: parts })
   return Object.freeze(definition)
 }
 
-/** Returns the parts of a definition. Throws `ERR_INVALID_OPTION` unless `define` created it. */
+/** Returns the factories and options of a definition. Throws `ERR_INVALID_OPTION` if `define` did not create it. */
 export function partsOf<Reader, Writer>(definition: Definition<Reader, Writer>): CollectionDefinitionParts<unknown, Reader, Writer> {
   const parts = (definition as { [PARTS]?: CollectionDefinitionParts<unknown, Reader, Writer> } | null | undefined)?.[PARTS]
   if (parts === undefined)
@@ -91,16 +94,16 @@ export function partsOf<Reader, Writer>(definition: Definition<Reader, Writer>):
 }
 
 /**
- * Returns the error for `secret` or `requireTicket` among the types. Ignoring them would leave the collection
- * unprotected, whereas other misplaced options only cause a warning.
+ * Returns the error for a `secret` or `requireTicket` option that was passed in the types argument. Other misplaced
+ * options only cause a warning, but ignoring these two would leave the collection unprotected.
  */
 function misplaced(guard: string): MosaikError {
   return new MosaikError('ERR_INVALID_OPTION', `${guard} is not a type; give options as the third argument: (name, {}, { ${guard}: … })`)
 }
 
 /**
- * Derives the group key. It differs between collections that share a secret, because nodes take equal keys with
- * different group ids for a configuration mismatch.
+ * Derives the group key from the collection's id and secret. Collections that share a secret must still get different
+ * keys, because nodes report a configuration mismatch when they see one key with two group ids.
  */
 function keyOf(id: StoreId, secret: string | undefined): GroupKey {
   if (secret === undefined) return groupKey(deriveId(id, 'collection'))

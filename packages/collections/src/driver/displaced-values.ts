@@ -2,13 +2,13 @@ import { inspect } from 'node:util'
 import type { Logger } from '@mosaik/core'
 import type { CollectionOptions, Displaced } from '../types/index.ts'
 
-/** Most displaced values that a warning or a summary shows. */
+/** Maximum number of displaced values shown in a warning or a summary. Older ones are only counted. */
 const MAX_SHOWN = 5
 const MAX_TEXT = 100
 const FORMAT = { breakLength: Number.POSITIVE_INFINITY, compact: true, maxArrayLength: 20, maxStringLength: MAX_TEXT }
 
 /**
- * A value that a merge displaced, as text for display. Each part is cut to 100 characters.
+ * A value that a merge displaced, formatted for display. Each field is cut to 100 characters.
  *
  * Internal: shared by Mosaik's packages; programs should not need it.
  *
@@ -36,8 +36,8 @@ export interface DisplacedSummary {
 }
 
 /**
- * Logs a warning for displaced values and remembers the latest. Other nodes can read both through inspect, so the
- * content is omitted for a collection with a secret or tickets.
+ * Logs a warning when a merge displaces values, and remembers the latest ones. Other nodes can read the warning and the
+ * summary through the inspect service, so keys and values are omitted for a collection with a secret or tickets.
  */
 export class DisplacedLog {
   summary: DisplacedSummary | undefined
@@ -56,10 +56,11 @@ export class DisplacedLog {
     const shown = this.#isProtected ? [] : displaced.slice(-MAX_SHOWN).map((copy) => textsOf(copy()))
     const { count = 0, latest = [] } = this.summary ?? {}
     this.summary = { count: count + displaced.length, latest: [...latest, ...shown].slice(-MAX_SHOWN) }
-    // The keys get a line of their own, because inspect reports the first line of a warning even where a node withholds names.
+    // The keys go on a second line. The inspect service shows other nodes the first line of every warning, even if this
+    // node is configured to hide names.
     const keys = shown.flatMap(({ key }) => key ?? [])
     this.#logger.warn(
-      'collection %s: a merge displaced %d of its values; a program gets them in the `reset` of changes(), and `quorum` prevents conflicting writes%s',
+      'collection %s: a merge displaced %d of its values; changes() reports them in its `reset` change; set `quorum` to prevent conflicting writes%s',
       this.#name,
       displaced.length,
       keys.length === 0 ? '' : `\nkeys: ${displaced.length > keys.length ? '…, ' : ''}${keys.join(', ')}`,

@@ -4,7 +4,10 @@ import type { CollectionKind } from '../machines/types.ts'
 
 const PREFIX = 'mosaik.collections'
 
-/** The part of the size gauge's name for each kind of collection, as in docs/reference/metrics.md. */
+/**
+ * The word that stands for each kind of collection in the metric `mosaik.collections.<word>.size`. See
+ * docs/reference/metrics.md.
+ */
 const NAMES: Record<CollectionKind, string> = { map: 'map', vec: 'vec', set: 'set', cell: 'cell', once: 'once', 'priority-queue': 'depq' }
 
 export interface ReplicaMetricsInit {
@@ -12,7 +15,7 @@ export interface ReplicaMetricsInit {
   readonly network: NetworkId
   readonly group: GroupId
   readonly store: StoreId
-  /** The collection's public name. */
+  /** The collection's name, or the short form of its group id if it has a secret. */
   readonly name: string
   readonly kind: CollectionKind
 }

@@ -9,16 +9,19 @@ import type { Change, Displaced, Lagged, Version } from '../types/index.ts'
 import type { DisplacedLog, DisplacedSummary } from './displaced-values.ts'
 import type { ReplicaMetrics } from './metrics.ts'
 
-/** Number of changes kept for a reader that falls behind. */
+/** Maximum number of changes buffered for a slow reader of `changes()`. Beyond it, the reader gets `lagged`. */
 const BACKLOG = 4_096
-/** Pause before repeating a failed check of whether the replica has caught up, ms. */
+/** Delay in ms before retrying the strong read that checks whether the replica has caught up. */
 const ASK_AGAIN_MS = 1_000
 const NO_LINEAGE = '0'.repeat(64) as LineageId
 
 export interface ReplicaInit<State> {
-  /** The name in the definition. Errors use it. */
+  /** The collection's name, as given in its definition. Used in error messages. */
   readonly name: string
-  /** The name in logs, which other nodes can read through inspect. It is the short id for a collection with a secret. */
+  /**
+   * The name to use in logs. Other nodes can read logs through the inspect service, so a collection with a secret uses
+   * the short form of its group id here.
+   */
   readonly publicName: string
   readonly machine: CollectionMachine<State>
   readonly group: Group<CollectionCommand, unknown, unknown, CollectionReply>
@@ -39,7 +42,7 @@ export class CollectionReplica<State> {
   readonly #lineages = new LineageGraph()
   /** Changes are published as functions, so that each reader builds its own copy. */
   readonly #changes: Broadcast<() => Change> = createBroadcast({ backlog: BACKLOG })
-  /** Changes whenever a condition that a caller waits for may have become true. */
+  /** Wakes the callers that wait for a condition. Its value changes whenever a condition may have become true. */
   readonly #wakeups: WatchSource<number>
   readonly #ending = new AbortController()
   readonly #observer: MachineObserver = {
@@ -52,11 +55,11 @@ export class CollectionReplica<State> {
   #ticks = 0
   #isCaughtUp = false
   /**
-   * Whether a snapshot or merge has replaced the state and the `reset`, which needs the new version, is still to be
-   * published.
+   * True if a snapshot or merge has replaced the state, but the `reset` change has not been published yet. Publishing
+   * waits until the new version is known.
    */
   #isReplaced = false
-  /** Displaced values that the next reset reports. */
+  /** Displaced values that will be reported in the next `reset` change. */
   #displaced: readonly (() => Displaced)[] = []
   #readers = 0
   #ended: Error | undefined
@@ -115,13 +118,16 @@ export class CollectionReplica<State> {
     for (;;) {
       await this.until(() => compare() !== 'ahead', wait)
       if (compare() === 'reached') return
-      // The event with a new lineage's parent arrives just after the lineage has changed, so wait for it.
+      // The replica may have just switched lineage. The event that names the new lineage's parent arrives slightly
+      // later, so wait for it before concluding that the version will never be reached.
       await sleep(this.#init.clock, 0, wait)
       if (compare() === 'never') throw superseded(version, this.version)
     }
   }
 
-  /** Subscribes to the changes from now on. The reader must call `left` once when it stops. */
+  /**
+   * Subscribes to all future changes. The subscriber must call the returned `left` function once when it stops reading.
+   */
   changes(wait?: WaitOptions): { readonly changes: AsyncIterableIterator<(() => Change) | Lagged>; readonly left: () => void } {
     if (++this.#readers === 1) this.#observer.applied = (write, context) => this.#onApplied(write, context)
     const left = (): void => {
@@ -137,7 +143,7 @@ export class CollectionReplica<State> {
   }
 
   #onApplied(write: () => AppliedWrite, { index }: ApplyContext): void {
-    if (index <= this.group.position.value.index) return // already published; a member replays entries after fetching stamps
+    if (index <= this.group.position.value.index) return // already published; log entries are replayed after a member has fetched merge metadata (stamps)
     this.#publishReset()
     const lineage = this.group.lineage ?? NO_LINEAGE
     this.#changes.publish(() => ({ type: 'write', version: { lineage, index }, ...write() }))
@@ -196,7 +202,7 @@ export class CollectionReplica<State> {
 
   /**
    * Keeps `#isCaughtUp` up to date. A new member may know the leader long before it has the group's state, so it counts
-   * as caught up only after a strong read.
+   * as caught up only after a strong (linearizable) read has succeeded.
    */
   async #keepCurrent(signal: AbortSignal): Promise<void> {
     const { group, clock } = this.#init
@@ -233,6 +239,6 @@ export class CollectionReplica<State> {
 function superseded({ lineage, index }: Version, here: Version): MosaikError {
   return new MosaikError(
     'ERR_SUPERSEDED',
-    `version ${index} is of lineage ${lineage}, which has ended; the collection continues as ${here.lineage}; check whether the write took effect before you repeat it`,
+    `version ${index} belongs to lineage ${lineage}, which has ended; the collection continues in lineage ${here.lineage}; check whether the write took effect before you repeat it`,
   )
 }

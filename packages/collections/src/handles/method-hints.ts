@@ -15,8 +15,8 @@ export function watchMissingWrites<Handle>(prototype: object, report: (handle: H
 }
 
 /**
- * Returns advice for a program that has called a missing write method. It relies on a writer's class adding only write
- * methods to the reader's.
+ * Returns advice for a program that has called a write method that does not exist. To list the valid ones, it assumes
+ * that every method declared directly on a writer's class is a write method.
  */
 export function missingWriteHint(handle: object, isWriter: boolean): string {
   if (!isWriter) return 'a reader cannot write, so open it with collections.writer()'

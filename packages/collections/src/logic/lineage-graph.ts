@@ -1,7 +1,10 @@
 import type { Index, LineageId } from '@mosaik/raft'
 import type { Version } from '../types/collection.ts'
 
-/** Most lineages remembered. A group that loses its majority every hour takes over a month to reach this. */
+/**
+ * Maximum number of lineages remembered; beyond it, the oldest is forgotten. A group that loses its majority every hour
+ * takes over a month to reach this.
+ */
 const MAX_KNOWN = 1_024
 
 interface Origin {
@@ -15,7 +18,7 @@ interface Origin {
  * given version.
  */
 export class LineageGraph {
-  /** The origin of each lineage. Undefined for a lineage with no known parent. */
+  /** The parent and fork index of each known lineage. The value is undefined if the parent is unknown. */
   readonly #known = new Map<LineageId, Origin | undefined>()
 
   /** Records that this member has bootstrapped or joined a lineage. */
@@ -42,7 +45,10 @@ export class LineageGraph {
     return here.index >= wanted.index ? 'reached' : 'ahead'
   }
 
-  /** Returns the last index up to which `lineage` is part of `current`, or undefined if it is not an ancestor. */
+  /**
+   * Returns the last log index that `current` shares with its ancestor `lineage`. Returns infinity if they are the same
+   * lineage, and undefined if `lineage` is not an ancestor.
+   */
   #shared(lineage: LineageId, current: LineageId): Index | undefined {
     let at: LineageId = current
     let shared = Number.POSITIVE_INFINITY

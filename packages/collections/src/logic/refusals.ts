@@ -6,7 +6,10 @@
 export const REFUSALS = {
   method: 'what was sent has no method of this collection',
   arguments: (count: number): string => `what was sent has not ${count} arguments`,
-  /** `length` is the required length, or undefined if more than one length is allowed. */
+  /**
+   * The refusal for a value that is not a list of the right length. `length` is undefined if several lengths are
+   * allowed.
+   */
   list: (name: string, length: number | undefined): string =>
     `what was sent as ${name} is no list${length === undefined ? '' : ` of ${length}`}`,
   integer: (name: string): string => `${name} is a whole number`,

@@ -13,7 +13,7 @@ import { createMachine, method, type Method } from './machine.ts'
 import { type KeyedKind, mergeableKeyed, treeDraft } from './merge/by-key.ts'
 import type { CellState, CollectionKind, CollectionMachine, MachineOptions } from './types.ts'
 
-/** The key of the only snapshot item. */
+/** The key of the single item in the snapshot of a Cell or Once. */
 const KEY = new Uint8Array()
 const KEY_TEXT = keyTextOfBytes(KEY)
 
@@ -101,7 +101,7 @@ function singleValueMachine<T>(
   })
 }
 
-/** Adapts a Cell or Once to the merge by key, as a map with a single key. */
+/** Presents a Cell or Once as a map with a single key, so that it can use the same merge algorithm as a Map. */
 function keyedOf<T>(state: CellValue<T>, element: Element<T>): KeyedKind<T> {
   const tree = (): KeyTree<T> => {
     const entries = createKeyTree<T>()
@@ -147,7 +147,7 @@ function receiverOf<T>(
           value = decodeElement(element, item[1], misfit)
           stamp = next
         } catch {
-          dropped++ // leave out a malformed item, as such a write would be refused
+          dropped++ // skip a malformed item; a write with the same content would have been refused
         }
       }
     },

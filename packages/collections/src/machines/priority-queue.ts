@@ -64,7 +64,10 @@ export function priorityQueueMachine<P, K, V>(
   })
 }
 
-/** Adapts a queue to the merge by key. An entry's priority is treated as part of its value. */
+/**
+ * Adapts a queue to the key-by-key merge algorithm that a Map uses. An entry's priority is treated as part of its
+ * value.
+ */
 function keyedOf<P, K, V>(state: TreeQueue<P, K, V>, elements: Elements<P, K, V>): KeyedKind<QueueSlot<P, V>> {
   const { capacity = Number.POSITIVE_INFINITY } = state
   const keyOf = (text: string): K => elements.key.valueOf(keyOfText(text))
@@ -87,7 +90,7 @@ function keyedOf<P, K, V>(state: TreeQueue<P, K, V>, elements: Elements<P, K, V>
   }
 }
 
-/** Modifies a queue for a command, and keeps the stamps up to date. */
+/** Modifies a queue for a command, and records which write stored or removed each entry, for later merges. */
 class QueueWriter<P, K, V> {
   readonly state: TreeQueue<P, K, V>
   readonly stamper: Stamper
@@ -236,7 +239,7 @@ function decodeSlot<P, K, V>(text: string, bytes: Uint8Array, elements: Elements
   return { priority: received, text, order, value: receiveElement(elements.value, value as CanonicalValue, misfit) }
 }
 
-/** Returns the type of results that are whole entries. */
+/** Returns the converter for write results that are whole `[priority, key, value]` entries. */
 function entryElement<P, K, V>({
   priority,
   key,
@@ -255,19 +258,25 @@ function entryElement<P, K, V>({
 /** One entry of a queue, as both indexes store it. It is immutable, because snapshots share it. */
 interface QueueSlot<P, V> {
   readonly priority: P
-  /** The key's text. */
+  /** The entry's key, encoded as a string by `keyText`. */
   readonly text: string
-  /** The sort key in `byOrder`: the priority's text, followed by the key's. */
+  /** The sort key in the `byOrder` tree: the encoded priority, followed by the encoded key. */
   readonly order: string
   readonly value: V
 }
 
-/** Returns the `order` of a slot. `join` makes a flat string, which is faster to compare than the result of `+`. */
+/**
+ * Builds an entry's sort key from its priority and encoded key. `join` makes a flat string, which is faster to compare
+ * than the result of `+`.
+ */
 function orderText(priority: unknown, text: string): string {
   return [priorityText(priority), text].join('')
 }
 
-/** Two trees with the same slots: one ordered by key, and one by priority and then key. Only `byKey` has stamps. */
+/**
+ * Two trees that hold the same queue entries: one ordered by key, and one by priority and then key. Only `byKey`
+ * records which write stored each entry.
+ */
 class QueueIndexes<P, V> {
   readonly byKey: KeyTree<QueueSlot<P, V>>
   readonly byOrder: KeyTree<QueueSlot<P, V>>
@@ -281,7 +290,7 @@ class QueueIndexes<P, V> {
     return new QueueIndexes(this.byKey.clone(), this.byOrder.clone())
   }
 
-  /** Stores an entry, and returns the slot that it replaces. */
+  /** Stores an entry, and returns the previous entry with the same key, if any. */
   put(priority: P, text: string, value: V, stamp: PackedStamp): QueueSlot<P, V> | undefined {
     const previous = this.byKey.get(text)
     const order = previous?.priority === priority ? previous.order : orderText(priority, text)
@@ -289,7 +298,7 @@ class QueueIndexes<P, V> {
     return this.set({ priority, text: previous?.text ?? text, order, value }, stamp)
   }
 
-  /** Like `put`, but takes a slot that is already built. */
+  /** Like `put`, but takes a ready-made `QueueSlot`. */
   set(slot: QueueSlot<P, V>, stamp: PackedStamp): QueueSlot<P, V> | undefined {
     const { text, order } = slot
     const previous = this.byKey.set(text, slot, stamp)
@@ -371,7 +380,10 @@ class TreeQueue<P, K, V> implements PriorityQueueState<P, K, V> {
     })
   }
 
-  /** Returns a slot as an entry without copying its value, so it must not be handed to readers. */
+  /**
+   * Converts a stored entry to a `[priority, key, value]` tuple. The value is not copied, so the tuple must not be
+   * handed to readers.
+   */
   entry(slot: QueueSlot<P, V> | undefined): QueueTuple<P, K, V> | undefined {
     return slot && [slot.priority, this.#key.valueOf(keyOfText(slot.text)), slot.value]
   }

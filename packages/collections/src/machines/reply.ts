@@ -15,8 +15,8 @@ export function outcomeOf(reply: CollectionReply): WriteOutcome {
 }
 
 /**
- * Returns the codec of replies. It encodes `{}` for no result, `{ result }` for a number or boolean, `{ value }` for
- * anything else, and `{ refused }`.
+ * Returns the codec for replies to commands. A reply is encoded as `{}` if there is no result, `{ result }` for a
+ * number or boolean, `{ value }` for any other result, and `{ refused }` if the command was refused.
  */
 export function replyCodec(element: ResultElement): Codec<CollectionReply> {
   return {

@@ -168,8 +168,8 @@ class TreeSet<T> implements SetState<T> {
   }
 
   /**
-   * Returns another set's distinct elements by key text. A value that cannot be an element of this set gets a
-   * placeholder text.
+   * Returns the distinct elements of `other`, indexed by their encoded form. A value that cannot be encoded as an
+   * element of this set is indexed by a unique placeholder.
    */
   #read<U>(other: ReadonlySetLike<U>): Map<string, U> {
     const texts = new Map<string, U>()

@@ -3,21 +3,24 @@ import type { ApplyContext, MergingStateMachine } from '@mosaik/raft'
 import type { ReportMisfit } from '../logic/values/element.ts'
 import type { Displaced } from '../types/collection.ts'
 
-/** One write: the writer's method and its arguments. A `superseded` event of the group returns it in this form. */
+/**
+ * One write: the name of the writer's method and its arguments. The group's `superseded` event reports writes in this
+ * form.
+ */
 export interface CollectionCommand {
   readonly method: string
   readonly args: readonly unknown[]
 }
 
 /**
- * The result of a write. `refused` gives the reason why the command was invalid, regardless of schemas; no member has
- * changed its state then.
+ * The outcome of a write: its result, or in `refused` the reason why the command was invalid. A refused command changes
+ * no member's state. A schema mismatch never causes a refusal.
  */
 export type WriteOutcome = { readonly result: unknown } | { readonly refused: string }
 
 /**
- * The reply to a command. A result that is not an object is left unwrapped, because groups store such replies as they
- * are and must encode objects.
+ * The reply to a command. A primitive result is not wrapped in `{ result }`, because a group can store a primitive
+ * reply as it is, but has to encode an object.
  */
 export type CollectionReply = WriteOutcome | null | boolean | number | bigint | string | undefined
 
@@ -31,8 +34,8 @@ export interface AppliedWrite {
 /** Callbacks that a machine calls synchronously after its state has changed. They must not throw. */
 export interface MachineObserver {
   /**
-   * Called for each write that is not refused, even if it changed nothing. The writes of one batch share an index. Each
-   * call of `write` returns a new description that shares nothing with the state.
+   * Called for each write that is not refused, even if it changed nothing. Writes in the same batch have the same log
+   * index. Each call of `write()` returns a fresh copy of the write's description.
    */
   applied?: ((write: () => AppliedWrite, context: ApplyContext) => void) | undefined
   /**
@@ -58,13 +61,15 @@ export type CollectionKind = 'map' | 'vec' | 'set' | 'cell' | 'once' | 'priority
  */
 export interface CollectionMachine<State> extends MergingStateMachine<CollectionCommand, unknown, unknown, CollectionReply> {
   readonly kind: CollectionKind
-  /** Read access to the state that has been applied on this node. It is always the same object. */
+  /**
+   * The readable state, with all commands that this node has applied. The object stays the same as its content changes.
+   */
   readonly state: State
   /** Number of entries. */
   readonly size: number
   /**
-   * Converts the result in a decoded reply for the caller of `method`, so that a stored value looks as it does in a
-   * read.
+   * Prepares the result of a write for the caller of `method`. If the result is a stored value, the schema's defaults
+   * and conversions are applied, as in a read.
    */
   resultOf(method: string, result: unknown): unknown
   /** Sets the only observer, or removes it if undefined. */

@@ -121,7 +121,7 @@ function receiverOf<T>(
         try {
           aside.push(decodeElement(element, item[1], misfit), stamp, stamps.swap)
         } catch {
-          dropped++ // leave out a malformed item, as such a write would be refused
+          dropped++ // skip a malformed item; a write with the same content would have been refused
         }
       }
     },

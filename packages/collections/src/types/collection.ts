@@ -21,7 +21,10 @@ export interface CollectionOptions {
   consensus?: 'fast' | ConsensusOptions
   /** The log store on this node, which only this collection may use. Default: `memoryLog()`. */
   storage?: LogStore
-  /** Number of members that must confirm each write, as in `groups.join`. Default: that of the node, or 1. Not part of the id. */
+  /**
+   * Number of members that must confirm each write, as in `groups.join`. Defaults to the node's `quorum` setting, or 1.
+   * Not part of the id.
+   */
   quorum?: number
 }
 
@@ -29,7 +32,7 @@ export interface CollectionOptions {
 export interface Version {
   /** The lineage that the index belongs to. 64 zeros before the replica has applied anything. */
   readonly lineage: LineageId
-  /** The log index. Every write takes one, and so do a few internal entries of the group. */
+  /** The log index. Every write uses up an index, and so do a few internal entries of the group. */
   readonly index: Index
 }
 
@@ -48,8 +51,8 @@ export type CollectionGroup = Omit<
 >
 
 /**
- * Waits for a state of a collection. Each method except `updated` resolves at once if the state already holds. It
- * rejects when the collection ends, with `ERR_CLOSED` or the error that ended it.
+ * Methods that wait until a collection meets a condition. All except `updated` resolve at once if the condition already
+ * holds. If the collection ends first, they reject with `ERR_CLOSED` or with the error that ended it.
  */
 export interface CollectionConditions {
   /** Resolves when writes can reach a leader and this replica has caught up with all earlier writes. */
@@ -66,15 +69,16 @@ export interface CollectionConditions {
 }
 
 /**
- * The members that all collections have. `S` is the result of `snapshot()`, and `C` the type that `changes()` yields.
+ * The properties and methods that all collections have. `S` is the result type of `snapshot()`, and `C` is the type
+ * that `changes()` yields.
  */
 export interface Collection<S, C extends Change = Change> extends AsyncDisposable {
   readonly id: StoreId
   /** The version of the state that reads on this node currently return. */
   readonly version: Version
   /**
-   * Whether the state that `when.online` waits for holds. While it is false, reads return the last known state and
-   * writes wait.
+   * True if writes can reach a leader and this replica has caught up (see `when.online`). While it is false, reads
+   * return the last known state and writes wait.
    */
   readonly isOnline: boolean
   readonly group: CollectionGroup
@@ -96,7 +100,7 @@ export interface Collection<S, C extends Change = Change> extends AsyncDisposabl
 /** A snapshot or a merge has replaced the whole state. Read it again. */
 export type Reset = { readonly type: 'reset'; readonly version: Version }
 
-/** A value that a merge removed, although no caller had removed or overwritten it. It is a copy. */
+/** A copy of a value that a merge removed, although no caller had removed or overwritten it. */
 export type Displaced<K = unknown, V = unknown> = {
   /** The entry's key. Undefined in a Cell or Once. */
   readonly key: K
@@ -106,8 +110,8 @@ export type Displaced<K = unknown, V = unknown> = {
 }
 
 /**
- * The reset of a collection whose merges can displace values. `displaced` is missing if there are none; the values are
- * copied on its first use.
+ * A `reset` change that also lists the values that a merge displaced. `displaced` is missing if there are none. The
+ * values are copied when the array is first accessed.
  */
 export type DisplacingReset<K, V> = Reset & { readonly displaced?: readonly Displaced<K, V>[] }
 

@@ -21,7 +21,9 @@ export interface PriorityRange<P> {
 export interface PriorityQueueReader<P, K, V>
   extends Collection<readonly PriorityEntry<P, K, V>[], PriorityQueueChange<P, K, V>>, Iterable<PriorityEntry<P, K, V>> {
   readonly size: number
-  /** Largest number of entries. Undefined if there is no limit. */
+  /**
+   * Maximum number of entries; beyond it, those with the lowest priority are evicted. Undefined if there is no limit.
+   */
   readonly capacity: number | undefined
   has(key: K): boolean
   get(key: K): V | undefined

@@ -9,7 +9,7 @@ export function indexKey(index: number): Uint8Array {
   return key
 }
 
-/** Returns the first index whose key is not below `from`. */
+/** Returns the lowest index whose encoding by `indexKey` sorts at or after the bytes `from`. */
 export function firstIndex(from: Uint8Array = new Uint8Array()): number {
   const key = new Uint8Array(KEY_BYTES)
   key.set(from.subarray(0, KEY_BYTES))

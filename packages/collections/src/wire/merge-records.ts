@@ -5,28 +5,29 @@ import { bytesOfKeyText, keyTextAt } from '../logic/keys/key-text.ts'
 import { MAX_OFFSET, type EntryStamp, type WriteId } from '../logic/stamps/stamp-table.ts'
 import { asArray } from '../logic/values/argument.ts'
 
-// A merge record carries a batch of entries with their stamps, as the canonical list [sessions, integers, bytes];
-// docs/protocol/collections.md has the layout. Snapshots store stamps in the same format, without keys and values.
+// A merge record carries a batch of entries, each with its stamp (the id of the write that stored it). It is encoded as
+// the canonical CBOR list [sessions, integers, bytes]; docs/protocol/collections.md has the layout. Snapshots store
+// stamps in the same format, without keys and values.
 
 const PLAIN = 1
 const HAS_OFFSET = 2
 const HAS_SWAP = 4
 const HAS_KEY = 8
 const HAS_VALUE = 16
-/** The first integer of an entry is the index of its session times this, plus its flags. */
+/** An entry's first integer packs two fields: `sessionIndex * FLAG_RANGE + flags`. */
 const FLAG_RANGE = 32
-/** Upper estimate of an encoded integer's size. */
+/** Upper bound on the size of an encoded integer, in bytes. */
 const INTEGER_BYTES = 9
 
 export interface RecordEntry {
   readonly stamp: EntryStamp
   /** The write that last swapped a Vec's element, if any. */
   readonly swap: WriteId | undefined
-  /** Text of the key. Undefined in a Vec. */
+  /** The entry's key, encoded as a string by `keyText`. Undefined in a Vec. */
   readonly key: string | undefined
   /**
-   * The value, encoded as in a snapshot item. Undefined if it was omitted because the continuing lineage already held
-   * the entry.
+   * The value, encoded as in a snapshot item. Undefined if it was omitted because the lineage that absorbs this one
+   * already has the entry.
    */
   readonly value: Uint8Array | undefined
 }
@@ -97,7 +98,7 @@ class RecordReader {
 
   constructor(record: Uint8Array) {
     const [sessions = null, integers = null, bytes] = asArray(decodeCanonical(record), 'record', 3, 3)
-    if (!isBytes(bytes)) throw invalidDatum('a record must end with bytes', bytes)
+    if (!isBytes(bytes)) throw invalidDatum('merge record: the third element must be a byte string', bytes)
     this.#sessions = asArray(sessions, 'sessions')
     this.#integers = asArray(integers, 'integers')
     this.#bytes = bytes
@@ -107,7 +108,7 @@ class RecordReader {
   entries(): RecordEntry[] {
     const entries: RecordEntry[] = []
     while (this.#integersRead < this.#integers.length) entries.push(this.#entry())
-    if (this.#bytesRead < this.#bytes.length) throw invalidDatum('a record has bytes after its last entry', this.#bytes)
+    if (this.#bytesRead < this.#bytes.length) throw invalidDatum('merge record: unused bytes follow the last entry', this.#bytes)
     return entries
   }
 
@@ -124,7 +125,7 @@ class RecordReader {
     }
   }
 
-  /** Reads a length. Returns the position after that many bytes. */
+  /** Reads a length from the integers, and skips that many bytes. Returns the new byte position. */
   #skipBytes(): number {
     return (this.#bytesRead += this.#integer(this.#bytes.length - this.#bytesRead))
   }
@@ -132,19 +133,19 @@ class RecordReader {
   #integer(max: number = Number.MAX_SAFE_INTEGER): number {
     const value = this.#integers[this.#integersRead++]
     if (typeof value === 'number' && Number.isInteger(value) && value >= 0 && value <= max) return value
-    throw invalidDatum(`a record needs an integer from 0 to ${max}`, value)
+    throw invalidDatum(`merge record: expected an integer from 0 to ${max}`, value)
   }
 
   #session(index: number): string {
     const session = this.#sessions[index]
     if (typeof session === 'string') return session
-    throw invalidDatum(`a record has no session ${index}`, session)
+    throw invalidDatum(`merge record: an entry refers to client session ${index}, which the record does not list`, session)
   }
 }
 
 /**
- * Returns the number of a content stamp: the first 53 bits of the SHA-256 of the key's length (u32), the key and the
- * value.
+ * Hashes an entry to the number that identifies it when its originating write is unknown (a *content stamp*). The
+ * number is the first 53 bits of the SHA-256 of the key's length (u32), the key and the value.
  */
 export function contentNumber(key: Uint8Array, value: Uint8Array): number {
   const bytes = Buffer.allocUnsafe(4 + key.length + value.length)

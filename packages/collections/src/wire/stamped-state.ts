@@ -5,8 +5,8 @@ import { firstIndex, indexKey } from './index-key.ts'
 import { contentNumber, readMergeRecord, type RecordEntry, RecordWriter } from './merge-records.ts'
 
 /**
- * Number of entries whose stamps share one snapshot item. Such an item usually has 6 KiB, and 80 KiB if every entry has
- * its own session.
+ * Number of entries whose stamps (write ids) are stored together in one snapshot item. Such an item usually takes 6
+ * KiB, or 80 KiB if every entry was written by a different client session.
  */
 const STAMPS_PER_ITEM = 1_024
 const RECORD_BYTES = 64 * 1024
@@ -50,14 +50,17 @@ function entryAt({ stamp, swap }: LeafCursor<unknown>, table: StampTable, key?: 
 }
 
 /**
- * Returns the stamp of each snapshot item in turn, from the items of a `stampSource`. Without those, every stamp is
- * `NO_STAMP`.
+ * Reads the stamps (write ids) that `stampSource` stored in a snapshot, and returns them one per entry, in order. If it
+ * is constructed without items, it returns `NO_STAMP` for every entry.
  */
 export class StampReader {
   readonly table: StampTable = new StampTable()
-  /** Swap stamp of the item that was last passed to `next`. */
+  /** Id of the write that last swapped the Vec element most recently passed to `next`, or `NO_STAMP`. */
   swap: PackedStamp = NO_STAMP
-  /** Number of stamp items that were malformed or missing. Their entries get content stamps. */
+  /**
+   * Number of snapshot items with stamps (write ids) that were malformed or missing. The affected entries are
+   * identified by a hash of their content instead.
+   */
   dropped = 0
   readonly #items: readonly SnapshotItem[] | undefined
   #entries: readonly RecordEntry[] = []
@@ -67,7 +70,10 @@ export class StampReader {
     this.#items = items
   }
 
-  /** Returns the next item's stamp. It must be called once for every item, including those that are left out. */
+  /**
+   * Returns the stamp (write id) of the next entry. Call it once for every entry of the snapshot, including malformed
+   * entries that are skipped.
+   */
   next([key, value]: SnapshotItem): PackedStamp {
     if (this.#items === undefined) return NO_STAMP
     const at = this.#position % STAMPS_PER_ITEM

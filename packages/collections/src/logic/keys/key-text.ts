@@ -6,10 +6,13 @@ import { numberOfText, numberText } from './order.ts'
 import type { SortedTree } from '../structures/sorted-tree.ts'
 import { prefixedBytes, bytesOfLatin1, latin1, utf8Latin1, utf8OfLatin1 } from './latin1.ts'
 
-// A key text is the string by which the trees compare and order a key. Each character holds one byte (latin1). In a
-// snapshot, a key's bytes start with a letter for its type, and sort like its key text. In memory, a string key omits
-// the letter, because adding it would cost as much as the lookup. All other keys get `MARK` before the letter, which
-// sorts them below the strings; so do strings that are empty or start with `MARK`.
+// A "key text" is a collection key encoded as a string, which the trees use to compare and order keys. Each character
+// holds one byte (latin1).
+//
+// In a snapshot, a key's bytes start with a letter that gives its type, and they sort in the same order as key texts.
+// In memory, an ordinary string key omits that letter, because adding it would cost as much as the lookup. Keys of
+// other types start with `MARK` and then the letter, so they sort before the strings. A string that is empty or starts
+// with `MARK` is encoded in that way too.
 const TEXT = 't'
 const NUMBER = 'n'
 const OTHER = 'c'
@@ -21,8 +24,8 @@ const OTHER_HEAD = bytesOfLatin1(MARK + OTHER)
 const ABOVE = '\xff'
 
 /**
- * Returns a key's text. Two keys have the same text exactly if they are equal by value. Throws `ERR_INVALID_DATUM` for
- * NaN and for values that cannot be encoded.
+ * Encodes a key as the string by which the trees compare it. Two keys get the same string if and only if they are equal
+ * by value. Throws `ERR_INVALID_DATUM` for NaN and for values that cannot be encoded.
  */
 export function keyText(key: CanonicalValue): string {
   if (typeof key === 'string') return isPlain(key) ? utf8Latin1(key) : MARK + TEXT + utf8Latin1(key)
@@ -45,12 +48,15 @@ export function keyOfText(text: string): CanonicalValue {
   }
 }
 
-/** Returns the bytes that stand for this key in a snapshot item. */
+/** Converts a key from its in-memory string form to the bytes that represent it in a snapshot. */
 export function bytesOfKeyText(text: string): Uint8Array {
   return isPlain(text) ? prefixedBytes(TEXT_BYTE, text) : bytesOfLatin1(text.slice(1))
 }
 
-/** Writes `bytesOfKeyText` to `target`, as far as it fits. Returns the offset of its end. */
+/**
+ * Writes the bytes that `bytesOfKeyText` would return into `target`, dropping any that do not fit. Returns the end
+ * offset, which is beyond the end of `target` in that case.
+ */
 export function writeKeyText(text: string, target: Uint8Array, offset: number): number {
   const skipped = isPlain(text) ? 0 : MARK.length
   let at = offset
@@ -60,8 +66,8 @@ export function writeKeyText(text: string, target: Uint8Array, offset: number): 
 }
 
 /**
- * The inverse of `bytesOfKeyText`. For bytes that are not a key, returns a text that sorts among the keys as those
- * bytes do.
+ * The inverse of `bytesOfKeyText`. If the bytes are not a valid key, the result still sorts at the same position among
+ * the keys as the bytes do.
  */
 export function keyTextOfBytes(bytes: Uint8Array): string {
   return keyTextAt(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length), 0, bytes.length)
@@ -76,8 +82,8 @@ export function keyTextAt(bytes: Buffer, start: number, end: number): string {
 }
 
 /**
- * Returns the text under which a read looks up a key: that of the key itself if `keys` has it, otherwise that of the
- * schema's output, as in writes. Undefined for a value that cannot be a key.
+ * Returns the encoded key that a read should look up. It uses the key as given if `keys` contains it. Otherwise it
+ * first passes the key through the schema, as a write does. Returns undefined for a value that cannot be a key.
  */
 export function findKeyText<K>({ dataOf, schema }: Element<K>, key: K, keys: { has(text: string): boolean }): string | undefined {
   const text = tryKeyText(key, dataOf)
@@ -87,7 +93,8 @@ export function findKeyText<K>({ dataOf, schema }: Element<K>, key: K, keys: { h
 }
 
 /**
- * Looks up a key as `findKeyText` does, and returns its value. A key that is stored unchanged takes only one search.
+ * Returns the value stored under a key. Tries the key as given first, which takes only one tree search, and then the
+ * schema's output for that key.
  */
 export function findValue<K, V>(element: Element<K>, key: K, tree: SortedTree<V>): V | undefined {
   const text = tryKeyText(key, element.dataOf)
@@ -98,7 +105,8 @@ export function findValue<K, V>(element: Element<K>, key: K, tree: SortedTree<V>
 }
 
 /**
- * Whether the tree has a key, looked up as `findKeyText` does. A key that is stored unchanged takes only one search.
+ * Whether the tree contains a key. Tries the key as given first, which takes only one tree search, and then the
+ * schema's output for that key.
  */
 export function hasKey<K, V>(element: Element<K>, key: K, tree: SortedTree<V>): boolean {
   const text = tryKeyText(key, element.dataOf)
@@ -108,8 +116,8 @@ export function hasKey<K, V>(element: Element<K>, key: K, tree: SortedTree<V>): 
 }
 
 /**
- * Returns the key text of the schema's output for a key. Undefined if the schema rejects the key or leaves it
- * unchanged.
+ * Passes a key through the schema, and returns the result encoded by `keyText`. Returns undefined if the schema rejects
+ * the key or leaves it unchanged.
  */
 function outputText<K>({ schema }: Element<K>, key: K): string | undefined {
   const output = schema?.parse(key)
@@ -125,7 +133,7 @@ export function tryKeyText<K>(key: K, dataOf?: (key: K) => CanonicalValue): stri
   }
 }
 
-/** Whether a string needs no `MARK`: it is not empty and does not start with one. */
+/** Whether a string key is stored without the `MARK` prefix. True unless it is empty or itself starts with `MARK`. */
 function isPlain(text: string): boolean {
-  return text.charCodeAt(0) > MARK_BYTE // NaN, and so false, for the empty string
+  return text.charCodeAt(0) > MARK_BYTE // the empty string gives NaN, so the result is false
 }

@@ -1,7 +1,7 @@
 import { invalidDatum } from '../invalid.ts'
 
 const BEYOND_ASCII = /[^\0-\x7f]/
-/** Strings up to this length are processed in a loop, which is faster for them than a native call. */
+/** Strings up to this length are processed in a JavaScript loop, which is faster than a native call for short input. */
 const SHORT = 24
 
 /** Converts bytes to a string with one character per byte. */

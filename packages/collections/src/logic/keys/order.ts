@@ -2,15 +2,15 @@ import { invalidDatum } from '../invalid.ts'
 import { REFUSALS } from '../refusals.ts'
 import { latin1, utf8Latin1 } from './latin1.ts'
 
-// Order-preserving encodings of priorities, as strings with one byte per character. A key can be appended to one to
-// break ties without disturbing the order.
+// Encodes priorities as strings (one byte per character) that sort in the same order as the priorities. An entry's key
+// can be appended to such a string to break ties, without changing the order of different priorities.
 
 const NUMBER = 'n'
 const BIGINT = 'i'
 const TEXT = 't'
 const NUMBER_LENGTH = 8
 const SIGN = 0x8000_0000
-/** Largest magnitude of a bigint in bytes, the same as in canonical CBOR. */
+/** Maximum size of a bigint's absolute value, in bytes. Canonical CBOR has the same limit. */
 const MAX_BIGINT_BYTES = 64
 const END = '\0'
 const ESCAPED = '\0\xff'
@@ -54,7 +54,7 @@ export function priorityText(value: unknown): string {
   throw invalidDatum('a priority must be a number, a bigint or text', value, REFUSALS.priority)
 }
 
-/** Throws what `priorityText` throws, without building the string for a number. */
+/** Validates a priority, throwing the same errors as `priorityText`. For a number, it avoids building the string. */
 export function checkPriority(value: unknown): void {
   if (typeof value !== 'number' || Number.isNaN(value)) priorityText(value)
 }

@@ -4,41 +4,56 @@ export interface WriteId {
   readonly number: number
 }
 
-/** Records which write stored an entry. A merge of two lineages uses it to tell new entries from removed ones. */
+/**
+ * A *stamp* records which write stored an entry. When two lineages merge and only one has an entry, the stamp shows
+ * whether the entry is new or the other lineage removed it.
+ */
 export interface EntryStamp extends WriteId {
-  /** In a Vec, the element's position among the values of its command. 0 in other collections. */
+  /** For a Vec, the element's position among the values added by the same command. Always 0 in other collections. */
   readonly offset: number
-  /** Whether the write did not depend on the previous value. Such a write wins a conflict. */
+  /**
+   * True if the write was unconditional (it did not depend on the previous value). Such a write wins a merge conflict.
+   */
   readonly isPlain: boolean
 }
 
-/** A stamp packed into one double. Only its `StampTable` can unpack it, and it is never sent to another member. */
+/**
+ * An `EntryStamp` packed into one JavaScript number. Only the `StampTable` that packed it can unpack it, so it is never
+ * sent to another member.
+ */
 export type PackedStamp = number
 
-/** The stamps of a leaf's entries, by position. */
+/** The stamps (ids of the writes that stored the entries) of one tree leaf, in the order of its entries. */
 export interface StampColumns {
   readonly stamps: readonly PackedStamp[]
-  /** Stamp of each element's last swap. Undefined if no element of the leaf was swapped. */
+  /** For each element, the id of the write that last swapped it. Undefined if no element of the leaf was swapped. */
   readonly swaps?: readonly PackedStamp[] | undefined
 }
 
 export const NO_STAMP: PackedStamp = 0
 /**
- * The pseudo-session of content stamps, which are derived from the key and value of an entry whose write is unknown.
+ * Placeholder session id for an entry whose originating write is unknown. Such an entry is identified by a hash of its
+ * key and value instead, which is called a *content stamp*.
  */
 export const CONTENT_SESSION = '='
 
-/** Bits of a packed stamp that the number and the offset share. */
+/** Number of bits in a packed stamp that hold the low part of the write's sequence number and the element's offset. */
 const LOW_BITS = 28
 const BLOCK_RANGE = 2 ** (LOW_BITS + 1)
-/** Largest offset in a stamp. No command is large enough to hold more values. */
+/** Maximum value of `EntryStamp.offset`, an element's position within its command. No command can hold more values. */
 export const MAX_OFFSET: number = 2 ** LOW_BITS - 1
-/** Number of unused blocks that a table may always hold before it is compacted. */
+/** Number of unused blocks (see `Block`) that a `StampTable` may always hold before it is compacted. */
 const SPARE_BLOCKS = 1_024
-/** A table may hold one more unused block per this many entries, which amortizes the scan that compaction needs. */
+/**
+ * A `StampTable` tolerates one extra unused block per this many entries in the collection. Compaction scans all
+ * entries, so large collections should compact less often.
+ */
 const ENTRIES_PER_SPARE_BLOCK = 256
 
-/** The stamps of one session whose numbers differ only in their low bits. */
+/**
+ * A range of consecutive write numbers of one client session. A packed stamp refers to its block by id, and stores only
+ * the low bits of the number.
+ */
 interface Block {
   readonly id: number
   readonly session: string
@@ -53,17 +68,20 @@ export function packContent(number: number): PackedStamp {
 }
 
 /**
- * Packs stamps into doubles, so that a column of them takes 8 bytes for each entry. A content stamp is negative. Any other has 24 bits for the
- * id of a block, 28 for the low part of the number and the offset, and one for `isPlain`. Equal stamps are packed into equal doubles.
+ * Packs stamps (the ids of the writes that stored the entries) into JavaScript numbers, so that each takes only 8
+ * bytes. Equal stamps are packed into equal numbers.
  *
- * A table only grows, so views and merges share it without a copy. `compact` returns its successor.
+ * A stamp that is a hash of the entry's content is packed as a negative number. Any other stamp has 24 bits for the id
+ * of a `Block`, 28 bits for the low part of the sequence number and the offset, and one bit for `isPlain`.
+ *
+ * A table only grows, so snapshots and merges can share it without copying. `compact` returns a new, smaller table.
  */
 export class StampTable {
   readonly #blocks: (Block | undefined)[] = [NO_BLOCK]
   readonly #byName = new Map<string, Block>()
-  /** The block that each session used last. */
+  /** The most recently used `Block` of each client session, cached to speed up `pack`. */
   readonly #recent = new Map<string, Block>()
-  /** Lowest block id that may be free. */
+  /** The id at which the search for a free block id starts. All lower ids are in use. */
   #nextId = 1
   #maxBlocks = SPARE_BLOCKS
 
@@ -92,7 +110,8 @@ export class StampTable {
   }
 
   /**
-   * Returns a new table without the blocks that these leaves do not use. The leaves' packed stamps stay valid in it.
+   * Returns a new table that keeps only the blocks that the given tree leaves still refer to. The leaves' packed stamps
+   * remain valid in the new table.
    */
   compact(leaves: Iterable<StampColumns>): StampTable {
     const isUsed = new Uint8Array(this.#blocks.length)

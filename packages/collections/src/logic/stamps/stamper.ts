@@ -3,23 +3,31 @@ import type { KeyTree } from '../structures/key-tree.ts'
 import { NO_STAMP, type PackedStamp, type StampColumns, StampTable } from './stamp-table.ts'
 
 /**
- * Most content stamps that one command adds to the coverage. Each takes its own range, and a coverage keeps no more
- * ranges than this.
+ * Maximum number of removed entries with a content stamp (a hash in place of a write id) that one command records in
+ * the `Coverage`, the set of writes seen. Further ones are not recorded: each needs a range of its own, and a
+ * `Coverage` keeps at most this many ranges.
  */
 const MAX_CONTENT_STAMPS = 65_536
 
 /**
- * Stamps the entries that a command writes, and adds the stamps of the entries that it removes to the coverage, the set
- * of writes that this state has seen. Outside `begin` and `end` it returns `NO_STAMP`.
+ * Keeps the metadata for merges while a command is applied. Each entry that the command writes gets a *stamp*, the id
+ * of that write. The stamp of each removed entry is added to the *coverage*, the set of writes that this state has
+ * seen. Outside `begin` and `end`, entries get `NO_STAMP`.
  */
 export class Stamper {
-  /** Table of the current state's stamps. */
+  /** The table that packs and unpacks the write ids (stamps) stored in the current state. */
   table: StampTable = new StampTable()
-  /** The coverage to add to. Undefined for a command without a stamp, and after `refuse`. */
+  /**
+   * The set of writes seen, which the current command adds to. Undefined if the command has no write id, and after
+   * `refuse`.
+   */
   #coverage: Coverage | undefined
   #session = ''
   #number = 0
-  /** Session of the stamp last added to the coverage. Undefined until the command has added its own. */
+  /**
+   * Client session of the write that was last added to `#coverage`, kept to skip duplicates. Undefined until the
+   * current command itself has been added.
+   */
   #coveredSession: string | undefined
   #coveredNumber = 0
   #contentStamps = 0
@@ -38,8 +46,8 @@ export class Stamper {
   }
 
   /**
-   * Keeps a refused command's stamp out of the coverage, since another lineage may have accepted the same write.
-   * Returns false.
+   * Marks the current command as refused, so that it is not recorded as a write that this state has seen. Another
+   * lineage may have accepted the same write, and a merge must keep it then. Always returns false.
    */
   refuse(): false {
     this.#coverage = undefined
@@ -50,7 +58,9 @@ export class Stamper {
     return this.#coverage === undefined ? NO_STAMP : this.table.pack(this.#session, this.#number, offset, isPlain)
   }
 
-  /** Adds the stamp of a removed or overwritten entry to the coverage. */
+  /**
+   * Records that this state has seen the write of a removed or overwritten entry, so that a merge does not restore it.
+   */
   drop(packed: PackedStamp): void {
     if (this.#coverage === undefined || packed === NO_STAMP) return
     if (packed < 0 && ++this.#contentStamps > MAX_CONTENT_STAMPS) return

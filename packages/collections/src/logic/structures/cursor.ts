@@ -2,14 +2,17 @@ import { NO_STAMP, type PackedStamp, type StampColumns } from '../stamps/stamp-t
 
 /** The entries of one leaf of a tree or sequence, as parallel arrays. */
 export interface Columns<V> extends StampColumns {
-  /** The entries' keys. Undefined in a sequence. */
+  /** The entries' keys. Undefined in a Vec's `Sequence`, which has no keys. */
   readonly keys?: readonly string[] | undefined
   readonly values: readonly V[]
 }
 
 const END: Columns<never> = { values: [], stamps: [] }
 
-/** Iterates over the entries of leaves without allocating per entry. The leaves must not change meanwhile. */
+/**
+ * Iterates over the entries of a series of tree leaves, without allocating per entry. The leaves must not change during
+ * the iteration.
+ */
 export class LeafCursor<V> {
   readonly #leaves: Iterator<Columns<V>, undefined>
   #leaf: Columns<V> = END

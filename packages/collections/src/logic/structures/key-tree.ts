@@ -4,21 +4,23 @@ import { bytesOfKeyText, keyTextOfBytes, writeKeyText } from '../keys/key-text.t
 import { NO_STAMP, type PackedStamp } from '../stamps/stamp-table.ts'
 import { SortedTree } from './sorted-tree.ts'
 
-/** The empty value of a Set's snapshot items. */
+/** The value used in a Set's snapshot items. It is empty, because a Set stores only keys. */
 export const NO_BYTES: Uint8Array = new Uint8Array()
 /** Size of the header of a packed snapshot item, which holds the lengths of its key and value. */
 const LENGTHS_BYTES = 8
 
 type Packed = ReturnType<NonNullable<SnapshotSource['packItems']>>
 
-/** A tree whose keys are key texts (see `keyText`). */
+/** A sorted tree whose keys are collection keys, encoded as strings by `keyText`. */
 export type KeyTree<V> = SortedTree<V>
 
 export function createKeyTree<V>(): KeyTree<V> {
   return new SortedTree<V>()
 }
 
-/** Converts a value to the data that its snapshot item encodes. Undefined for a Set, whose items have empty values. */
+/**
+ * Converts a stored value to the plain data that is written to a snapshot. Undefined for a Set, which stores only keys.
+ */
 type DataOf<V> = ((value: V) => CanonicalValue) | undefined
 
 /** Returns a snapshot of the tree's current entries. */
@@ -64,7 +66,7 @@ function firstText(from: Uint8Array | undefined): string | undefined {
 
 /**
  * Builds a new tree from snapshot items, and passes it to `replace` on commit. `put` adds one item and throws if it is
- * malformed. Such an item is left out, just as such a write would be refused.
+ * malformed. A malformed item is counted and skipped, since a write with the same content would have been refused.
  */
 export function treeReceiver<V>(
   put: (tree: KeyTree<V>, text: string, bytes: Uint8Array, stamp: PackedStamp) => void,

@@ -2,8 +2,9 @@
 const SHOWN = Symbol.for('nodejs.util.inspect.custom')
 
 /**
- * Returns an array that `fill` populates on first access, so `fill` must give the same result whenever it runs. Array
- * methods are bound to the underlying array and run at full speed. The caller owns the array and may modify it.
+ * Returns an array that is populated by `fill` on first access. That can happen at any later time, so `fill` must not
+ * depend on state that changes. Array methods are bound to the underlying array and run at full speed. The caller owns
+ * the array and may modify it.
  */
 export function lazyArray<T>(fill: (array: T[]) => void): T[] {
   const array: T[] = []

@@ -1,11 +1,14 @@
 import { NO_STAMP, type PackedStamp } from '../stamps/stamp-table.ts'
 
-/** An immutable leaf of a `Sequence`: consecutive elements and their stamps, as parallel arrays. */
+/**
+ * An immutable leaf of a `Sequence`. It holds consecutive elements and, in a parallel array, the ids of the writes that
+ * stored them (their stamps).
+ */
 class Leaf<T> {
   readonly length: number
   readonly values: readonly T[]
   readonly stamps: readonly PackedStamp[]
-  /** Stamp of each element's last swap. Undefined if no element was swapped. */
+  /** For each element, the id of the write that last swapped it. Undefined if no element was swapped. */
   readonly swaps: readonly PackedStamp[] | undefined
 
   constructor(values: readonly T[], stamps: readonly PackedStamp[], swaps?: readonly PackedStamp[]) {
@@ -43,14 +46,16 @@ class Leaf<T> {
   }
 }
 
-/** Returns a copy with one stamp replaced. Unlike `Array.prototype.with`, it keeps the doubles unboxed. */
+/**
+ * Returns a copy of the array with one number replaced. Unlike `Array.prototype.with`, it keeps the numbers unboxed.
+ */
 function withStamp(column: readonly PackedStamp[], index: number, stamp: PackedStamp): PackedStamp[] {
   const copy = column.slice()
   copy[index] = stamp
   return copy
 }
 
-/** Most elements of a leaf, or children of a branch. */
+/** Maximum number of elements in a leaf, or children in a branch. A node that exceeds it is split. */
 const WIDTH = 32
 /** A node with fewer elements or children than this is merged with a neighbour that has room. */
 const FEW = WIDTH / 4
@@ -76,8 +81,8 @@ class Branch<T> {
   }
 
   /**
-   * Returns the child that holds an index, or the last child for an index past the end. Children have similar lengths,
-   * so interpolation is faster than binary search.
+   * Returns the position of the child that contains element `index`, or of the last child if `index` is past the end.
+   * Children have similar lengths, so estimating the position is faster than a binary search.
    */
   childAt(index: number): number {
     const { ends } = this
@@ -171,7 +176,7 @@ export class Sequence<T> implements Iterable<T> {
     for (const { values } of this.columns(from)) yield values
   }
 
-  /** Like `leaves`, with the stamps. */
+  /** Like `leaves`, but yields whole `Leaf` objects, which also hold the id of each element's write. */
   *columns(from = 0): Generator<Leaf<T>, undefined> {
     if (from < this.length) yield* leavesOf(this.#root, from)
   }
@@ -221,7 +226,7 @@ function replaced<T>(node: Node<T>, index: number, change: (leaf: Leaf<T>, at: n
   return new Branch(node.children.with(child, replaced(node.children[child] as Node<T>, index - node.startOf(child), change)))
 }
 
-/** Inserts an element below a node. Returns the new node, or two if it had to be split. */
+/** Inserts an element into the subtree of `node`. Returns the replacement node, or two nodes if it had to be split. */
 function inserted<T>(node: Node<T>, index: number, value: T, stamp: PackedStamp): Node<T>[] {
   if (!(node instanceof Branch)) return split(node.insert(index, value, stamp), index)
   const child = node.childAt(index)
@@ -230,7 +235,7 @@ function inserted<T>(node: Node<T>, index: number, value: T, stamp: PackedStamp)
   return children.length <= WIDTH ? [new Branch(children)] : split(children, child === 0 ? 0 : child + 1).map((half) => new Branch(half))
 }
 
-/** Appends elements below a node. Returns the nodes that replace it; all but the last are full. */
+/** Appends elements to the subtree of `node`. Returns the nodes that replace it; all but the last are full. */
 function appended<T>(node: Node<T>, more: Leaf<T>): Node<T>[] {
   if (!(node instanceof Branch)) return inGroups(node.concat(more))
   const last = node.children.length - 1
@@ -249,8 +254,8 @@ function inGroups<S extends Slots<S>>(slots: S): S[] {
 }
 
 /**
- * Splits an overfull node. If it grew at one end, the old slots stay together, so that repeated appends leave full
- * nodes.
+ * Splits a node's elements or children in two if there are too many. If the new one was added at either end, it is
+ * split off alone, so that repeated appends leave full nodes.
  */
 function split<S extends Slots<S>>(slots: S, grownAt: number): S[] {
   if (slots.length <= WIDTH) return [slots]

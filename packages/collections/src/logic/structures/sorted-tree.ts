@@ -4,10 +4,15 @@ import { TreeNode } from './tree-node.ts'
 
 /**
  * A B+ tree whose keys are strings with one byte per character. Cloning is O(1), because nodes are copied on write.
- * Either all values are undefined, or none is. Likewise, either every entry is given a stamp or none is.
+ *
+ * Within one tree, either all values are undefined (as in a Set) or none is. Likewise, either all entries have a stamp
+ * (the id of the write that stored them) or none has.
  */
 export class SortedTree<V> {
-  /** Stamp of the entry that the last `set` or `delete` replaced or removed, or `NO_STAMP`. */
+  /**
+   * Id of the write that had stored the entry which the last `set` or `delete` replaced or removed. `NO_STAMP` if there
+   * was no such entry.
+   */
   droppedStamp: PackedStamp = NO_STAMP
   #owner: object = {}
   #root: TreeNode<V> = new TreeNode(this.#owner, [], [])
@@ -77,7 +82,7 @@ export class SortedTree<V> {
     let root = this.#editable(this.#root)
     this.#take(root, key)
     while (root.children?.length === 1) root = root.children[0] as TreeNode<V>
-    this.#root = root.keys.length === 0 ? new TreeNode(this.#owner, [], []) : root // an emptied root would keep its old prefix length
+    this.#root = root.keys.length === 0 ? new TreeNode(this.#owner, [], []) : root // replace an empty root, whose cached key-prefix length is stale
     this.#size--
     return previous
   }
@@ -138,8 +143,8 @@ export class SortedTree<V> {
   }
 
   /**
-   * Stores an entry below an editable node. Its key shares the first `common` characters with all keys there. Returns
-   * the upper half if the node was split.
+   * Stores an entry in the subtree of `node`, which this tree must own. `key` is known to share its first `common`
+   * characters with all keys in that subtree. Returns the new right sibling if `node` was split.
    */
   #put(node: TreeNode<V>, key: string, value: V, stamp: PackedStamp | undefined, common: number = 0): TreeNode<V> | undefined {
     node.widen(key, common)
@@ -164,7 +169,7 @@ export class SortedTree<V> {
     return node.split(at + 1)
   }
 
-  /** Removes a key from below an editable node. The key must be present. */
+  /** Removes a key from the subtree of `node`, which this tree must own. The key must be present. */
   #take(node: TreeNode<V>, key: string): void {
     const at = node.find(key)
     if (node.children === undefined) return node.remove(at)

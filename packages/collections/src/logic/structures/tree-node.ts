@@ -1,10 +1,10 @@
 import type { PackedStamp } from '../stamps/stamp-table.ts'
 
-/** Most keys of a node. */
+/** Maximum number of keys in a node. A node that exceeds it is split. */
 const WIDTH = 64
 /** A node with fewer keys than this is merged with a neighbour that has room. */
 const FEW = WIDTH / 4
-/** Number of characters in a key's head. */
+/** Number of characters of each key that are packed into an integer (the key's *head*) for fast comparison. */
 const HEAD_LENGTH = 4
 /** Flipping this bit makes signed 32-bit integers sort like unsigned ones. */
 const SIGN = 0x8000_0000
@@ -17,7 +17,7 @@ const SIGN = 0x8000_0000
  * In a branch, `keys[i]` is an upper bound of the keys in child `i`, and is below all keys in child `i + 1`.
  */
 export class TreeNode<V> {
-  /** Token of the tree that may modify this node in place. Every other tree must copy it first. */
+  /** Identifies the tree that may modify this node in place. Any other tree must copy the node before changing it. */
   readonly owner: object
   readonly keys: string[]
   /** The values of a leaf. Stays empty in a tree whose values are all undefined. */
@@ -25,9 +25,9 @@ export class TreeNode<V> {
   /** The children of a branch. Undefined in a leaf. */
   readonly children: TreeNode<V>[] | undefined
   heads: number[] = []
-  /** Length of a prefix that all keys below this node share, though not always the longest. Heads start after it. */
+  /** Length of a prefix that all keys in this subtree share (not always the longest one). Fast comparisons skip it. */
   skip = 0
-  /** Stamps of a leaf's entries. Stays empty in a tree without stamps. */
+  /** For each entry of a leaf, the id of the write that stored it. Stays empty in a tree that does not track writes. */
   stamps: PackedStamp[] = []
 
   constructor(owner: object, keys: string[], values: V[], children?: TreeNode<V>[]) {
@@ -46,8 +46,8 @@ export class TreeNode<V> {
   }
 
   /**
-   * Returns the first index whose key is not below `key`. It compares heads, so `key` must have the node's shared
-   * prefix; `widen` ensures that.
+   * Returns the index of the first key that is greater than or equal to `key`. For speed, it skips the prefix that the
+   * node's keys share, so `key` must start with that prefix too; `widen` ensures that.
    */
   find(key: string): number {
     const { heads, keys } = this
@@ -63,7 +63,7 @@ export class TreeNode<V> {
     return low
   }
 
-  /** Like `find`, but correct for any key. */
+  /** Like `find`, but compares whole keys, so `key` need not start with the prefix that the node's keys share. */
   lowerBound(key: string): number {
     const { keys } = this
     let low = 0
@@ -77,8 +77,8 @@ export class TreeNode<V> {
   }
 
   /**
-   * Shortens the shared prefix if a key that is about to be inserted lacks it. The key is known to match the first
-   * `common` characters.
+   * Prepares for inserting `key`: shortens the prefix that this node's keys share, if `key` does not start with it. The
+   * first `common` characters are known to match.
    */
   widen(key: string, common: number): void {
     if (common >= this.skip) return
@@ -86,7 +86,10 @@ export class TreeNode<V> {
     if (length < this.skip) this.#skipTo(length)
   }
 
-  /** Whether a leaf has room for a key between the keys at `at - 1` and `at`. Inserting it there changes no other node. */
+  /**
+   * Whether this leaf has room for `key`, and `key` sorts between the keys at `at - 1` and `at`. If so, it can be
+   * inserted without changing any other node.
+   */
   fitsBetween(at: number, key: string): boolean {
     const { keys } = this
     return at > 0 && at < keys.length && keys.length < WIDTH && (keys[at - 1] as string) < key && key < (keys[at] as string)
@@ -116,7 +119,7 @@ export class TreeNode<V> {
     if (this.stamps.length > 0) this.stamps.splice(at, 1)
   }
 
-  /** Replaces a branch's last upper bound with a greater key. */
+  /** Raises the upper bound of this branch's last child to `key`. */
   raise(key: string): void {
     const last = this.keys.length - 1
     this.keys[last] = key
@@ -131,8 +134,8 @@ export class TreeNode<V> {
   }
 
   /**
-   * Splits an overfull node and returns its upper part; otherwise returns undefined. If it grew at the end, the old
-   * keys stay together, so that repeated appends leave full nodes.
+   * Splits this node if it has too many keys, and returns the new right sibling; otherwise returns undefined. If the
+   * node grew at its end, only the last key is split off, so that repeated appends leave full nodes.
    */
   split(grownAt: number): TreeNode<V> | undefined {
     const { keys, values, children, heads } = this
@@ -149,7 +152,10 @@ export class TreeNode<V> {
     return right
   }
 
-  /** Merges the editable child at `at` with a neighbour, if the child has few keys and the neighbour has room. */
+  /**
+   * Merges the child at `at` with a neighbour, if the child has few keys and the neighbour has room. The tree must
+   * already own that child; `editable` copies a neighbour that it does not own.
+   */
   join(at: number, editable: (node: TreeNode<V>) => TreeNode<V>): void {
     const children = this.children as TreeNode<V>[]
     const { length } = (children[at] as TreeNode<V>).keys
@@ -181,13 +187,14 @@ export class TreeNode<V> {
     heads[at] = headOf(key, this.skip)
   }
 
-  /** Recomputes the shared prefix and all heads. */
+  /** Recomputes the prefix that all keys share, and the integers (`heads`) that speed up comparing the keys. */
   measure(): void {
     this.#skipTo(this.#common())
   }
 
   /**
-   * Lengthens the shared prefix after a split. Recomputing the heads pays off once half of each head would be the same.
+   * After a split, lengthens the prefix that this node's keys share. This requires recomputing `heads`, so it is done
+   * only if the prefix grows by at least two characters, half the length of a head.
    */
   #narrow(): void {
     const common = this.#common()
@@ -219,7 +226,7 @@ function headOf(key: string, from: number): number {
   return (first | second | third | fourth) ^ SIGN
 }
 
-/** Returns the length of two keys' common prefix, at most `most`. The first `from` characters are known to match. */
+/** Returns the length of two keys' common prefix, capped at `most`. The first `from` characters are known to match. */
 function commonLength(a: string, b: string, from: number = 0, most: number = Number.POSITIVE_INFINITY): number {
   const end = Math.min(a.length, b.length, most)
   let length = from
@@ -227,7 +234,7 @@ function commonLength(a: string, b: string, from: number = 0, most: number = Num
   return length
 }
 
-/** Faster than `splice`, which also allocates an array for its result. */
+/** Inserts an item into an array. Faster than `splice`, which also allocates an array for its result. */
 function insertAt<T>(list: T[], at: number, item: T): void {
   for (let i = list.push(item) - 1; i > at; i--) list[i] = list[i - 1] as T
   list[at] = item

@@ -4,19 +4,23 @@ import { invalidDatum } from '../invalid.ts'
 import { REFUSALS } from '../refusals.ts'
 
 /**
- * Converts one argument of a write method: `accept` from the caller's value to the data that is sent, and `receive`
- * back. Both throw `ERR_INVALID_DATUM`.
+ * Converts one argument of a write method. `accept` turns the caller's value into the data that is sent, and `receive`
+ * turns that data back into a value. Both throw `ERR_INVALID_DATUM`.
  */
 export interface Argument<T> {
   readonly name: string
   /**
-   * `args` holds all of the caller's arguments. `command` holds the method's name and the arguments accepted so far.
+   * Validates the caller's value and converts it to the data to send. `args` holds all of the caller's arguments;
+   * `command` holds the method's name and the arguments converted so far.
    */
   accept(value: unknown, args?: readonly unknown[], command?: readonly CanonicalValue[]): CanonicalValue
   receive(data: CanonicalValue): T
-  /** Applies `Element.inspect` to each value in the argument. */
+  /**
+   * Checks each value in the argument against the schema, and reports those that do not fit. Undefined without a
+   * schema.
+   */
   readonly inspect: ((value: T, report: ReportMisfit) => void) | undefined
-  /** Applies `Element.copy` to each value in the argument. */
+  /** Returns a copy of the argument that is safe to hand to readers. */
   copy(value: T): T
 }
 
@@ -51,7 +55,10 @@ export function many<T>(name: string, element: Element<T>): Argument<readonly T[
   }
 }
 
-/** An argument that is a list of tuples, each with one value per element type. */
+/**
+ * Describes an argument that is a list of tuples, such as `[key, value]` pairs. `elements` gives the type of each
+ * position.
+ */
 export function tuples<T extends readonly unknown[]>(
   name: string,
   ...elements: { readonly [I in keyof T]: Element<T[I]> }
@@ -61,7 +68,8 @@ export function tuples<T extends readonly unknown[]>(
     name,
     accept: (entries) =>
       Array.from(entries as Iterable<unknown>, (entry) => {
-        if (!Array.isArray(entry) || entry.length !== length) throw invalidDatum(`each of the ${name} must be an array of ${length}`, entry)
+        if (!Array.isArray(entry) || entry.length !== length)
+          throw invalidDatum(`each of the ${name} must be an array of ${length} values`, entry)
         return elements.map((element, i) => element.accept(entry[i]))
       }),
     receive: (data) =>

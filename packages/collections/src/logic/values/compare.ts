@@ -1,14 +1,17 @@
 import { canonical } from '@mosaik/core'
 import type { CanonicalValue } from '@mosaik/core'
 
-// Structural comparisons between stored data and a schema's output or a caller's copy of it.
+// Helpers that compare stored data, field by field, with a schema's output or with a copy that a caller passes back.
 
 type Fields = Record<string, unknown>
 
-/** Kinds by `toString` tag, since `instanceof` fails for objects of another realm. */
+/** Recognizes Dates, Maps and Sets by their `toString` tag, since `instanceof` fails for objects from another realm. */
 const KINDS: Readonly<Record<string, string>> = { '[object Date]': 'date', '[object Map]': 'map', '[object Set]': 'set' }
 
-/** Returns a value's kind. Class instances are stored as their fields, so they have the kind `object`. */
+/**
+ * Returns a value's type, such as `array`, `bytes` or `date`. Class instances count as `object`, because only their
+ * fields are stored.
+ */
 function kindOf(value: unknown): string {
   if (typeof value !== 'object') return typeof value
   if (value === null) return 'null'
@@ -18,9 +21,9 @@ function kindOf(value: unknown): string {
 }
 
 /**
- * Completes stored `data` with the parts of a schema's `output` that it lacks or holds with another type. Parts of the
- * same type are kept, so that a transform is not applied twice, and so are fields that `output` lacks. Returns `data`
- * itself if nothing changes.
+ * Adds a schema's defaults and type conversions to stored `data`. `output` is the result of parsing `data` with the
+ * schema. A field is taken from `output` only if it is missing in `data` or has a different type there. All remaining
+ * fields keep their stored value, so that a transform is not applied twice. Returns `data` itself if nothing changes.
  */
 export function completed(data: unknown, output: unknown): unknown {
   if (output === undefined) return data
@@ -50,8 +53,8 @@ export function completed(data: unknown, output: unknown): unknown {
 }
 
 /**
- * Returns a schema's `output` with its type conversions undone, using the parts of `input`. Defaults are kept, and
- * stripped fields stay stripped.
+ * Undoes a schema's type conversions: wherever a field of `output` has a different type than in `input`, the input's
+ * value is used. Defaults that the schema added are kept, and fields that it removed stay removed.
  */
 export function unconverted(output: unknown, input: unknown): unknown {
   if (input === undefined) return output
@@ -63,8 +66,8 @@ export function unconverted(output: unknown, input: unknown): unknown {
 }
 
 /**
- * Whether `given` equals `read` by value, or is its copy through JSON. Maps and Sets, whose content JSON loses, must be
- * equal.
+ * Whether `given` equals `read` by value, either directly or after a JSON round trip of `read`. JSON loses the content
+ * of Maps and Sets, so they only match if they are equal.
  */
 export function isCopyOf(read: unknown, given: unknown): boolean {
   const kind = kindOf(read)
@@ -101,7 +104,10 @@ export function hasBytes(value: unknown, test: (bytes: unknown) => boolean = () 
   return ArrayBuffer.isView(value) ? test(value) : partsOf(value).some((part) => hasBytes(part, test))
 }
 
-/** Whether decoded data contains a Date or bytes. JSON changes their type, but `isCopyOf` still recognizes them. */
+/**
+ * Whether decoded data contains a Date or a byte array. A JSON round trip changes the type of these values, although
+ * `isCopyOf` still matches them.
+ */
 export function hasDatesOrBytes(data: unknown): boolean {
   if (typeof data !== 'object' || data === null) return false
   return ArrayBuffer.isView(data) || kindOf(data) === 'date' || partsOf(data).some(hasDatesOrBytes)

@@ -7,11 +7,11 @@ const Moment = Date
 type Container = Exclude<CanonicalValue, null | boolean | number | bigint | string>
 
 /**
- * Returns a deep copy of decoded data, so that readers may modify what they get. Scalars are returned as they are; each
- * container costs about 50 ns.
+ * Returns a deep copy of decoded data, so that readers may modify what they get. Scalars are returned as they are;
+ * copying costs about 50 ns per object or array.
  *
- * Remembering where values have containers would save a tenth of that, and generated copy code half, which is not worth
- * the complexity. Freezing values would be free, but programs sort what they have read.
+ * Faster alternatives are not worth their complexity: caching which fields hold objects would save 10 %, and generating
+ * copy code 50 %. Freezing the values would avoid the copy, but would break programs that sort what they have read.
  */
 export function copyOf<T>(data: T): T {
   return isContainer(data) ? (copyOfContainer(data) as T) : data

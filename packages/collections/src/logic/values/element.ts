@@ -9,7 +9,7 @@ import { Schema } from './schema.ts'
 /** The role of a value in a collection's entry. The elements of a Vec or Set count as `value`. */
 export type Part = 'key' | 'value' | 'priority'
 
-/** Called with the reason for each misfit: a received value that this member's schema rejects. */
+/** Reports a *misfit*: a received value that this member's schema rejects. `reason` is the schema's error message. */
 export type ReportMisfit = (part: Part, reason: string) => void
 
 /**
@@ -28,19 +28,20 @@ export interface Element<T> {
    */
   receive(data: CanonicalValue): T
   /**
-   * Checks a received value against the schema, and reports a misfit without throwing. Undefined if there is no schema.
+   * Checks a received value against the schema, and calls `report` instead of throwing if it does not fit. Undefined if
+   * there is no schema.
    */
   readonly inspect: ((value: T, report: ReportMisfit) => void) | undefined
   /** Converts a stored value to data without validating it. `valueOf` does the reverse. */
   dataOf(value: T): CanonicalValue
   valueOf(data: CanonicalValue): T
-  /** Returns a value as readers get it: with the schema's defaults, and sharing nothing with the state. */
+  /** Returns a copy of a stored value for a reader, with the schema's defaults filled in. */
   copy(value: T): T
 }
 
 /**
- * Creates the `Element` for a schema, a codec or no type. `isIdentity` is true for keys and priorities, whose data
- * identifies or orders entries. Throws `ERR_INVALID_OPTION` for any other `datum`.
+ * Creates the `Element` for `datum`, which is a schema, a codec or undefined. Pass `isIdentity` for keys and
+ * priorities, whose stored data identifies or orders entries. Throws `ERR_INVALID_OPTION` if `datum` is anything else.
  */
 export function elementOf<T>(datum: Datum<T> | undefined, part: Part = 'value', isIdentity: boolean = false): Element<T> {
   if (datum === undefined) return unchecked as Element<T>
@@ -58,7 +59,10 @@ const plain = {
   copy: copyOf,
 }
 
-/** The element type that accepts any value. One that cannot be stored fails later, when it is encoded. */
+/**
+ * The element type used when no schema or codec is given. A value that cannot be stored fails later, when it is
+ * encoded.
+ */
 const unchecked: Element<unknown> = {
   accept: (value) => present(value, value) as CanonicalValue,
   receive: (data) => data,
@@ -83,8 +87,8 @@ function ofSchema<T>(schema: Schema, part: Part, isIdentity: boolean): Element<T
 }
 
 /**
- * Creates the element type of a codec. The bytes stand for the value, so equal values must have equal bytes, and
- * decoding and encoding again must reproduce them.
+ * Creates the element type for a custom codec. Values are compared by their encoded bytes. The codec must therefore
+ * give equal bytes for equal values, and decoding and re-encoding must reproduce the bytes.
  */
 function ofCodec<T>(codec: Codec<T>): Element<T> {
   const receive = (data: CanonicalValue): T => {
@@ -136,7 +140,7 @@ function present<T>(value: T, datum: unknown): T {
   return value
 }
 
-/** Whether two values are equal by value. False if `a` cannot be encoded. */
+/** Whether `a` and `b` are equal by value. False if `a` cannot be encoded. */
 export function sameElement<T>(element: Element<T>, a: T, b: T): boolean {
   return a === b || sameAs(element, a)(b)
 }
@@ -166,19 +170,25 @@ export function encodeElement<T>(element: Element<T>, value: T): Uint8Array {
   return canonicalPooled(element.dataOf(value))
 }
 
-/** Converts data from a snapshot item to a value, and reports a misfit. Throws `ERR_INVALID_DATUM`. */
+/**
+ * Converts data from a snapshot item to a value, and calls `report` if the schema rejects it. Throws
+ * `ERR_INVALID_DATUM`.
+ */
 export function receiveElement<T>(element: Element<T>, data: CanonicalValue, report: ReportMisfit): T {
   const value = element.receive(data)
   element.inspect?.(value, report)
   return value
 }
 
-/** Decodes the value of a snapshot item, and reports a misfit. Throws `ERR_INVALID_DATUM` or `ERR_PROTOCOL`. */
+/**
+ * Decodes the value of a snapshot item, and calls `report` if the schema rejects it. Throws `ERR_INVALID_DATUM` or
+ * `ERR_PROTOCOL`.
+ */
 export function decodeElement<T>(element: Element<T>, bytes: Uint8Array, report: ReportMisfit): T {
   return receiveElement(element, decodeCanonical(bytes), report)
 }
 
-/** Creates the type of keys, or of a Set's elements. It also refuses NaN. */
+/** Creates the `Element` for keys, or for a Set's elements. In addition to the usual checks, it refuses NaN. */
 export function keyElementOf<K>(datum: Datum<K> | undefined, part: Part = 'key'): Element<K> {
   const element = elementOf(datum, part, true)
   const ordered = (data: CanonicalValue): CanonicalValue => {
@@ -188,7 +198,7 @@ export function keyElementOf<K>(datum: Datum<K> | undefined, part: Part = 'key')
   return { ...element, accept: (value) => ordered(element.accept(value)), receive: (data) => element.receive(ordered(data)) }
 }
 
-/** Creates the type of priorities. It also refuses values that cannot be ordered. */
+/** Creates the `Element` for priorities. In addition to the usual checks, it refuses values that cannot be ordered. */
 export function priorityElementOf<P>(datum: Datum<P> | undefined): Element<P> {
   const element = elementOf(datum, 'priority', true)
   return {

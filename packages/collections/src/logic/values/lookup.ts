@@ -3,16 +3,16 @@ import { keyText, tryKeyText } from '../keys/key-text.ts'
 import { type Argument, one, optionalOne } from './argument.ts'
 import type { Element } from './element.ts'
 
-// Types for arguments that refer to stored keys or values. The writer translates them into the stored data before it
-// sends the command, and members compare that data exactly. A write therefore stays atomic, and members need neither
-// the writer's schema nor its release.
+// Converters for write arguments that refer to existing keys or values. Before sending a command, the writer translates
+// such an argument into the form in which it is stored, and the members compare that data exactly. The write therefore
+// stays atomic, and members need not have the writer's schema or software version.
 
 /** Returns the current keys of a replica. */
 type Keys = () => { has(text: string): boolean }
 
 /**
- * Returns the type of a key that a write may add. A key that is already stored is used as it is, even if the schema
- * would reject it or add a default.
+ * Returns the converter for the key argument of a write that may add the key. A key that is already stored is used as
+ * it is, even if the schema would reject it or add a default.
  */
 export function keyToPut<K>(element: Element<K>, keys: Keys): Element<K> {
   const { schema } = element
@@ -25,7 +25,10 @@ export function keyToPut<K>(element: Element<K>, keys: Keys): Element<K> {
   return { ...element, accept: (key) => (standsForItself(key) ? (key as CanonicalValue) : element.accept(key)) }
 }
 
-/** Returns the type of a key whose entry is changed or removed. It finds the same entry as `get`. */
+/**
+ * Returns the converter for the key argument of a write that changes or removes an entry. It finds the same entry as
+ * `get`.
+ */
 export function keyToFind<K>(element: Element<K>, keys: Keys): Element<K> {
   if (element.schema === undefined) return element
   const { accept } = comparand(element)
@@ -33,8 +36,8 @@ export function keyToFind<K>(element: Element<K>, keys: Keys): Element<K> {
 }
 
 /**
- * Returns the type of a key or priority that is only compared. It tolerates a value that the schema rejects, since the
- * caller may have read it from an entry that did not fit.
+ * Returns the converter for a key or priority that is only compared and never stored. It tolerates a value that the
+ * schema rejects, since the caller may have read that value from a stored entry that does not fit the schema.
  */
 export function comparand<T>(element: Element<T>): Element<T> {
   const { schema } = element
@@ -45,7 +48,10 @@ export function comparand<T>(element: Element<T>): Element<T> {
   }
 }
 
-/** Returns the key argument of a `compareExchange`, which adds the key if the caller expects no value. */
+/**
+ * Returns the converter for the key argument of `compareExchange`. If the caller expects no value, the write may add
+ * the key, so a new key must pass the schema.
+ */
 export function keyToExchange<K>(element: Element<K>, keys: Keys): Argument<K> {
   const found = one('key', keyToFind(element, keys))
   if (element.schema === undefined) return found
@@ -53,8 +59,8 @@ export function keyToExchange<K>(element: Element<K>, keys: Keys): Argument<K> {
 }
 
 /**
- * Returns the `expected` argument. `current` looks up this replica's value; in a collection with keys, it is given the
- * text of the command's key.
+ * Returns the converter for the `expected` argument of a compare-and-exchange. `current` returns the value that this
+ * replica holds now. Its parameter returns the command's encoded key, for collections that have keys.
  */
 export function expectedValue<T>(element: Element<T>, current: (text: () => string) => T | undefined): Argument<T> {
   const { schema } = element

@@ -5,23 +5,24 @@ import { invalidDatum, failureMessage } from '../invalid.ts'
 import { completed, hasBytes, hasDatesOrBytes, isCopyOf, isSameData, unconverted } from './compare.ts'
 
 /**
- * This member's schema for one part of a collection. It converts between what callers hold and what is stored, before a command is sent and
- * after a value is read. It has no influence on how a command is applied, so members with different schemas keep the same state.
+ * Wraps this member's schema for a collection's keys, values or priorities. It converts callers' values to stored data
+ * before a command is sent, and converts stored data back when it is read. It has no influence on how a command is
+ * applied, so members with different schemas keep the same state.
  */
 export class Schema {
   readonly #schema: StandardSchemaV1
   /**
-   * Caches `view` for stored objects. A default such as a random id must be the same in every read, or no
-   * `compareExchange` would succeed.
+   * Caches the result of `view` for each stored object. A default such as a random id must be the same in every read,
+   * or no `compareExchange` would succeed.
    */
   readonly #views = new WeakMap<object, unknown>()
   /**
-   * Whether this member has stored a schema output that is not valid as input. If so, stored data that the schema
-   * rejects is not reported as a misfit.
+   * True once this member has stored a schema output that the same schema rejects as input. From then on, no schema
+   * mismatch is reported for stored data, since it may be this member's own.
    */
   #storesRejected = false
   #hasRejectedStored = false
-  /** Whether the schema may reject a value that a read has returned, or its copy through JSON. */
+  /** True if a caller might pass back a value from a read (or its JSON copy) that the schema rejects. */
   #mayRejectReads = false
 
   constructor(schema: StandardSchemaV1) {
@@ -64,9 +65,9 @@ export class Schema {
   }
 
   /**
-   * Returns the data to store for a value, which is normally the schema's output. If the schema rejects its own output,
-   * the converted parts are stored as the caller gave them, so that the schema can still check the value and add
-   * defaults later. Throws `ERR_INVALID_DATUM`.
+   * Returns the data to store for a value, which is normally the schema's output. Some schemas convert types and then
+   * reject their own output as input. In that case the converted fields are stored as the caller gave them, so that the
+   * schema can still check the value and add defaults later. Throws `ERR_INVALID_DATUM`.
    */
   store(value: unknown): unknown {
     return this.#stored(value, this.#output(value))
@@ -91,29 +92,33 @@ export class Schema {
     return hasBytes(data) && hasBytes(this.parse(copyOf(data)), Buffer.isBuffer) ? withBuffers(data) : data
   }
 
-  /** Whether `given` is the stored data, or a copy of what a read returns for it. */
+  /**
+   * Whether the caller's value `given` equals the stored `data`, or equals the value that a read returns for `data`.
+   */
   matches(data: unknown, given: unknown): boolean {
     const view = this.view(data)
     return isCopyOf(view, given) || (view !== data && isCopyOf(data, given))
   }
 
-  /** Returns a test like `matches`, for a search through many values. */
+  /** Returns a predicate that does the same as `matches` for a fixed `given`, optimized for searching many values. */
   matcher(given: unknown): (data: unknown) => boolean {
     if (typeof given === 'object' || (typeof given === 'string' && isDateJson(given))) return (data) => this.matches(data, given)
-    // Fast path for scalars: a view is either the stored scalar itself or has another type, and only a Date view could
-    // match a different scalar of the stored type.
+    // Fast path when `given` is a scalar: stored data of the same type can be compared directly, without the schema. A
+    // read either returns a stored scalar unchanged or converts it to another type. Only a conversion to a Date could
+    // still match `given`, and that case was handled above.
     return (data) => (typeof data === typeof given ? isSameData(data, given) : this.matches(data, given))
   }
 
   /**
-   * Returns the data that members must compare with, when a caller expects `given` and this replica holds `current`.
-   * Throws `ERR_INVALID_DATUM` if `given` neither fits the schema nor can come from a read, since no retry would
-   * succeed.
+   * Translates the `expected` argument of a compare-and-exchange (`given`) into the data that members compare with
+   * their stored value. `current` is the value on this replica. Throws `ERR_INVALID_DATUM` if `given` does not fit the
+   * schema and cannot have come from a read, since no retry would succeed.
    */
   expected(given: unknown, current: unknown): unknown {
     if (current !== undefined && this.matches(current, given)) return current
     const output = this.#mayRejectReads ? this.parse(given) : this.#output(given)
-    // A stale read must fail the comparison. It must neither throw nor be transformed into a match.
+    // `given` may come from an outdated read. Send it unchanged, so that the comparison simply fails: throwing would be
+    // wrong, and the schema's transform could turn it into a false match.
     if (output === undefined || !this.isSettled(output)) return given
     return current !== undefined && this.matches(current, output) ? current : this.#stored(given, output)
   }
@@ -145,7 +150,8 @@ export class Schema {
     const view = merged === data ? data : asData(merged)
     const again = view === data ? output : this.parse(copyOf(view))
     this.#mayRejectReads ||= again === undefined || hasDatesOrBytes(data) || (view !== data && hasDatesOrBytes(view))
-    // A transform that wraps its input would wrap the stored output again.
+    // Return the stored data unchanged if the view cannot be encoded, or if parsing it again would change it again (for
+    // example, with a transform that wraps its input in an object).
     if (view === undefined || (view !== data && completed(view, again) !== view)) return data
     return hasBytes(view) && hasBytes(output, Buffer.isBuffer) ? withBuffers(view) : view
   }

@@ -9,8 +9,8 @@ import { contentNumber, type RecordEntry } from '../../wire/merge-records.ts'
 import { type MergeContext, type Mergeable, StepBudget } from './context.ts'
 
 /**
- * Adapts a collection to the merge by key, which Map, Set, PriorityQueue, Cell and Once use. A Cell or Once has a
- * single key.
+ * The operations that a collection provides so that two lineages of it can be merged key by key. Implemented by Map,
+ * Set, PriorityQueue, Cell and Once; the last two act as a map with a single key.
  */
 export interface KeyedKind<V> {
   /** Returns the current entries. */

@@ -18,9 +18,12 @@ export interface Mergeable<V> {
   /** Encodes a value as in its snapshot item. */
   encode(value: V): Uint8Array
   restamp(): Steps<void>
-  /** Returns for each entry whether the current state holds its value under the same stamp. */
+  /** Returns, for each given entry, whether the current state holds the same value from the same write. */
   holds(entries: readonly RecordEntry[], table: StampTable): readonly boolean[]
-  /** Prepares a merge in steps. The result's `commit` replaces the entries; `mergingOf` does the rest. */
+  /**
+   * Prepares a merge incrementally, yielding between steps. The result's `commit` replaces only the entries;
+   * `mergingOf` updates the remaining state and notifies the observer.
+   */
   merge(records: Iterable<Uint8Array>, merge: MergeContext): Steps<PreparedMerge>
 }
 
@@ -33,7 +36,9 @@ export class StepBudget {
     this.#entries += ENTRIES_PER_EDIT
   }
 
-  /** Counts one entry. Returns true if the step should end. */
+  /**
+   * Counts one processed entry and its bytes. Returns true if the current step has done enough work and should yield.
+   */
   isDue(bytes: number = 0): boolean {
     this.#bytes += bytes
     if (++this.#entries < STEP_ENTRIES && this.#bytes < STEP_BYTES) return false
@@ -43,7 +48,10 @@ export class StepBudget {
   }
 }
 
-/** The inputs of one merge, and the displaced values and misfits that it reports when it is committed. */
+/**
+ * Holds the inputs of one merge. Also collects the displaced values and schema mismatches, which are reported when the
+ * merge is committed.
+ */
 export class MergeContext {
   readonly budget: StepBudget = new StepBudget()
   readonly table: StampTable
@@ -53,8 +61,8 @@ export class MergeContext {
   readonly #misfits = new Map<Part, { readonly reason: string; count: number }>()
   #dropped = 0
   /**
-   * Whether a part of the incoming state could not be read. If so, an entry's absence from it does not prove that the
-   * entry was removed.
+   * True if part of the incoming state could not be read. An entry that is missing from the incoming state may then
+   * still exist there, so it must not be treated as removed.
    */
   #isIncomplete = false
 
@@ -63,7 +71,7 @@ export class MergeContext {
     this.#coverages = coverages
   }
 
-  /** Decodes a record. A malformed one is counted and yields no entries. */
+  /** Decodes one record (a batch of incoming entries). A malformed record is counted, and gives an empty list. */
   read(record: Uint8Array): readonly RecordEntry[] {
     const entries = readMergeRecord(record)
     if (entries === undefined) this.leaveOut()
@@ -76,7 +84,7 @@ export class MergeContext {
     this.#isIncomplete = true
   }
 
-  /** Returns undefined, and counts the entry as left out, if `decode` throws. */
+  /** Runs `decode` and returns its value. If it throws, counts the entry as malformed and returns undefined. */
   decode<V>(decode: (misfit: ReportMisfit) => V): { readonly value: V } | undefined {
     try {
       return { value: decode(this.#misfit) }
@@ -95,16 +103,16 @@ export class MergeContext {
   }
 
   /**
-   * Whether to keep an entry that only the continuing state holds. It is dropped only if the incoming lineage has seen
-   * its write and removed it.
+   * Whether to keep a local entry that the incoming lineage does not have. It is dropped only if the incoming lineage
+   * has seen the entry's write, which means that it removed the entry later.
    */
   keepsLone(stamp: WriteId): boolean {
     return this.#isIncomplete || this.isNewToThem(stamp)
   }
 
   /**
-   * Adds the stamp of an entry that the merged state does not hold to the coverage, so that later merges do not restore
-   * it.
+   * Records that the merged state has seen this write although it does not keep its entry, so that later merges do not
+   * restore the entry.
    */
   drop({ session, number }: WriteId): void {
     this.#coverages.merged.add(session, number)
@@ -122,7 +130,7 @@ export class MergeContext {
   }
 }
 
-/** Returns the methods of `StateMerging` that involve neither commands nor snapshot items. */
+/** Implements `StateMerging` for a collection, except for `apply` and `receiver`, which `createMachine` adds. */
 export function mergingOf<V>(
   entries: Mergeable<V>,
   stamper: Stamper,

@@ -7,16 +7,17 @@ import { indexKey } from '../../wire/index-key.ts'
 import { contentNumber, type RecordEntry } from '../../wire/merge-records.ts'
 import { type MergeContext, type Mergeable, StepBudget } from './context.ts'
 
-// Merges two lineages of a Vec. An element's packed stamp includes its offset in its command, so the stamp identifies
-// the element and its value, and serves as its key.
+// Merges two lineages of a Vec. Elements have no keys, so the merge identifies each by its stamp: the id of the write
+// that added it, plus its position within that write. Elements with the same stamp have the same value.
 
 /**
- * Marks for an element of the continuing state: the incoming state lacks it, has it too, or has moved it by a new swap.
+ * The status of a local element during a merge. `LONE`: the incoming lineage lacks it. `SHARED`: both lineages have it.
+ * `SWAPPED`: the incoming lineage moved it with a swap that the local one has not seen.
  */
 const LONE = 0
 const SHARED = 1
 const SWAPPED = 2
-/** Stands for the index of an incoming element that the continuing state lacks. */
+/** Placeholder index for an incoming element that the local Vec does not have. */
 const ABSENT = -1
 const FILTER_BITS = 16
 
@@ -60,8 +61,9 @@ function* restamp<T>(state: VecStorage<T>, element: Element<T>): Steps<void> {
 }
 
 /**
- * Checks which keys a Vec contains. There is no index, so it scans the stamps, which takes a few milliseconds per
- * million. Records arrive in order, so a scan that starts where the last one ended usually finishes early.
+ * Finds out which of the given elements a Vec lacks; elements are identified by their stamps (write ids). There is no
+ * index, so it scans the Vec, which takes a few milliseconds per million elements. Queries arrive in the Vec's order,
+ * so each scan starts where the last one ended, and usually finishes early.
  */
 class Finder {
   #start = 0
@@ -90,27 +92,35 @@ class Finder {
   }
 }
 
-/** Incoming elements that go in front of one element of the continuing state. */
+/** A run of `length` consecutive incoming elements, to be inserted before the local element at index `before`. */
 interface Run {
   readonly before: number
   readonly length: number
 }
 
-/** Merges in three passes: it indexes the continuing state, reads the incoming one, and interleaves both. */
+/**
+ * Merges an incoming lineage's Vec into the local one in three passes: index the local elements, read the incoming
+ * elements, and interleave the two.
+ */
 class VecMerge<T> {
   readonly #state: VecStorage<T>
   readonly #element: Element<T>
   readonly #merge: MergeContext
   readonly #ours: Sequence<T>
   readonly #indexByKey = new NumberMap()
-  /** For each index of the continuing state: `LONE`, `SHARED` or `SWAPPED`. */
+  /**
+   * The status of each local element, by index: `LONE` (only local), `SHARED` or `SWAPPED` (moved by the other
+   * lineage).
+   */
   readonly #marks: Uint8Array
-  /** Incoming elements that are new or newly swapped, in their order. */
+  /**
+   * The incoming elements to insert, in their incoming order: new ones, and those that the other lineage has swapped.
+   */
   readonly #placed = new SequenceBuilder<T>()
-  /** The positions at which `#placed` is inserted, in ascending order. Elements after the last run are appended. */
+  /** Where the elements of `#placed` go in the local Vec, in ascending order. Any that are left over are appended. */
   readonly #runs: Run[] = []
   #inRuns = 0
-  /** Index after the last element of the continuing state that the incoming state has listed so far. */
+  /** One past the highest local index of any element that has so far been found in both lineages. */
   #reached = 0
 
   constructor(state: VecStorage<T>, element: Element<T>, merge: MergeContext) {
