@@ -5,8 +5,8 @@ import type { StreamDefinitionParts } from './config.ts'
 import type { StreamDef, StreamDefaults } from './types.ts'
 
 /**
- * Key under which a definition stores its parts. It is a registered symbol, so all copies of this package in a process
- * share it.
+ * The hidden property in which a definition keeps its codec and defaults. It is a registered symbol, so all copies of
+ * this package in a process share it.
  */
 const PARTS: unique symbol = Symbol.for('mosaik.stream') as never
 

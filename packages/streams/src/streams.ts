@@ -18,8 +18,8 @@ import type { Subscribe } from './wire/messages.ts'
 import { STREAMS_PROTOCOL } from './wire/protocol.ts'
 
 /**
- * Creates a node's streams on top of its discovery, and serves the streams protocol until either is closed. Throws
- * `ERR_INVALID_OPTION`, or `ERR_ALREADY_EXISTS` if the node already has streams.
+ * Creates a node's streams service on top of its discovery. It serves the streams protocol until it or the discovery is
+ * closed. Throws `ERR_INVALID_OPTION`, or `ERR_ALREADY_EXISTS` if the node already has streams.
  */
 export function createStreams(discovery: Discovery, options: StreamsOptions = {}): Streams {
   return new NodeStreams(discovery, options)
@@ -48,7 +48,7 @@ class NodeStreams implements Streams, PeerFollower {
     discovery.endpoint.handle(STREAMS_PROTOCOL, (stream: ByteStream) => this.#acceptor.accept(stream))
     this.#roster.follow(this.#following.signal).catch((error: unknown) => {
       if (!this.#closing.hasBegun && !MosaikError.is(error, 'ERR_CLOSED'))
-        this.#context.logger.error('following the catalog failed: %o', error)
+        this.#context.logger.error('could not follow changes of the catalog, so all streams of this node are being closed: %o', error)
       void this.close() // streams cannot work without discovery
     })
   }
@@ -148,8 +148,8 @@ class NodeStreams implements Streams, PeerFollower {
   }
 
   /**
-   * Returns the producer for a request: a closing one if it holds the subscription to resume, otherwise the stream's
-   * current one.
+   * Returns the producer that should handle a subscribe request. That is the stream's current producer, unless the
+   * request resumes a subscription of a producer that is closing.
    */
   #producerOf({ stream, resume }: Subscribe): StreamProducer | undefined {
     if (resume !== undefined) for (const producer of this.#leaving.keys()) if (producer.keeps(resume.id)) return producer
@@ -161,10 +161,11 @@ class NodeStreams implements Streams, PeerFollower {
     // Close consumers first, so that local producers need not drain their queues for them.
     const consumers = [...this.#consumers].map((consumer) => consumer.close(CloseReasons.GracefulShutdown))
     for (const producer of this.#producers.values()) void producer.close()
-    // A node whose close times out closes its discovery without waiting for streams. Stop draining then.
+    // If closing the node times out, discovery is closed without waiting for streams. In that case, stop delivering
+    // queued items.
     this.#context.discovery.catalog.until(() => false).catch(() => this.#leaving.forEach((_, producer) => producer.cutOff()))
     await Promise.all([...consumers, ...this.#leaving.values()])
-    this.#context.endpoint.unhandle(STREAMS_PROTOCOL) // last, so that consumer nodes can resume while queues drain
+    this.#context.endpoint.unhandle(STREAMS_PROTOCOL) // done last, so that consumers can still reconnect while queued items are being delivered
   }
 
   #warnUnknown(names: OptionNames, given: object): void {

@@ -1,7 +1,10 @@
 import type { CloseReason, Datum, Duration, PeerId, StreamId, TicketValidator, WaitOptions, Watch } from '@mosaik/core'
 import type { PeerEntry } from '@mosaik/discovery'
 
-/** A peer as rules see it: its newest entry and its round-trip time. */
+/**
+ * The information about a peer that `require` rules and conditions receive: its newest catalog entry and its round-trip
+ * time.
+ */
 export interface PeerView extends PeerEntry {
   /** Smoothed round-trip time in ms. Undefined until it has been measured, and 0 for this node. */
   readonly rtt: number | undefined
@@ -13,8 +16,8 @@ export interface PeerView extends PeerEntry {
  */
 export interface PeerCondition {
   /**
-   * Least number of matching channels that must be connected. An integer from 0; with 0 the condition always holds.
-   * Default 1.
+   * Minimum number of matching peers that must be connected; each subscription counts as one. A non-negative integer;
+   * with 0 the condition always holds. Default 1.
    */
   minimumOf?: number
   /** A peer counts only if it has all of these tags. Default: none. */
@@ -56,10 +59,10 @@ export interface StreamsOptions {
 export type Validators = TicketValidator | readonly TicketValidator[]
 
 /**
- * What a producer does if a datum matches a consumer whose queue at the producer is full:
+ * What a producer does when it has a datum for a consumer, and its queue for that consumer is full:
  *
  * - `disconnect`: `send` waits up to 0.5 s for the consumer, then ends its subscription with `TooSlow`.
- * - `drop`: the consumer misses the datum, which its `dropped` counts.
+ * - `drop`: the consumer misses the datum, which is counted in `stats.dropped`.
  * - `wait`: `send` waits for the consumer. A lost connection also loses no data if it is restored within 30 s.
  */
 export type Lagging = 'disconnect' | 'drop' | 'wait'
@@ -81,8 +84,8 @@ export interface ProducerOptions<T> {
   /** Size of the producer's queue for each consumer, 1 to 1 048 576 items. Default 1024. */
   bufferSize?: number
   /**
-   * Most subscriptions served at a time, at least 1. Further ones are refused with `NoCapacity`. Default: no limit,
-   * apart from 64 per peer.
+   * Maximum number of subscriptions served at a time, at least 1. Further ones are refused with `NoCapacity`. By
+   * default there is no total limit, only a limit of 64 per peer.
    */
   maxConsumers?: number
   /** What to do when a consumer's queue is full. Default `disconnect`. */
@@ -95,9 +98,9 @@ export interface ProducerOptions<T> {
 }
 
 /**
- * The rule for one field: a value that it must equal, or bounds and a list of choices that it must satisfy. Objects are
- * compared deeply. Numbers and bigints are ordered numerically, and text by UTF-16 code units. Other types are never
- * within bounds, and a missing field satisfies no rule.
+ * The filter rule for one field of a datum. It is either a value that the field must equal, or an object of operators:
+ * `gt`, `gte`, `lt`, `lte` and `in`. Objects are compared deeply. Numbers and bigints are ordered numerically, and text
+ * by UTF-16 code units. Other types never satisfy `gt`, `gte`, `lt` or `lte`, and a missing field satisfies no rule.
  */
 export type Rule<V> = V | { gt?: V; gte?: V; lt?: V; lte?: V; in?: readonly V[] }
 /** A filter on data: every named field must satisfy its rule. The producer evaluates it. */
@@ -119,8 +122,8 @@ export interface ConsumerOptions<T> {
   /** The condition under which the consumer is online. Default: always (`minimumOf` 0). */
   onlineWhen?: PeerCondition
   /**
-   * Receives only the data that match. Limits: 64 fields, 256 choices per list, 1024 values in total, 8 levels of
-   * nesting, 16 KiB encoded. Default: all data.
+   * A filter: the consumer receives only the data that match it. Limits: 64 fields, 256 values per `in` list, 1024
+   * values in total, 8 levels of nesting, 16 KiB encoded. Default: all data.
    */
   where?: Criteria<T>
   /**
@@ -135,9 +138,11 @@ export interface ConsumerOptions<T> {
 }
 
 /**
- * Default options in a stream's definition. Top-level options apply to both sides, and the sections `producer` and
- * `consumer` to one. Every `require` and `requireTicket` applies. For other options, the call overrides the section,
- * which overrides the top level.
+ * Default options in a stream's definition. Top-level options apply to both producers and consumers; the `producer` and
+ * `consumer` sections apply to that side only.
+ *
+ * `require` and `requireTicket` accumulate: a peer must satisfy them wherever they are given. For other options, the
+ * value passed to `produce` or `consume` overrides the section, which overrides the top level.
  */
 export interface StreamDefaults<T> {
   /**
@@ -174,11 +179,14 @@ export interface Stats {
   /** Total encoded size of the counted data, in bytes. */
   readonly bytes: number
   /**
-   * Number of data missed under `drop`. A producer counts a datum once for each consumer that missed it. A consumer
-   * also counts invalid data, and those missed while it was cut off for being slow (`disconnect`).
+   * Number of items missed because of `lagging: 'drop'`. A producer counts an item once for each consumer that missed
+   * it. A consumer also counts invalid items, and items that it missed while disconnected for being slow.
    */
   readonly dropped: number
-  /** Items that a consumer skipped because they do not fit its type. Missing at producers and channels. */
+  /**
+   * Number of items that a consumer skipped because they do not fit its type. Absent in the stats of producers and
+   * channels.
+   */
   readonly invalid?: number
   /**
    * Milliseconds since the producer or consumer went online, or since the channel connected. Undefined while it is
@@ -193,8 +201,8 @@ export interface ChannelInfo {
   /** The peer's newest entry and round-trip time. */
   readonly peer: PeerView
   /**
-   * `connecting` includes waiting for the next attempt and, at a producer, waiting for the consumer's node to resume.
-   * Terminated channels are no longer listed in `consumers` or `producers`.
+   * The state of the subscription. `connecting` includes waiting to retry and, at a producer, waiting for the
+   * consumer's node to reconnect. Terminated channels are no longer listed in `consumers` or `producers`.
    */
   readonly state: 'connecting' | 'connected' | 'terminated'
   /** Counts of the data that passed through this channel. */
@@ -204,9 +212,9 @@ export interface ChannelInfo {
 }
 
 /**
- * Waits for a state of a producer or consumer. Each method resolves at once if the state already holds. It rejects with
- * `ERR_CLOSED` when the producer or consumer is closed, with `ERR_INVALID_OPTION` for an invalid condition, or with the
- * signal's reason.
+ * Methods that wait until a producer or consumer meets a condition. Each resolves at once if the condition already
+ * holds. It rejects with `ERR_CLOSED` when the producer or consumer is closed, with `ERR_INVALID_OPTION` for an invalid
+ * condition, or with the signal's reason.
  */
 export interface When {
   /**
@@ -224,7 +232,7 @@ export interface When {
   unmet(options?: PeerCondition & WaitOptions): Promise<void>
 }
 
-/** One end of a stream: the members that producers and consumers have in common. */
+/** One end of a stream: the properties and methods that producers and consumers have in common. */
 export interface End extends AsyncDisposable {
   readonly id: StreamId
   /** Whether `onlineWhen` holds. False once `close` has been called. */
@@ -232,8 +240,8 @@ export interface End extends AsyncDisposable {
   readonly stats: Stats
   readonly when: When
   /**
-   * Returns a watch of whether a condition holds. Its waits reject with `ERR_CLOSED` after `close`. Throws
-   * `ERR_INVALID_OPTION`.
+   * Returns a `Watch` whose value tells whether the condition currently holds. Waiting on it rejects with `ERR_CLOSED`
+   * after `close`. Throws `ERR_INVALID_OPTION` for an invalid condition.
    */
   condition(condition: PeerCondition): Watch<boolean>
   /**

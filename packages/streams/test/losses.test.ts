@@ -26,7 +26,7 @@ test('sends that nobody awaits are refused beyond a limit, and the others arrive
       { code: 'ERR_OFFLINE', datum: MAX_WAITING },
       { code: 'ERR_OFFLINE', datum: MAX_WAITING + 1 },
     ])
-    expect(String(refused[0])).toContain('65536 sends wait already: the producer of numbers has too few consumers')
+    expect(String(refused[0])).toContain('65536 sends are already waiting: the producer of numbers has too few consumers')
     const consumer = b.streams.consume(Numbers)
     expect(await take(consumer, MAX_WAITING)).toEqual(range(0, MAX_WAITING))
     await producer.send(1)

@@ -16,13 +16,13 @@ export interface ChannelContext {
 export class Channel implements Countable {
   readonly peerId: PeerId
   readonly info: ChannelDescription
-  /** The peer's newest entry. */
+  /** The peer's newest catalog entry. */
   entry: PeerEntry
   datums = 0
   bytes = 0
   dropped = 0
   connectedAt: number | undefined
-  /** Returns the number of items queued on this node, for the peer or from it. */
+  /** Returns the number of items queued on this node: unsent ones at a producer, unread ones at a consumer. */
   queued: () => number = () => 0
   #state: ChannelInfo['state'] = 'connecting'
   readonly #context: ChannelContext
@@ -66,7 +66,7 @@ export class Channel implements Countable {
     if (this.#state === 'connected') this.#state = 'connecting'
   }
 
-  /** Terminates the channel at once, even if `reason` is not yet known. */
+  /** Terminates the channel at once. `reason` may be a promise if the close reason is not known yet. */
   terminate(reason: CloseReason | Promise<CloseReason>): void {
     this.#state = 'terminated'
     this.#closed.resolve(reason)

@@ -16,7 +16,7 @@ import { CONDITION_WAIT } from '../option-names.ts'
 import type { PeerCondition, When } from '../types.ts'
 
 export interface ConnectedPeersOptions {
-  /** The owner's name in messages, as in `producer of ticks`. */
+  /** How messages refer to the producer or consumer, for example `producer of ticks`. */
   readonly what: string
   readonly onlineWhen: Condition
   readonly clock: Clock
@@ -25,8 +25,8 @@ export interface ConnectedPeersOptions {
 }
 
 /**
- * Evaluates conditions such as `onlineWhen` over the peers that are connected to a producer or consumer. It runs no
- * task: the owner calls `update` when a channel changes, and pending waits are checked then.
+ * Evaluates conditions such as `onlineWhen` over the peers that are connected to a producer or consumer. There is no
+ * background task: the producer or consumer calls `update` when a peer changes, and pending waits are checked then.
  */
 export class ConnectedPeers {
   readonly when: When
@@ -80,13 +80,13 @@ export class ConnectedPeers {
     this.#changes.set(this.#changes.value + 1)
   }
 
-  /** Goes offline for good, even if peers are still connected. */
+  /** Goes offline permanently, even if peers are still connected. */
   leave(): void {
     this.#leaving = true
     this.update()
   }
 
-  /** Resolves the waits that going offline satisfies, then rejects the rest with `ERR_CLOSED`. */
+  /** Goes offline, which resolves the callers waiting for that state. Rejects all remaining waits with `ERR_CLOSED`. */
   close(): void {
     this.leave()
     const reason = new MosaikError('ERR_CLOSED', `the ${this.#options.what} was closed while a caller waited for its state`)
@@ -114,14 +114,14 @@ export class ConnectedPeers {
   #isMet(condition: Condition): boolean {
     const { channels, logger, what } = this.#options
     return isMet(condition, channels(), (error) =>
-      logger.warn('a predicate on the peers of the %s threw; that peer does not count: %o', what, error),
+      logger.warn('the `where` function of a peer condition of the %s threw, so that peer is not counted: %o', what, error),
     )
   }
 }
 
 /**
- * Presents a condition as a watch. It evaluates the condition on each read, and listens to its source only while a
- * caller waits.
+ * Exposes a condition on the connected peers as a `Watch<boolean>`. The condition is evaluated on each read, and
+ * changes are observed only while a caller is waiting.
  */
 class ConditionWatch implements Watch<boolean> {
   readonly #source: Watch<number>

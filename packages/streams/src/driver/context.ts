@@ -18,7 +18,10 @@ export type AdmissionDecision =
   | { readonly allowed: true; readonly until: number | 'never' }
   | { readonly allowed: false; readonly reason: CloseReason }
 
-/** Timeout of a catalog sync, ms. A consumer node may be waiting for the reply to its handshake meanwhile. */
+/**
+ * Timeout for syncing catalogs with a peer, in ms. The peer may be waiting for the reply to its subscribe request
+ * during that time.
+ */
 const SYNC_MS = 10_000
 
 /** The state and services that all producers and consumers of one node share. */
@@ -60,10 +63,10 @@ export class StreamsContext extends PeerContext implements ChannelContext {
       const view = this.viewOf(entry)
       for (const rule of rules.require) {
         try {
-          if (rule(view) !== true) return refused('its entry does not satisfy `require`')
+          if (rule(view) !== true) return refused('the peer does not satisfy a `require` rule')
         } catch (error) {
           this.logger.warn('a require rule threw for %s, so that peer is refused: %o', entry.peerId, error)
-          return refused('`require` failed')
+          return refused('a `require` rule threw an error for the peer')
         }
       }
     }
@@ -76,8 +79,8 @@ export class StreamsContext extends PeerContext implements ChannelContext {
   }
 
   /**
-   * Logs the warning that `what` returns if a wait lasts too long, unless it returns undefined. Returns a function that
-   * cancels the warning.
+   * Schedules a warning in case a wait takes too long. `what` returns the text of the warning, or undefined to suppress
+   * it. Returns a function that cancels the warning.
    */
   warnIfLate(what: () => string | undefined): () => void {
     const { clock, logger } = this.endpoint

@@ -24,7 +24,10 @@ export interface ProducerMetrics {
 
 /** The metric series of all consumers of one stream. */
 export interface ConsumerMetrics {
-  /** Releases the consumer's series. They are removed once no other producer or consumer of the stream is open. */
+  /**
+   * Releases this consumer's hold on the metric series. They are removed once no producer or consumer of the stream is
+   * open.
+   */
   close(): void
   readonly active: Gauge
   readonly producers: Gauge
@@ -32,7 +35,7 @@ export interface ConsumerMetrics {
   readonly items: readonly Counter[]
   readonly bytes: readonly Counter[]
   readonly invalid: Counter
-  /** Counters of the items that have arrived. */
+  /** Counters of the items received from producers, whether or not the application has read them. */
   readonly allItems: readonly Counter[]
   readonly allBytes: readonly Counter[]
 }

@@ -1,14 +1,17 @@
 import { backoff } from '@mosaik/core'
 import type { Endpoint, PeerId } from '@mosaik/core'
 
-/** Pauses between attempts to reach a peer whose connection was lost, ms. */
+/** Backoff between attempts to reach a peer whose connection was lost. Delays are in ms. */
 export const REDIAL_PAUSES = { initial: 50, factor: 2, max: 1000, jitter: 0.5 }
-/** Most concurrent dials. A further peer is dialled after its next pause. */
+/**
+ * Maximum number of concurrent dials. A peer that exceeds it skips this attempt, and is dialled after its next backoff
+ * delay.
+ */
 const MAX_DIALS = 8
 
 /**
- * Redials consumer nodes whose connection was lost. They redial too, but if this node has changed its address or is
- * behind a NAT, only its own dial can succeed.
+ * Lets a producer's node redial consumer nodes whose connection was lost. The consumer nodes redial too, but they
+ * cannot succeed if the producer's node has changed its address or is behind a NAT.
  */
 export class Redialer {
   readonly #endpoint: Endpoint
@@ -40,7 +43,7 @@ export class Redialer {
   async #dial(peer: PeerId, signal: AbortSignal): Promise<void> {
     if (this.#dialling.has(peer) || this.#dialling.size >= MAX_DIALS) return
     this.#dialling.add(peer)
-    await this.#endpoint.connect(peer, { signal }).catch(() => {}) // tried again after the next pause
+    await this.#endpoint.connect(peer, { signal }).catch(() => {}) // a failed dial is retried after the next backoff delay
     this.#dialling.delete(peer)
   }
 }

@@ -5,21 +5,23 @@ import { sameContent } from '../logic/entry-equality.ts'
 import type { StreamMetrics } from './metrics.ts'
 
 /**
- * Most reasons that get their own metric series. The application's validators could otherwise create any number of
- * them.
+ * Maximum number of distinct refusal reasons that get their own metric series; further ones are counted as `other`.
+ * Without a limit, the application's validators could create any number of series.
  */
 const MAX_NAMES = 64
 
-/** The refusals already reported for one peer. They are valid while the content of its entry stays the same. */
+/**
+ * The ticket refusals already reported for one peer. They are forgotten when the content of its catalog entry changes.
+ */
 interface Reported {
   readonly entry: PeerEntry
   readonly names: WeakMap<PeerRules, string>
 }
 
 /**
- * Reports refused tickets: logs the message, and counts the reason in a metric. A refusal is reported once per producer
- * or consumer and per content of the peer's entry, however often it is checked. A new reason, such as a later expiry,
- * is reported too.
+ * Logs refused tickets, and counts them in a metric by reason. Each producer or consumer reports a peer's refusal only
+ * once, however often it checks the peer. It reports again if the peer's catalog entry changes, or if the reason does
+ * (for example, when the ticket expires).
  */
 export class TicketRefusals {
   readonly #logger: Logger
@@ -62,9 +64,9 @@ export class TicketRefusals {
 const NAME = /^[a-z][a-z0-9-]{0,39}$/
 
 /**
- * Returns a short reason for a refusal, suitable as a metric label. It is the `value.reason` of the validator's error
- * (`jwtValidator` sets `expired`, `bad-signature` …), `missing` if the peer has no ticket of the class, and otherwise
- * `invalid`.
+ * Returns a short reason for a ticket refusal, suitable as a metric label. It uses `value.reason` from the validator's
+ * error if there is one (`jwtValidator` sets `expired`, `bad-signature` …). Otherwise it returns `missing` if the peer
+ * has no ticket for that validator, and `invalid` if it has one.
  */
 function refusalName(error: unknown): string {
   const cause = error instanceof Error ? error.cause : undefined

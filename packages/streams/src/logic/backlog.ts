@@ -3,9 +3,11 @@ import type { SlabAllocator } from '@mosaik/core'
 import { RingBuffer } from './ring-buffer.ts'
 
 /**
- * The items of one subscription at its producer, in order: first the sent items that the consumer node has not yet
- * confirmed, then the unsent ones. Subscriptions share an item's bytes, unless that would retain an encoder buffer that
- * mostly holds other items.
+ * A producer's queue for one subscription. It holds the sent items that the consumer node has not yet acknowledged,
+ * followed by the unsent items.
+ *
+ * Subscriptions normally share an item's bytes. The bytes are copied if keeping them would retain a large encoder
+ * buffer that mostly holds unrelated items.
  */
 export class Backlog {
   /** The items, each with its sequence number. */
@@ -17,8 +19,8 @@ export class Backlog {
   #sentBytes = 0
 
   /**
-   * `keeps`: whether sent items are retained until they are confirmed. `getsAll`: whether the subscription receives
-   * every item, in which case the producer has already stored them in a slab.
+   * If `keeps` is true, sent items are retained until they are acknowledged. `getsAll` means that the subscription has
+   * no filter and the producer has already moved each item into a pooled buffer, so no further copy is needed.
    */
   constructor(keeps: boolean, getsAll: boolean = false) {
     this.#slabs = getsAll ? undefined : createSlabAllocator()
@@ -90,7 +92,9 @@ export class Backlog {
     return bytes
   }
 
-  /** Releases the sent items below this sequence number, which the consumer node has confirmed. */
+  /**
+   * Releases the sent items whose sequence number is below `number`, because the consumer node has acknowledged them.
+   */
   confirm(number: number): void {
     while (this.#sent > 0 && this.#ring.firstNumber() < number) {
       this.#sentBytes -= this.#drop().length
@@ -98,7 +102,7 @@ export class Backlog {
     }
   }
 
-  /** Marks all unconfirmed items as unsent again. */
+  /** Marks all unacknowledged items as unsent, so that they are sent again. */
   rewind(): void {
     this.#sent = 0
     this.#sentBytes = 0

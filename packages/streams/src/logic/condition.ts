@@ -1,14 +1,14 @@
 import type { Tag } from '@mosaik/core'
 import type { PeerView } from '../types.ts'
 
-/** A condition with its defaults filled in. */
+/** A `PeerCondition` (such as `onlineWhen`) with its defaults filled in. */
 export interface Condition {
   readonly minimumOf: number
   readonly tags: readonly Tag[]
   readonly where: ((peer: PeerView) => boolean) | undefined
 }
 
-/** The properties of a channel that conditions use. */
+/** The properties of a subscription that are needed to decide whether its peer counts towards a condition. */
 export interface Countable {
   readonly connected: boolean
   readonly peer: PeerView

@@ -5,8 +5,9 @@ export interface Capacity {
 }
 
 /**
- * The credit that a producer has left. The consumer node grants it, and each item spends some. Both ends keep the same
- * account; the consumer node uses it to decide when a new grant is worth a message.
+ * Tracks a subscription's flow-control credit: how many items and bytes the producer may still send. The consumer node
+ * grants credit, and each item uses some up. Both ends track it; the consumer node does so to decide when to grant
+ * more.
  */
 export class CreditWindow {
   #items = 0
@@ -34,7 +35,10 @@ export class CreditWindow {
     this.#bytes -= size
   }
 
-  /** Whether the producer still has more than three quarters of `whole` as credit, so that no grant is needed yet. */
+  /**
+   * Whether the producer still holds more than three quarters of the maximum credit `whole`, so that no grant is needed
+   * yet.
+   */
   isAmple(whole: Capacity): boolean {
     return this.#items * 4 > whole.items * 3 && this.#bytes * 4 > whole.bytes * 3
   }
@@ -48,8 +52,8 @@ export class CreditWindow {
 }
 
 /**
- * Returns the capacity of a subscription that several consumers share: the smallest of theirs if the producer waits for
- * all, otherwise the largest.
+ * Combines the free queue space of the consumers that share a subscription. Returns the minimum if the producer waits
+ * for slow consumers (`waits`), and otherwise the maximum.
  */
 export function commonCapacity(rooms: readonly Capacity[], waits: boolean): Capacity {
   const pick = waits ? Math.min : Math.max

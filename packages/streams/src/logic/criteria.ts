@@ -1,6 +1,6 @@
 import { isBytes, MosaikError } from '@mosaik/core'
 
-/** Limits on a consumer's criteria, which the producer must evaluate for every datum. */
+/** Limits on the size of a consumer's `where` filter, which the producer must evaluate for every datum. */
 export const MAX_FIELDS = 64
 export const MAX_CHOICES = 256
 export const MAX_DEPTH = 8
@@ -13,18 +13,19 @@ type Test = (value: unknown) => boolean
 const OPERATORS: ReadonlySet<string> = new Set(['gt', 'gte', 'lt', 'lte', 'in'])
 
 /**
- * Compiles criteria into a matcher. Every named field must satisfy its rule, and a missing field satisfies none.
+ * Compiles criteria (a consumer's `where` filter) into a predicate. Every field that they name must satisfy its rule; a
+ * missing field does not.
  *
- * A rule that has only the keys `gt`, `gte`, `lt`, `lte` and `in` gives bounds and choices. Any other rule is a value
- * that the field must deeply equal. Numbers and bigints are compared numerically and text by UTF-16 code units; other
- * types have no order.
+ * A rule is either an object that uses only the operators `gt`, `gte`, `lt`, `lte` and `in`, or a value that the field
+ * must deeply equal. Numbers and bigints are compared numerically and text by UTF-16 code units; other types have no
+ * order.
  *
  * Throws `ERR_PROTOCOL` for criteria that are malformed or exceed the limits.
  */
 export function compileCriteria(criteria: unknown): Matcher {
-  if (!isRecord(criteria)) throw refuse('they must be an object of fields and rules')
+  if (!isRecord(criteria)) throw refuse('expected an object that maps field names to rules')
   const fields = Object.entries(criteria)
-  if (fields.length > MAX_FIELDS) throw refuse(`${fields.length} fields, at most ${MAX_FIELDS} are allowed`)
+  if (fields.length > MAX_FIELDS) throw refuse(`the filter has ${fields.length} fields; at most ${MAX_FIELDS} are allowed`)
   const budget = { nodes: MAX_CRITERIA_VALUES }
   const tests = fields.map(([field, rule]): readonly [string, Test] => [field, compileRule(field, rule, budget)])
   return (datum) => {
@@ -83,7 +84,7 @@ function compileBound(operator: string, bound: Ordered): Test {
   }
 }
 
-/** Compares an application's value `a` with a decoded value `b`, deeply. */
+/** Whether `a`, a field of the datum being sent, deeply equals `b`, a value from the consumer's filter. */
 function same(a: unknown, b: unknown): boolean {
   if (isNumeric(a) && isNumeric(b)) return sameAmount(a, b)
   if (a === b) return true
@@ -103,13 +104,13 @@ function sameAmount(a: number | bigint, b: number | bigint): boolean {
 }
 
 /**
- * Counts a value against the budget. Throws if the budget is used up, or if the value is nested too deeply or cannot be
- * compared.
+ * Counts a filter value and all values nested in it against `budget`, the number of values still allowed. Throws if
+ * there are too many, or if the value is nested too deeply or cannot be compared.
  */
 function measure(value: unknown, budget: { nodes: number }, depth: number): void {
   budget.nodes -= 1
-  if (budget.nodes < 0) throw refuse(`more than ${MAX_CRITERIA_VALUES} values`)
-  if (depth > MAX_DEPTH) throw refuse(`nested deeper than ${MAX_DEPTH}`)
+  if (budget.nodes < 0) throw refuse(`the filter has more than ${MAX_CRITERIA_VALUES} values`)
+  if (depth > MAX_DEPTH) throw refuse(`a value is nested deeper than ${MAX_DEPTH} levels`)
   if (typeof value !== 'object' || value === null || value instanceof Uint8Array) return
   if (!Array.isArray(value) && !isRecord(value))
     throw refuse('only null, booleans, numbers, text, bytes, lists and plain objects can be compared')

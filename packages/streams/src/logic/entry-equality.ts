@@ -1,7 +1,8 @@
 import type { PeerEntry } from '@mosaik/discovery'
 
 /**
- * Whether two entries have the same content. A renewal does not count as a difference, but a restart of the node does.
+ * Whether two catalog entries of a node have the same content. A periodic refresh of the entry does not count as a
+ * difference, but a restart of the node does.
  */
 export function sameContent(a: PeerEntry, b: PeerEntry): boolean {
   if (a === b) return true

@@ -1,4 +1,4 @@
-/** A connection that has lasted this long resets the backoff, ms. */
+/** A connection that lasts at least this many ms counts as stable, and resets the retry backoff. */
 export const STABLE_CONNECTION_MS = 5_000
 
 /** The backoff state of one consumer's attempts to connect to one producer. */

@@ -71,5 +71,8 @@ export class RingBuffer<T> {
 }
 
 const SMALLEST = 16
-/** A buffer up to this capacity does not shrink when it becomes empty, which a busy queue does all the time. */
+/**
+ * Only a buffer with a capacity above this shrinks when it becomes empty. A busy queue empties often, and should not be
+ * reallocated each time.
+ */
 const LARGE = 4096

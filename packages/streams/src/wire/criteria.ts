@@ -2,15 +2,16 @@ import { canonical, type CanonicalValue, decodeCanonical, MosaikError } from '@m
 import { compileCriteria, type Matcher, MAX_DEPTH } from '../logic/criteria.ts'
 import { MAX_CRITERIA_BYTES } from './protocol.ts'
 
-/** Criteria in their wire form. Equal criteria have the same `key`. */
+/** A consumer's `where` filter, encoded for sending. Equal filters have the same `key`. */
 export interface EncodedCriteria {
   readonly bytes: Uint8Array
   readonly key: string
 }
 
 /**
- * Validates and encodes a consumer's `where`. Returns undefined if it is missing or empty. Throws `ERR_INVALID_OPTION`,
- * also for an undefined value in it, which would otherwise silently match everything.
+ * Validates and encodes a consumer's `where` filter. Returns undefined if it is missing or empty. Throws
+ * `ERR_INVALID_OPTION` if it is invalid. An `undefined` value in the filter is invalid too, since it would silently
+ * match everything.
  */
 export function resolveWhere(where: unknown): EncodedCriteria | undefined {
   if (where === undefined) return undefined
@@ -25,7 +26,7 @@ export function resolveWhere(where: unknown): EncodedCriteria | undefined {
     return Object.keys(where as object).length === 0 ? undefined : { bytes, key }
   } catch (cause) {
     const why = cause instanceof Error ? cause.message : String(cause)
-    throw new MosaikError('ERR_INVALID_OPTION', `where cannot be evaluated at a producer: ${why}`, { cause, value: where })
+    throw new MosaikError('ERR_INVALID_OPTION', `the \`where\` filter is invalid: ${why}`, { cause, value: where })
   }
 }
 
@@ -36,7 +37,7 @@ export function resolveWhere(where: unknown): EncodedCriteria | undefined {
 export function readWhere(bytes: Uint8Array): Matcher | undefined {
   if (bytes.length === 0) return undefined
   if (bytes.length > MAX_CRITERIA_BYTES)
-    throw new MosaikError('ERR_PROTOCOL', `criteria of ${bytes.length} bytes, at most ${MAX_CRITERIA_BYTES}`)
+    throw new MosaikError('ERR_PROTOCOL', `the filter has ${bytes.length} bytes encoded; at most ${MAX_CRITERIA_BYTES} are allowed`)
   return compileCriteria(decodeCanonical(bytes, { depth: MAX_DEPTH + 4 }))
 }
 

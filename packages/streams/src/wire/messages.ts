@@ -10,9 +10,9 @@ export interface Subscribe {
   readonly stream: StreamId
   /** `updatedAt` of the consumer's own entry. It lets the producer notice that its copy of the entry is outdated. */
   readonly version: number
-  /** The initial credit. */
+  /** The initial flow-control credit: how many items and bytes the producer may send. */
   readonly credit: Credit
-  /** The criteria in canonical CBOR. Empty to receive all items. */
+  /** The consumer's `where` filter in canonical CBOR. Empty to receive all items. */
   readonly criteria: Uint8Array
   /** Present if the consumer node resumes a subscription whose connection was lost. */
   readonly resume?: Resume
@@ -35,9 +35,9 @@ export interface Credit {
 }
 
 /**
- * A zero credit, which a consumer node sends right after the `start` of a `wait` producer to say that it can resume
- * after a lost connection. Producers of release 0.1.0 treat it as an ordinary credit, and consumers of that release
- * never send it.
+ * A credit message with zero items and bytes, by which a consumer node announces that it can resume after a lost
+ * connection. It is sent right after the Start message of a producer with `lagging: 'wait'`. Producers of release 0.1.0
+ * treat it as an ordinary credit, and consumers of that release never send it.
  */
 export const CAN_RESUME: Credit = Object.freeze({ items: 0, bytes: 0 })
 
@@ -70,18 +70,19 @@ export function encodeSubscribe(message: Subscribe): Uint8Array {
   return whole
 }
 
-/** Throws `ERR_PROTOCOL`. */
+/** Decodes a Subscribe message, which may be wrapped in a Resume message. Throws `ERR_PROTOCOL` if it is malformed. */
 export function decodeSubscribe(bytes: Uint8Array): Subscribe {
   if (bytes[0] !== Kind.Resume) return readSubscribe(bytes)
-  if (bytes.length < RESUME_HEAD) throw protocolViolation(`a resume of ${bytes.length} bytes`)
+  if (bytes.length < RESUME_HEAD) throw protocolViolation(`a Resume message is too short (${bytes.length} bytes)`)
   const resume = { id: idFromBytes(bytes.slice(1, 1 + ID)), received: readCount(viewOf(bytes), 1 + ID) }
   return { ...readSubscribe(bytes.subarray(RESUME_HEAD)), resume }
 }
 
 function readSubscribe(bytes: Uint8Array): Subscribe {
-  if (bytes[0] !== Kind.Subscribe) throw protocolViolation(`the first message is of kind ${bytes[0]}, not a subscribe (1)`)
+  if (bytes[0] !== Kind.Subscribe) throw protocolViolation(`expected a Subscribe message (kind 1) first, but got kind ${bytes[0]}`)
   const criteria = bytes.length - SUBSCRIBE_HEAD
-  if (criteria < 0 || criteria > MAX_CRITERIA_BYTES) throw protocolViolation(`a subscribe of ${bytes.length} bytes`)
+  if (criteria < 0 || criteria > MAX_CRITERIA_BYTES)
+    throw protocolViolation(`a Subscribe message has an invalid length (${bytes.length} bytes)`)
   const view = viewOf(bytes)
   return {
     proof: idFromBytes(bytes.slice(1, 1 + ID)),
@@ -92,15 +93,18 @@ function readSubscribe(bytes: Uint8Array): Subscribe {
   }
 }
 
-/** Encodes the producer's first message, which accepts the subscription and gives the lagging policy. */
+/**
+ * Encodes the producer's first message, which accepts the subscription and tells the consumer the producer's `lagging`
+ * option.
+ */
 export function encodeStart(lagging: Lagging): Uint8Array {
   return Uint8Array.of(Kind.Start, POLICIES.indexOf(lagging))
 }
 
-/** Throws `ERR_PROTOCOL`. */
+/** Decodes the producer's Start message, and returns its `lagging` option. Throws `ERR_PROTOCOL` if it is malformed. */
 export function decodeStart(bytes: Uint8Array): Lagging {
   const policy = POLICIES[bytes[1] ?? POLICIES.length]
-  if (bytes.length !== 2 || bytes[0] !== Kind.Start || policy === undefined) throw protocolViolation('the first message is not a start')
+  if (bytes.length !== 2 || bytes[0] !== Kind.Start || policy === undefined) throw protocolViolation('expected a valid Start message first')
   return policy
 }
 
@@ -115,11 +119,11 @@ export function encodeCredit(credit: Credit): Uint8Array {
   return bytes
 }
 
-/** Throws `ERR_PROTOCOL`. */
+/** Decodes a consumer node's Credit message. Throws `ERR_PROTOCOL` if it is malformed. */
 export function decodeCredit(bytes: Uint8Array): Credit {
   const confirms = bytes.length === CONFIRMING_CREDIT_BYTES
   if ((!confirms && bytes.length !== CREDIT_BYTES) || bytes[0] !== Kind.Credit)
-    throw protocolViolation('a consumer may send only credit after its subscribe')
+    throw protocolViolation('expected a Credit message; a consumer may send nothing else after subscribing')
   const view = viewOf(bytes)
   const credit = readCredit(view, 1)
   return confirms ? { ...credit, received: readCount(view, CREDIT_BYTES) } : credit
@@ -134,14 +138,17 @@ function readCount(view: DataView, at: number): number {
 function readCredit(view: DataView, at: number): Credit {
   const items = view.getUint32(at)
   const bytes = view.getUint32(at + 4)
-  if (items > MAX_CREDIT_ITEMS || bytes > WINDOW_BYTES) throw protocolViolation(`a credit of ${items} items and ${bytes} bytes`)
+  if (items > MAX_CREDIT_ITEMS || bytes > WINDOW_BYTES)
+    throw protocolViolation(`a credit of ${items} items and ${bytes} bytes exceeds the protocol's limit`)
   return { items, bytes }
 }
 
 /*
- * After `start`, each message is the bare payload of one item, so items need no envelope. An empty message is an
- * escape: the next message is a notice with the number of dropped items, where 0 stands for an empty item. Once, after
- * `CAN_RESUME`, a `wait` producer may send the subscription's id in place of the notice.
+ * After the Start message, each message from the producer is the bare payload of one item, with no header. An empty
+ * message is an escape, and means that the next message is a control message, which is one of:
+ *
+ * - a notice with the number of dropped items; the number 0 instead represents an item with an empty payload
+ * - the id for resuming the subscription, sent once in reply to `CAN_RESUME` by a producer with `lagging: 'wait'`
  */
 export const ESCAPE: Uint8Array = new Uint8Array(0)
 const NOTICE_BYTES = 8
@@ -152,11 +159,15 @@ export function encodeNotice(dropped: number): Uint8Array {
   return bytes
 }
 
-/** Returns the number of dropped items; 0 stands for an empty item. Throws `ERR_PROTOCOL`. */
+/**
+ * Decodes a notice, and returns the number of dropped items. The number 0 instead represents an item with an empty
+ * payload. Throws `ERR_PROTOCOL` if it is malformed.
+ */
 export function decodeNotice(bytes: Uint8Array): number {
-  if (bytes.length !== NOTICE_BYTES) throw protocolViolation(`a notice of ${bytes.length} bytes`)
+  if (bytes.length !== NOTICE_BYTES)
+    throw protocolViolation(`a notice of dropped items has ${bytes.length} bytes; expected ${NOTICE_BYTES}`)
   const dropped = viewOf(bytes).getBigUint64(0)
-  if (dropped > Number.MAX_SAFE_INTEGER) throw protocolViolation('a notice with an impossible number of dropped items')
+  if (dropped > Number.MAX_SAFE_INTEGER) throw protocolViolation('a notice reports an impossibly large number of dropped items')
   return Number(dropped)
 }
 
@@ -165,7 +176,10 @@ export function encodeKept(id: UniqueId): Uint8Array {
   return toBytes(id)
 }
 
-/** Returns the subscription's id if the escaped message carries one, and undefined for a notice. */
+/**
+ * Decodes a control message that carries the id for resuming the subscription. Returns undefined for any other control
+ * message.
+ */
 export function decodeKept(bytes: Uint8Array): UniqueId | undefined {
   return bytes.length === ID ? idFromBytes(bytes) : undefined
 }

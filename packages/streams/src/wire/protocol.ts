@@ -2,32 +2,38 @@ import type { CloseReason, InboundLimits } from '@mosaik/core'
 
 export const STREAMS_PROTOCOL = '/mosaik/streams/1.0'
 
-/** Largest encoded datum. */
+/** Maximum size of an encoded datum, in bytes. Sending a larger one fails with `ERR_TOO_LARGE`. */
 export const MAX_DATUM_BYTES: number = 16 * 1024 * 1024
-/** Largest message that a consumer may send: a subscribe with the largest criteria. */
+/** Maximum size of a message from a consumer, in bytes. It fits a Subscribe message with the largest allowed filter. */
 export const MAX_SUBSCRIBE_BYTES: number = 17 * 1024
 export const MAX_CRITERIA_BYTES: number = 16 * 1024
-/** Most credit that a producer may hold, in items. Granting more is a protocol violation. */
+/** Maximum number of items for which a producer may hold flow-control credit. Granting more is a protocol violation. */
 export const MAX_CREDIT_ITEMS: number = 2 ** 20
 /**
- * Most encoded bytes that a producer may have sent and the consumer's application has not yet read. It is twice the
- * largest datum, so half a window always fits one.
+ * The flow-control window: the maximum number of encoded bytes that a producer may have sent and the consumer's
+ * application has not yet read. It is twice the maximum datum size, so any datum fits in half a window.
  */
 export const WINDOW_BYTES: number = 2 * MAX_DATUM_BYTES
 
 /**
- * Time within which a producer must reply to a subscribe, ms. It may first sync catalogs and measure the round-trip
- * time.
+ * Time in ms within which a producer must reply to a Subscribe message. Before replying, it may have to sync catalogs
+ * and measure the round-trip time.
  */
 export const HANDSHAKE_TIMEOUT_MS = 20_000
 /**
- * Time for which a `wait` producer keeps a subscription after a lost connection, and the consumer node tries to resume
- * it, ms.
+ * Time in ms for which a subscription can be resumed after a lost connection. Applies only to producers with
+ * `lagging: 'wait'`.
  */
 export const KEEP_MS = 30_000
-/** Most handshakes being checked at a time, in total and per peer. Further ones are refused with `TooManyRequests`. */
+/**
+ * Maximum number of subscribe requests being checked at a time, in total and per peer. Further ones are refused with
+ * `TooManyRequests`.
+ */
 export const PENDING_HANDSHAKES: InboundLimits = { total: 1024, perPeer: 64 }
-/** Most subscriptions of one peer to one stream, each with different criteria. */
+/**
+ * Maximum number of subscriptions of one peer to one stream, each with a different filter. Further ones are refused
+ * with `TooManyRequests`.
+ */
 export const MAX_SUBSCRIPTIONS_PER_PEER = 64
 
 /** The reasons for refusing or ending a subscription, in addition to those that all protocols share. */

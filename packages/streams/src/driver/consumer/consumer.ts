@@ -36,9 +36,12 @@ export interface ConsumerParts {
 }
 
 const REMEDY = "read faster, raise bufferSize, or give the producer lagging: 'wait'"
-/** Least time between two warnings about invalid items, ms. */
+/** Minimum interval between two warnings about invalid items, in ms. */
 const INVALID_WARNING_MS = 60_000
-/** Longest reason in a warning about invalid items, in characters. The reason may quote the peer's data. */
+/**
+ * Maximum length, in characters, of the error text in a warning about invalid items. Longer text is cut, since it may
+ * quote the peer's data.
+ */
 const MAX_REASON = 500
 
 /** Implements `Consumer`. It keeps one `Upstream` per producer, and merges their items into one queue. */
@@ -62,13 +65,13 @@ export class StreamConsumer implements Consumer<unknown>, UpstreamHost {
   #dropped = 0
   #invalid = 0
   #invalidWarnedAt = Number.NEGATIVE_INFINITY
-  /** Number of missed items at which the next warning is logged. */
+  /** The next warning is logged when the total of missed items reaches this number. It grows by powers of ten. */
   #nextWarning = 1
   readonly #faults = new Set<number>()
   #readable: ReceivingStream | undefined
-  /** Cancels the warning that no producer has been found. Called when the first one connects. */
+  /** Cancels the scheduled warning that no producer has been found. Called when a producer connects. */
   readonly #cancelLateWarning: () => void
-  /** The latest refusal by a producer, as text for the warning that no producer has been found. */
+  /** Describes the most recent refusal by a producer. It is included in the warning that no producer has been found. */
   #refusal = ''
   readonly #closing = createClosing()
 

@@ -3,8 +3,8 @@ import type { Clock, PeerId } from '@mosaik/core'
 import { HANDSHAKE_TIMEOUT_MS, PENDING_HANDSHAKES } from '../../wire/protocol.ts'
 
 /**
- * Most concurrent handshakes with one peer. It is half of the peer's limit, because the peer may still be checking
- * handshakes that this node has abandoned.
+ * Maximum number of concurrent subscription handshakes with one peer; further ones wait. It is half of the number that
+ * the peer accepts, because the peer may still be checking handshakes that this node has abandoned.
  */
 const MAX_HANDSHAKES = PENDING_HANDSHAKES.perPeer / 2
 
@@ -15,7 +15,8 @@ interface PeerHandshakes {
 }
 
 /**
- * Keeps the number of this node's concurrent handshakes with each peer below the limit at which the peer refuses them.
+ * Limits this node's concurrent subscription handshakes with each peer, so that the peer does not refuse any for being
+ * too many.
  */
 export class HandshakeLimiter {
   readonly #clock: Clock
@@ -26,8 +27,8 @@ export class HandshakeLimiter {
   }
 
   /**
-   * Waits for a free slot, in call order, and returns the idempotent function that releases it. Rejects with `ERR_TIMEOUT` after 20 s, or with
-   * the signal's reason.
+   * Waits until another handshake with the peer may start; callers are served in order. Returns an idempotent function
+   * to call when the handshake is over. Rejects with `ERR_TIMEOUT` after 20 s, or with the signal's reason.
    */
   async acquire(peerId: PeerId, signal: AbortSignal): Promise<() => void> {
     signal.throwIfAborted()
@@ -56,7 +57,9 @@ export class HandshakeLimiter {
       const onAbort = (): void => (leave(), reject(signal.reason))
       const cancel = this.#clock.after(HANDSHAKE_TIMEOUT_MS, () => {
         leave()
-        reject(new MosaikError('ERR_TIMEOUT', `waited ${HANDSHAKE_TIMEOUT_MS / 1000} s behind other subscribes to this peer`))
+        reject(
+          new MosaikError('ERR_TIMEOUT', `waited ${HANDSHAKE_TIMEOUT_MS / 1000} s for earlier subscribe requests to this peer to finish`),
+        )
       })
       signal.addEventListener('abort', onAbort)
       waiting.add(start)

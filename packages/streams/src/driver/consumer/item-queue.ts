@@ -14,8 +14,8 @@ interface Waiter {
 export const END: IteratorResult<unknown, undefined> = Object.freeze({ done: true, value: undefined })
 
 /**
- * A consumer's received items that the application has not yet read, from all producers in order of arrival. Each
- * `Upstream` limits its own share.
+ * The items that a consumer has received and the application has not yet read, from all producers in order of arrival.
+ * The queue has no limit of its own; each producer's `Upstream` limits how many items it adds.
  */
 export class ItemQueue {
   /** The decoded items, each with its encoded size. */
@@ -68,8 +68,8 @@ export class ItemQueue {
   }
 
   /**
-   * Resolves to an iterator's next item, or to `END` once the queue is closed or `leave` is called. It takes no signal,
-   * which would cost a listener per wait.
+   * Implements `next()` for an async iterator. Resolves to the next item, or to `END` once the queue is closed or
+   * `leave` is called. It takes no abort signal, to avoid adding a listener for every wait.
    */
   step(iteration: object): Promise<IteratorResult<unknown, undefined>> {
     if (this.#closed !== undefined) return Promise.resolve(END)

@@ -2,7 +2,7 @@ import { webFaces } from '@mosaik/core'
 import type { ByteSink, ByteStream, Clock, PeerId, WebFaces } from '@mosaik/core'
 import { STREAMS_PROTOCOL } from '../../wire/protocol.ts'
 
-/** Number of undelivered bytes at which `send` returns false. */
+/** Backpressure threshold: `send` returns false once this many bytes are waiting to be delivered. */
 const HIGH_WATER_BYTES = 256 * 1024
 
 /**
@@ -117,7 +117,7 @@ class LocalStream implements ByteStream {
     this.other.#drain()
   }
 
-  /** Unblocks this end's sender once the other end has read enough. */
+  /** Lets this end send again once the receiving end has read its buffer down to half of `HIGH_WATER_BYTES`. */
   #drain(): void {
     if (!this.#blocked || this.#closed || this.other.#bytes > HIGH_WATER_BYTES / 2) return
     this.#blocked = false

@@ -6,14 +6,20 @@ import { HandshakeLimiter } from './handshake-limiter.ts'
 import { localPair } from './local-pair.ts'
 import { type Subscriber, Subscription } from './subscription.ts'
 
-/** A node's outgoing subscriptions. Consumers with the same producer, stream and criteria share one. */
+/**
+ * The subscriptions that this node holds at producers. Local consumers share a subscription if they have the same
+ * producer, stream and `where` filter.
+ */
 export class SubscriptionPool {
   readonly #context: StreamsContext
   readonly #acceptLocal: (stream: ByteStream) => void
   readonly #handshakes: HandshakeLimiter
   readonly #live = new Map<string, Subscription>()
 
-  /** `acceptLocal` receives the producer's end of a byte stream from this node to itself. */
+  /**
+   * `acceptLocal` is called when this node subscribes to its own producer. It receives the producer's end of the
+   * in-process byte stream.
+   */
   constructor(context: StreamsContext, acceptLocal: (stream: ByteStream) => void) {
     this.#context = context
     this.#acceptLocal = acceptLocal

@@ -24,11 +24,14 @@ import type { HandshakeLimiter } from './handshake-limiter.ts'
 export interface Subscriber {
   /** Free space in the consumer's queue for this producer's items. */
   readonly room: Capacity
-  /** Number of this producer's items that the consumer's queue holds at most. */
+  /** Maximum number of items from this producer that the consumer's queue can hold. */
   readonly bufferSize: number
-  /** Called when items start to flow. After `onSuspended`, the items held back by the producer arrive first. */
+  /**
+   * Called when the subscription starts or resumes. After a resumption, the items that the producer queued in the
+   * meantime arrive first.
+   */
   onStart(): void
-  /** Called when the connection is lost while the producer keeps the subscription. `onStart` or `onEnded` follows. */
+  /** Called when the connection is lost but the subscription can still be resumed. `onStart` or `onEnded` follows. */
   onSuspended(): void
   /**
    * Called with each item. The bytes are valid only during the call, and must not be modified. The subscriber decides
@@ -36,8 +39,8 @@ export interface Subscriber {
    */
   onItem(bytes: Uint8Array, lagging: Lagging): void
   /**
-   * Called with the number of items that the producer has dropped. Under `disconnect`, they are the items since it
-   * ended the previous subscription.
+   * Called with the number of items that the producer has dropped. With `lagging: 'disconnect'`, these are the items
+   * missed since the producer ended the previous subscription for being too slow.
    */
   onDropped(count: number, lagging: Lagging): void
   /**
@@ -68,32 +71,41 @@ interface Ending {
 const EMPTY: Uint8Array = new Uint8Array(0)
 
 /**
- * The consumer node's end of one subscription, shared by all local consumers that request the same items. It starts
- * once and ends once, so late messages of an earlier subscription cannot reach a new one. In between, it resumes after
- * a lost connection if the producer has kept it.
+ * The consumer node's end of one subscription, shared by all local consumers that request the same items. An instance
+ * is never reused, so late messages of an earlier subscription cannot reach a new one. It does resume after a lost
+ * connection, if the producer has kept the subscription.
  */
 export class Subscription {
   readonly #options: SubscriptionOptions
-  /** The array is replaced on each change, so that a running loop over it is not affected. */
+  /**
+   * The local consumers that share this subscription. The array is replaced on each change, so running loops are not
+   * affected.
+   */
   #subscribers: readonly Subscriber[] = []
-  /** The subscribers' combined capacity when all their queues are empty. */
+  /**
+   * The most credit (in items and bytes) that the producer can be granted, which is when all subscribers' queues are
+   * empty.
+   */
   #whole: Capacity = { items: 0, bytes: 0 }
   #window = new CreditWindow()
   /** The link to the producer. Undefined while disconnected. */
   #link: Link | undefined
   readonly #opening = new AbortController()
   #lagging: Lagging | undefined
-  /** Whether the producer has sent `start` on the current link. */
+  /** Whether the producer has accepted the subscription on the current link, by sending its Start message. */
   #started = false
   /** The id with which to resume this subscription. Undefined unless the producer keeps it after a lost connection. */
   #id: UniqueId | undefined
   #received = 0
-  /** Ends the pause before the next attempt to resume. */
+  /** Cuts short the delay before the next attempt to resume the subscription. */
   #wake: () => void = () => {}
-  /** Releases this subscription's slot in the `HandshakeLimiter`. */
+  /** Tells the `HandshakeLimiter` that this subscription's handshake is over, so that another may start. */
   #endHandshake: () => void = () => {}
   #over = false
-  /** Whether the last message was empty, which makes the next one a notice. */
+  /**
+   * True if the last message was empty. An empty message signals that the next one is a control message and not an
+   * item.
+   */
   #escaped = false
   /** Whether a subscriber has freed space that has not yet been granted to the producer as credit. */
   #owing = false
@@ -140,7 +152,7 @@ export class Subscription {
     return link.closed
   }
 
-  /** Retries at once, because a new connection to the producer has been established. */
+  /** Called when a new connection to the producer is established. Skips the delay before the next attempt to resume. */
   reachable(): void {
     this.#wake()
   }
@@ -182,8 +194,8 @@ export class Subscription {
         stream.abort()
         throw this.#opening.signal.reason
       }
-      // Item credit already limits the data in flight, so the link's window is made large enough never to block the
-      // producer.
+      // The subscription has its own credit-based flow control, so make the link's window large enough that it never
+      // blocks the producer.
       const limits = { maxMessageBytes: MAX_DATUM_BYTES, windowBytes: WINDOW_BYTES, firstMessageMs: HANDSHAKE_TIMEOUT_MS }
       const link = createLink(stream, { clock, metrics, ...limits })
       this.#link = link
@@ -214,8 +226,8 @@ export class Subscription {
   }
 
   /**
-   * Schedules a grant of credit for the end of this event-loop iteration, after items were read or the subscribers
-   * changed.
+   * Called after items were read or the subscribers changed. If the producer is running low on credit, schedules a new
+   * grant for the end of this event-loop iteration.
    */
   roomChanged(): void {
     this.#owing = true
@@ -225,7 +237,8 @@ export class Subscription {
   #subscribe(producer: PeerId): Uint8Array {
     const { context, stream, where } = this.#options
     const { endpoint, discovery } = context
-    // The producer's lagging policy is not known yet, so grant only what the fullest queue can take.
+    // It is not known yet whether the producer waits for slow consumers, so grant only as much credit as the fullest
+    // queue has room for.
     const credit = commonCapacity(
       this.#subscribers.map(({ room }) => room),
       true,
@@ -265,7 +278,8 @@ export class Subscription {
     this.#lagging = lagging
     this.#setSubscribers(this.#subscribers)
     const { context, producer } = this.#options
-    // An in-process link is never lost, so it needs no resumption.
+    // Tell a producer with `lagging: 'wait'` that this node can resume after a lost connection. A producer on the same
+    // node does not need that, since an in-process link is never lost.
     if (lagging === 'wait' && this.#id === undefined && producer !== context.endpoint.id) this.#link?.send(encodeCredit(CAN_RESUME))
     for (const subscriber of this.#subscribers) subscriber.onStart()
     this.roomChanged()
@@ -273,12 +287,12 @@ export class Subscription {
 
   #onKept(id: UniqueId): void {
     if (this.#lagging !== 'wait' || this.#id !== undefined)
-      throw protocolViolation('a subscription id was sent twice, or by a producer whose policy is not wait')
+      throw protocolViolation('unexpected subscription id: it may be sent only once, and only by a producer with lagging: wait')
     this.#id = id
   }
 
   #onItem(bytes: Uint8Array): void {
-    if (!this.#window.allows(bytes.length)) throw protocolViolation('more items than there was credit for')
+    if (!this.#window.allows(bytes.length)) throw protocolViolation('the producer sent more data than its flow-control credit allows')
     this.#window.spend(bytes.length)
     this.#received += 1
     for (const subscriber of this.#subscribers) subscriber.onItem(bytes, this.#lagging as Lagging)

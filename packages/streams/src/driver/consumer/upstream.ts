@@ -26,24 +26,25 @@ export interface UpstreamHost {
   onInvalid(error: unknown, peerId: PeerId): void
   /** Called when items of this producer were missed. */
   onDropped(count: number, peerId: PeerId): void
-  /** Called when a channel has ended without this consumer having stopped it. */
+  /** Called when the subscription to a producer has ended, other than through `Upstream.stop`. */
   onFault(reason: CloseReason, peerId: PeerId): void
   /**
-   * Called when a channel is created, connects or ends. `connected` is the change in the number of connected channels.
+   * Called when a channel to a producer is created, connects or ends. `connected` is the resulting change in the number
+   * of connected producers.
    */
   onChannel(connected: -1 | 0 | 1): void
-  /** Removes an upstream whose producer has left the catalog and whose items have all been read. */
+  /** Removes a producer's `Upstream`, once the producer has left the catalog and all its items have been read. */
   forget(upstream: Upstream): void
 }
 
 /**
- * The state of an upstream:
+ * The state of a consumer's relation to one producer:
  *
  * - `idle`: the peer does not offer the stream, or a rule forbids subscribing
  * - `measuring`: the round-trip time is being measured, before the rules are first checked
- * - `joined`: it uses a subscription that is connecting or connected
- * - `waiting`: it waits for the next attempt
- * - `dormant`: it has given up until something changes (see `BackoffOptions.giveUpAfter`)
+ * - `joined`: the consumer has a subscription that is connecting or connected
+ * - `waiting`: the consumer is waiting to retry
+ * - `dormant`: the consumer has stopped retrying until something changes (see `BackoffOptions.giveUpAfter`)
  */
 type Phase = 'idle' | 'measuring' | 'joined' | 'waiting' | 'dormant'
 
@@ -64,17 +65,20 @@ export class Upstream implements Subscriber {
   #queuedBytes = 0
   #measured = false
   #seenRtt: number | undefined
-  /** Whether a catalog sync was tried after `UnknownPeer` (401). Cleared on connecting, or when an entry changes. */
+  /**
+   * Whether this node has already synced catalogs with the producer after being refused as `UnknownPeer` (401). Reset
+   * when the subscription starts, or when either node's catalog entry changes.
+   */
   #synced = false
-  /** Whether the last channel ended through a lost connection, and not by the producer's decision. */
+  /** Whether the previous subscription ended because the connection was lost, and not by the producer's decision. */
   #lost = false
-  /** Whether the last channel ended with `TooSlow`. */
+  /** Whether the previous subscription ended with the close reason `TooSlow`. */
   #slow = false
-  /** Whether any channel has ended with `TooSlow` since the last notice of dropped items. */
+  /** Whether this consumer was disconnected as `TooSlow`, and has not yet been told how many items it missed. */
   #wasCutOff = false
   /**
-   * The subscription that this consumer left for being too slow, and the number of items received on it before the
-   * first one that did not fit.
+   * Set when this consumer has left a shared subscription because its queue was full. `received` is the subscription's
+   * item count before the first missed item, and is used on rejoining to compute how many were missed.
    */
   #left: { readonly subscription: Subscription; readonly received: number } | undefined
   #cancelRetry: () => void = () => {}
@@ -109,17 +113,20 @@ export class Upstream implements Subscriber {
     this.#consider(true)
   }
 
-  /** Checks the rules again if the round-trip time to the producer has changed. */
+  /** Checks the `require` rules again if the round-trip time to the producer has changed. */
   reviewRtt(): void {
     if (this.#host.settings.rules.require.length === 0 || this.#entry === undefined) return
     if (this.#host.context.rttOf(this.peerId) !== this.#seenRtt) this.#consider(false)
   }
 
-  /** Retries after a lost connection, now that a new connection to the producer has been established. */
+  /**
+   * Called when a new connection to the producer is established. Retries at once if the subscription was lost with the
+   * old connection.
+   */
   connected(): void {
     this.#subscription?.reachable()
     if (!this.#lost) return
-    this.#retry.reset() // a later refusal must not inherit the long delays of the outage
+    this.#retry.reset() // restart the backoff, so that a later refusal does not inherit the outage's long delays
     if (this.#phase !== 'waiting' && this.#phase !== 'dormant') return
     this.#consider(false)
     if (this.#phase === 'waiting' || this.#phase === 'dormant') this.#connect()
@@ -134,8 +141,8 @@ export class Upstream implements Subscriber {
   }
 
   /**
-   * Called when all items are read and there is no subscription. A consumer that gave up for being too slow has now
-   * caught up, so it reconnects.
+   * Called when the application has read all queued items while there is no subscription. If the consumer had stopped
+   * retrying because it was too slow, it has now caught up and reconnects.
    */
   #drained(): void {
     if (this.#phase === 'dormant' && this.#slow) {
@@ -158,14 +165,14 @@ export class Upstream implements Subscriber {
   }
 
   onItem(bytes: Uint8Array, lagging: Lagging): void {
-    if (this.#subscription === undefined) return // it left while another subscriber was handling this item
+    if (this.#subscription === undefined) return // this consumer unsubscribed while another one was handling the same item
     const isFull = this.#queued >= this.bufferSize || this.#queuedBytes >= WINDOW_BYTES
     if (isFull && lagging === 'drop') return this.onDropped(1, lagging)
     if (isFull && lagging === 'disconnect') return this.#leaveTooSlow(this.#subscription)
     try {
       this.#host.deliver(bytes, this)
     } catch (error) {
-      this.#subscription?.roomChanged() // the item has used credit, and the application will not take it
+      this.#subscription?.roomChanged() // the invalid item used up credit but takes no queue space, so grant that credit again
       this.#host.onInvalid(error, this.peerId)
     }
   }
@@ -181,8 +188,8 @@ export class Upstream implements Subscriber {
   }
 
   onDropped(count: number, lagging: Lagging): void {
-    // Under `disconnect`, the notice concerns only consumers that were cut off, not others that share the new
-    // subscription.
+    // With `lagging: 'disconnect'`, the count of missed items applies only to a consumer that was disconnected for
+    // being slow. Other consumers that share the new subscription ignore it.
     if (lagging === 'disconnect' && !this.#wasCutOff) return
     this.#wasCutOff = false
     if (lagging !== 'disconnect' && this.channel !== undefined) this.channel.dropped += count
@@ -212,15 +219,15 @@ export class Upstream implements Subscriber {
   }
 
   /**
-   * Checks the producer against the rules, and connects or stops accordingly. `news` means that an entry has changed,
-   * so a refusal may no longer apply.
+   * Checks the producer against the consumer's rules, and connects or disconnects accordingly. `news` is true if this
+   * node's or the producer's catalog entry has changed, so that an earlier refusal may no longer apply.
    */
   #consider(news: boolean): void {
     const entry = this.#entry
     const { context, settings, stream } = this.#host
     if (entry === undefined) return
-    // A closing producer withdraws the stream before its last items arrive, so stay joined until it ends the
-    // subscription.
+    // A closing producer removes the stream from its catalog entry before its last items arrive. Keep an existing
+    // subscription until the producer ends it.
     if (!entry.streams.has(stream) && this.#phase !== 'joined') return void this.stop(StreamCloseReasons.StreamNotFound)
     this.#seenRtt = context.rttOf(this.peerId)
     if (this.#phase === 'measuring') return
@@ -287,7 +294,7 @@ export class Upstream implements Subscriber {
     channel?.terminate(held)
     this.#host.onFault(reason, this.peerId)
     context.logger.debug('channel to %s ended: %s %s', this.peerId, reason.name, reason.detail ?? '')
-    // A channel that delivered nothing because the local queue was still full does not count as a stable connection.
+    // Do not let this connection reset the backoff if it delivered nothing because the local queue was still full.
     const proven = this.#slow && channel?.datums === 0 ? undefined : channel?.connectedAt
     if (this.#entry?.streams.has(this.#host.stream) === true) this.#planNext(reason, proven)
     else this.#cancelExpiry()
@@ -297,13 +304,14 @@ export class Upstream implements Subscriber {
 
   #planNext(reason: CloseReason, connectedAt: number | undefined): void {
     const { context } = this.#host
-    // A full producer does not announce free capacity, so the consumer never gives up on it.
+    // Never stop retrying a producer that has reached `maxConsumers`, because it does not announce when it has room
+    // again.
     const mayGiveUp = !this.#hasCaughtUp && reason.code !== StreamCloseReasons.NoCapacity.code
     const delay = this.#retry.failed(context.clock.monotonic(), connectedAt, mayGiveUp)
     if (delay === undefined) {
       this.#phase = 'dormant'
       context.logger.info(
-        'gave up on producer %s (%s); will retry when an entry changes, a lost connection returns or a full queue is read',
+        'gave up on producer %s (%s); will retry when its catalog entry or ours changes, a lost connection is restored, or the full queue has been read',
         this.peerId,
         reason.name,
       )
@@ -317,8 +325,8 @@ export class Upstream implements Subscriber {
   }
 
   /**
-   * Whether the consumer was too slow but has since read everything. It must not give up then, since no further read
-   * would wake it.
+   * Whether the consumer was disconnected for being slow, but has since emptied its queue. It must keep retrying in
+   * that case: after giving up, a read would make it reconnect, and there is nothing left to read.
    */
   get #hasCaughtUp(): boolean {
     return this.#slow && this.#queued === 0

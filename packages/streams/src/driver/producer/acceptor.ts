@@ -29,7 +29,10 @@ class Refusal extends Error {
   }
 }
 
-/** Checks incoming subscribe requests, concurrently up to a limit, and hands the accepted ones to their producer. */
+/**
+ * Checks incoming subscribe requests, and hands the accepted ones to the stream's producer. A limited number of
+ * requests are checked concurrently; further ones are refused.
+ */
 export class SubscriptionAcceptor {
   readonly #context: StreamsContext
   readonly #producerOf: (subscribe: Subscribe) => StreamProducer | undefined
@@ -66,11 +69,13 @@ export class SubscriptionAcceptor {
     const { rules } = producer.settings
     await this.#context.measured(rules, link.peerId)
     if (this.#isOutdated(link.peerId, subscribe, rules)) await this.#context.sync(link.peerId)
-    // There is no `await` below, so the entry cannot change between the check and the registration.
+    // There is no `await` below, so the peer's catalog entry cannot change between checking it and adding the
+    // subscription.
     if (link.ended !== undefined) return
     const entry = this.#known(link.peerId)
     const decision = this.#context.checkPeer(rules, entry)
-    if (this.#offered(link, subscribe) !== producer) throw new Refusal(StreamCloseReasons.StreamNotFound, 'its producer was just closed')
+    if (this.#offered(link, subscribe) !== producer)
+      throw new Refusal(StreamCloseReasons.StreamNotFound, 'the producer was closed while the request was being checked')
     if (!decision.allowed) {
       producer.dismiss(link.peerId, subscribe, decision.reason)
       throw new Refusal(decision.reason, undefined, producer)
@@ -80,24 +85,36 @@ export class SubscriptionAcceptor {
     this.#context.metrics.accepted.add()
   }
 
-  /** Returns the caller's entry, or refuses a caller that is not in the catalog. */
+  /** Returns the catalog entry of the subscribing peer. Throws a `Refusal` if the peer is not in the catalog. */
   #known(peerId: PeerId): PeerEntry {
     const entry = this.#context.entryOf(peerId)
-    if (entry === undefined) throw new Refusal(CloseReasons.UnknownPeer, 'the caller is not in the catalog, not even after a sync with it')
+    if (entry === undefined)
+      throw new Refusal(CloseReasons.UnknownPeer, 'the subscribing peer is not in the catalog, even after a catalog sync with it')
     return entry
   }
 
-  /** Returns the producer of the requested stream, or refuses the caller if there is none or it is full. */
+  /**
+   * Returns the producer of the requested stream. Throws a `Refusal` if there is none, or if it cannot take another
+   * subscription.
+   */
   #offered(link: Link, subscribe: Subscribe): StreamProducer {
     const producer = this.#producerOf(subscribe)
     if (producer === undefined) throw new Refusal(StreamCloseReasons.StreamNotFound)
     const capacity = producer.hasCapacity(link.peerId, subscriptionKey(link.peerId, subscribe))
-    if (capacity === 'no') throw new Refusal(StreamCloseReasons.NoCapacity, `${producer.settings.maxConsumers} are subscribed`, producer)
+    if (capacity === 'no')
+      throw new Refusal(
+        StreamCloseReasons.NoCapacity,
+        `the producer has reached maxConsumers (${producer.settings.maxConsumers})`,
+        producer,
+      )
     if (capacity === 'yes') return producer
     throw new Refusal(CloseReasons.TooManyRequests, 'too many subscriptions of one peer to one stream', producer)
   }
 
-  /** Whether the rules refuse the caller's entry while the caller reports having a newer one. */
+  /**
+   * Whether a catalog sync might get the peer admitted: the rules refuse our copy of its entry, but the peer reports a
+   * newer one.
+   */
   #isOutdated(peerId: PeerId, { version }: Subscribe, rules: PeerRules): boolean {
     const entry = this.#known(peerId)
     return peerId !== this.#context.endpoint.id && entry.updatedAt < version && !this.#context.allows(rules, entry)

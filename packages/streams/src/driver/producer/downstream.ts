@@ -24,7 +24,10 @@ import { GracePeriod } from './grace-period.ts'
 
 /** The producer that owns a `Downstream`. */
 export interface DownstreamHost {
-  /** Called when a waiting send may proceed, because the queue has room or the grace period is over. */
+  /**
+   * Called when a blocked send may proceed: this consumer's queue has room again, or the time allowed for waiting on it
+   * is up.
+   */
   onRoom(): void
   /** Called when the connection is lost and the subscription waits to be resumed. */
   onSuspended(): void
@@ -32,7 +35,10 @@ export interface DownstreamHost {
   onEnded(downstream: Downstream, reason: CloseReason, unsent: number): void
 }
 
-/** Most items queued for a suspended subscription. At this count, or at `WINDOW_BYTES`, sends wait. */
+/**
+ * Maximum number of items queued for a subscription whose connection is lost and may be resumed. Sends wait once the
+ * queue reaches this count, or `WINDOW_BYTES` bytes.
+ */
 const SUSPENDED_ITEMS = 65_536
 
 export interface DownstreamOptions {
@@ -41,13 +47,13 @@ export interface DownstreamOptions {
   readonly metrics: ProducerMetrics
   readonly link: Link
   readonly entry: PeerEntry
-  /** Identifies the peer and its criteria. A new subscription with the same key replaces this one. */
+  /** Identifies the peer and its `where` filter. A new subscription with the same key replaces this one. */
   readonly key: string
   readonly matches: Matcher | undefined
   readonly credit: Capacity
   readonly bufferSize: number
   readonly lagging: Lagging
-  /** Items that this consumer has missed since it was cut off for being slow. */
+  /** Number of items that this consumer has missed since it was disconnected for being slow. */
   readonly missed: number
 }
 
@@ -67,7 +73,7 @@ export class Downstream implements Countable {
   readonly grace: GracePeriod
   /** Cancels the timer that checks the consumer's tickets again when they expire. */
   cancelExpiry: () => void = () => {}
-  /** The round-trip time with which `require` was last checked. */
+  /** The consumer's round-trip time when the `require` rules were last checked. */
   seenRtt: number | undefined
   readonly #host: DownstreamHost
   readonly #metrics: ProducerMetrics
@@ -81,12 +87,12 @@ export class Downstream implements Countable {
   #link: Link | undefined
   #window = new CreditWindow()
   /**
-   * The id with which the consumer node can resume the subscription. Undefined until that node has said that it can
-   * resume.
+   * The id with which the consumer node can resume the subscription. Undefined until that node has announced that it
+   * supports resuming.
    */
   #id: UniqueId | undefined
   #stopWaiting: () => void = () => {}
-  /** Sequence number of the next matching item. */
+  /** Sequence number for the next item that matches this subscription's filter. */
   #next = 0
   /** Sequence number that the consumer expects next. */
   #expected = 0
@@ -113,7 +119,8 @@ export class Downstream implements Countable {
     this.grace = new GracePeriod({
       clock: context.clock,
       sent: this.channel,
-      // A consumer that was cut off must not delay the others each time it returns.
+      // For a while, do not wait for a consumer that was just disconnected as too slow. Otherwise it would delay the
+      // other consumers each time it reconnects.
       from: context.clock.monotonic() + (options.missed > 0 ? STABLE_CONNECTION_MS : 0),
       rtt: () => context.rttOf(entry.peerId),
       onSpent: () => this.#host.onRoom(),
@@ -124,15 +131,15 @@ export class Downstream implements Countable {
   }
 
   /**
-   * Whether the queue can take an item. It may grow while suspended, because a killed consumer never returns and must
-   * not block the others.
+   * Whether the queue can take another item. While the connection is lost, the queue may grow beyond `bufferSize`: the
+   * consumer may have crashed, and should not block sends to the other consumers.
    */
   get hasRoom(): boolean {
     const { waiting, bytes } = this.#backlog
     return waiting < this.#bufferSize || (this.#link === undefined && waiting < SUSPENDED_ITEMS && bytes < WINDOW_BYTES)
   }
 
-  /** False while suspended: the consumer may have been killed, so it must not count towards `onlineWhen`. */
+  /** False while the connection is lost. The consumer may have crashed, so it must not count towards `onlineWhen`. */
   get connected(): boolean {
     return !this.#over && this.#link !== undefined
   }
@@ -184,7 +191,7 @@ export class Downstream implements Countable {
     if (this.#link === undefined) this.#end(reason)
   }
 
-  /** Skips a matching item. The consumer is later notified of the gap. */
+  /** Drops an item that this consumer should have received. The consumer is later told how many items it missed. */
   miss(): void {
     this.#next += 1
     this.channel.dropped += 1
@@ -192,8 +199,8 @@ export class Downstream implements Countable {
   }
 
   /**
-   * Resolves when the queue is empty or the subscription has ended. While it is suspended, unconfirmed items count as
-   * queued.
+   * Resolves when the queue is empty or the subscription has ended. While the connection is lost, items that were sent
+   * but not acknowledged count as queued.
    */
   async drained(): Promise<void> {
     if (this.#over || (this.#link === undefined ? this.#backlog.size : this.#backlog.waiting) === 0) return
@@ -256,7 +263,8 @@ export class Downstream implements Countable {
   }
 
   /**
-   * Releases the subscription's resources. `closed` is the final close reason, which may come from the consumer node.
+   * Releases the subscription's resources. `closed` is the close reason that the channel reports, which can differ from
+   * `reason` if the consumer node closed first.
    */
   #end(reason: CloseReason, closed: CloseReason | Promise<CloseReason> = reason): void {
     if (this.#over) return
@@ -275,7 +283,8 @@ export class Downstream implements Countable {
   #onCredit(credit: Credit): void {
     const { items, bytes, received } = credit
     if (received !== undefined) {
-      if (this.#id === undefined || received > this.#expected) throw protocolViolation(`a credit that confirms ${received} items`)
+      if (this.#id === undefined || received > this.#expected)
+        throw protocolViolation(`a Credit message acknowledges ${received} items, but fewer were sent or the subscription is not resumable`)
       this.#backlog.confirm(received)
     } else if (this.#backlog.keeps && this.#id === undefined) {
       if (items === 0 && bytes === 0) this.#keep()
@@ -295,10 +304,13 @@ export class Downstream implements Countable {
     const { sent, sentBytes } = this.#backlog
     this.#window.grant(credit)
     const { items, bytes } = this.#window
-    if (items > MAX_CREDIT_ITEMS || bytes > WINDOW_BYTES) throw protocolViolation('the credit exceeds the limit')
-    // The factor 2 allows for one unconfirmed grant, which an honest node may send before it has received the
-    // subscription's id.
-    if (items + sent > 2 * MAX_CREDIT_ITEMS || bytes + sentBytes > 2 * WINDOW_BYTES) throw protocolViolation('credit without confirmation')
+    if (items > MAX_CREDIT_ITEMS || bytes > WINDOW_BYTES)
+      throw protocolViolation('the consumer granted more flow-control credit than the protocol allows')
+    // Limit the credit plus the unacknowledged items, which must be kept in memory. The limit is doubled because a
+    // correct consumer node may send one grant without an acknowledgement, before it has received the subscription's
+    // id.
+    if (items + sent > 2 * MAX_CREDIT_ITEMS || bytes + sentBytes > 2 * WINDOW_BYTES)
+      throw protocolViolation('the consumer keeps granting credit without acknowledging the items it received')
   }
 
   #pump(): void {
@@ -341,5 +353,8 @@ export class Downstream implements Countable {
   }
 }
 
-/** Close reason of a subscription that a newer one of the same peer, with the same criteria, replaces. */
+/**
+ * The close reason for a subscription that is replaced, because the same peer has subscribed again with the same
+ * filter.
+ */
 export const SUPERSEDED: CloseReason = { ...CloseReasons.Cancelled, detail: 'the peer has subscribed again' }

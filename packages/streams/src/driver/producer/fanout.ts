@@ -4,12 +4,14 @@ import { MAX_DATUM_BYTES, StreamCloseReasons } from '../../wire/protocol.ts'
 import type { Downstream } from './downstream.ts'
 import { MissedItems } from './missed-items.ts'
 
-/** Under `disconnect`, consumers that block a waiting `send` for this long are cut off, ms. */
+/** With `lagging: 'disconnect'`, consumers that block a `send` for this many ms are disconnected. */
 export const STALL_MS = 10_000
 
-/** Most sends that may wait for consumers or for room. A further one is rejected. */
+/** Maximum number of sends that may be waiting for consumers or for queue space. Further sends are rejected. */
 export const MAX_WAITING = 65_536
-/** Most encoded bytes in waiting sends. A single send may exceed it. */
+/**
+ * Maximum total size of the waiting sends, in encoded bytes. Further sends are rejected, but the first may always wait.
+ */
 const MAX_WAITING_BYTES = 256 * 1024 * 1024
 
 export interface FanoutOptions {
@@ -22,7 +24,7 @@ export interface FanoutOptions {
   readonly undelivered: (datum: unknown) => void
 }
 
-/** A `send` that is waiting for consumers or for room. */
+/** A `send` that is waiting for consumers to connect, or for space in their queues. */
 interface Waiting {
   readonly datum: unknown
   readonly bytes: Uint8Array
@@ -44,9 +46,9 @@ export class Fanout {
   dropped = 0
   readonly missedItems: MissedItems = new MissedItems()
   readonly #options: FanoutOptions
-  /** The array is replaced on each change, so that a running loop over it is not affected. */
+  /** The current subscriptions. The array is replaced on each change, so running loops are not affected. */
   #downstreams: readonly Downstream[] = []
-  /** Whether any subscription has criteria. */
+  /** Whether any subscription has a `where` filter. */
   #selective = false
   readonly #waiting = new Set<Waiting>()
   readonly #slabs = createSlabAllocator()
@@ -68,8 +70,8 @@ export class Fanout {
   }
 
   /**
-   * Removes a subscription. If it was cut off for being slow, `missed` is its number of unsent items; the count
-   * continues, and the consumer receives it on reconnecting.
+   * Removes a subscription. Pass `missed`, its number of unsent items, if it was disconnected for being slow. Later
+   * items are then added to that count, and the consumer is told the total when it reconnects.
    */
   remove(downstream: Downstream, missed?: number): void {
     if (missed !== undefined)
@@ -118,7 +120,7 @@ export class Fanout {
     return this.#waiting.size > 0
   }
 
-  /** Describes what the waiting sends are blocked on, for messages. */
+  /** Returns the reason why sends are waiting, as text for errors and warnings. */
   describeBlocker(): string {
     const { what, isOnline } = this.#options
     return `the ${what} ${isOnline() ? 'has consumers whose queues are full' : 'has too few consumers'}`
@@ -135,8 +137,8 @@ export class Fanout {
   }
 
   /**
-   * Hands a datum to all matching subscriptions, applying the lagging policy to those without room. Returns false if
-   * the send must wait.
+   * Hands a datum to all subscriptions whose filter matches it. The `lagging` option decides what happens to those with
+   * a full queue. Returns false if the send must wait.
    */
   #take(datum: unknown, bytes: Uint8Array, canWait: boolean): boolean {
     const downstreams = this.#downstreams
@@ -148,18 +150,19 @@ export class Fanout {
       this.#options.undelivered(datum)
       return true
     }
-    // Under `wait` every subscription keeps the item until it is confirmed, so store it in a slab once for all of them.
+    // With `lagging: 'wait'`, every subscription keeps the item until it is acknowledged. Move it into a pooled buffer
+    // once, and let all of them share that copy.
     const item = this.#options.lagging === 'wait' ? this.#slabs.adopt(bytes) : bytes
     for (const downstream of matching) if (!downstream.push(item)) this.#lag(downstream)
-    this.missedItems.count(datum) // includes consumers that the loop above has just cut off
+    this.missedItems.count(datum) // also counts it for slow consumers that the loop above has just disconnected
     this.datums += 1
     this.bytes += bytes.length
     return true
   }
 
   /**
-   * Whether a send should wait out the grace period of a full consumer although another has room. Under `drop` it never
-   * waits if a remote consumer has room.
+   * Whether a send should briefly wait for a consumer with a full queue (see `GracePeriod`), although another consumer
+   * has room. With `lagging: 'drop'`, it never waits if a consumer on another node has room.
    */
   #waitsInGrace(matching: readonly Downstream[]): boolean {
     let waits = false
@@ -181,7 +184,7 @@ export class Fanout {
       this.dropped += 1
       return downstream.miss()
     }
-    void downstream.end({ ...StreamCloseReasons.TooSlow, detail: 'its queue was full when a datum was sent' })
+    void downstream.end({ ...StreamCloseReasons.TooSlow, detail: 'the queue for this consumer was full when a datum was sent' })
   }
 
   #wait(datum: unknown, bytes: Uint8Array, signal: AbortSignal | undefined): Promise<void> {
@@ -212,8 +215,8 @@ export class Fanout {
   }
 
   /**
-   * Runs the `STALL_MS` timer while a send waits for room under `disconnect`, so that stalled consumers cannot block
-   * the producer forever.
+   * With `lagging: 'disconnect'`, keeps a timer running while a send is waiting for queue space. After `STALL_MS` it
+   * disconnects the stalled consumers, so that they cannot block the producer forever.
    */
   #watchStall(): void {
     const blocked = this.#options.lagging === 'disconnect' && this.#waiting.size > 0 && this.#options.isOnline()
@@ -232,7 +235,10 @@ export class Fanout {
   #cutStalled(): void {
     for (const { datum } of this.#waiting) {
       const stalled = this.#downstreams.filter((downstream) => !downstream.hasRoom && (downstream.matches?.(datum) ?? true))
-      const reason = { ...StreamCloseReasons.TooSlow, detail: `no room for ${STALL_MS / 1000} s while a send waited` }
+      const reason = {
+        ...StreamCloseReasons.TooSlow,
+        detail: `the queue for this consumer stayed full for ${STALL_MS / 1000} s while a send waited`,
+      }
       for (const downstream of stalled) void downstream.end(reason)
       break
     }
@@ -246,7 +252,7 @@ export class Fanout {
   }
 
   #overflow(datum: unknown): MosaikError {
-    const message = `${this.#waiting.size} sends wait already: ${this.describeBlocker()}; await each send, or use trySend`
+    const message = `${this.#waiting.size} sends are already waiting: ${this.describeBlocker()}; await each send, or use trySend`
     return new MosaikError('ERR_OFFLINE', message, { datum })
   }
 
@@ -255,14 +261,15 @@ export class Fanout {
   }
 }
 
-/** A subscription, as far as `mayTake` needs to know it. */
+/** The only property of a subscription that `mayTake` needs: whether its queue has room. */
 export interface HasRoom {
   readonly hasRoom: boolean
 }
 
 /**
- * Whether a datum that matches these consumers can be accepted now. Under `wait` all of them need room; otherwise one
- * is enough, and the others lag. A datum that matches no consumer is always accepted.
+ * Whether a datum for these consumers can be accepted now. With `lagging: 'wait'`, all their queues must have room.
+ * Otherwise one is enough, and consumers with a full queue miss the datum or are disconnected. A datum that matches no
+ * consumer is always accepted.
  */
 export function mayTake(lagging: Lagging, matching: readonly HasRoom[]): boolean {
   const needsAll = lagging === 'wait'

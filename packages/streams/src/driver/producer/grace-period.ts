@@ -1,8 +1,11 @@
 import type { Clock } from '@mosaik/core'
 
-/** Longest time that sends wait for one full consumer while others have room, ms. Two round-trip times are added. */
+/**
+ * Maximum time in ms that sends wait for a consumer with a full queue while other consumers have room. Twice the
+ * consumer's round-trip time is added to it.
+ */
 export const GRACE_MS = 500
-/** A consumer gets its full grace period again after receiving this many items or bytes. */
+/** The time spent waiting for a consumer is reset to zero after it has been sent this many items or bytes. */
 const RENEWAL = { datums: 1_024, bytes: 1024 * 1024 }
 
 export interface GracePeriodOptions {
@@ -16,9 +19,10 @@ export interface GracePeriodOptions {
 }
 
 /**
- * Limits how long sends wait for a consumer with a full queue. In a burst the nearest consumer gets room first, and the
- * others are one round trip behind without being slow. Only time spent waiting counts, since a producer that keeps its
- * event loop busy cannot receive credit.
+ * Limits how long sends wait for a consumer with a full queue before it is treated as slow. Some waiting is needed: in
+ * a burst, the nearest consumer frees its queue first, and more distant ones follow a round trip later without being
+ * slow. Only time spent waiting counts, since a producer that keeps its event loop busy cannot receive the consumers'
+ * credit messages.
  */
 export class GracePeriod {
   readonly #options: GracePeriodOptions
@@ -30,7 +34,7 @@ export class GracePeriod {
     this.#options = options
   }
 
-  /** Starts or continues the wait. Returns false if the grace period is used up. */
+  /** Starts or continues waiting for the consumer. Returns false if no more waiting is allowed. */
   wait(): boolean {
     if (this.#waiting !== undefined) return true
     const { clock, sent, from, rtt, onSpent } = this.#options

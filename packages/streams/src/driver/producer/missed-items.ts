@@ -1,7 +1,7 @@
 import type { PeerId } from '@mosaik/core'
 import type { Matcher } from '../../logic/criteria.ts'
 
-/** Most subscriptions for which missed items are counted. The one that was cut off first is evicted first. */
+/** Maximum number of disconnected subscriptions whose missed items are counted. Beyond it, the oldest is forgotten. */
 const MAX_ABSENT = 1_024
 
 interface Absence {
@@ -17,13 +17,16 @@ interface Absence {
 export class MissedItems {
   readonly #absent = new Map<string, Absence>()
 
-  /** Starts counting for a subscription that was cut off. `absence.missed` starts at the number of its unsent items. */
+  /**
+   * Starts counting for a subscription that was disconnected as too slow. `absence.missed` starts at the number of its
+   * unsent items.
+   */
   begin(key: string, absence: Absence): void {
     if (this.#absent.size >= MAX_ABSENT) this.#absent.delete(this.#absent.keys().next().value as string)
     this.#absent.set(key, absence)
   }
 
-  /** Counts a sent datum as missed by each absent subscription that it matches. */
+  /** Counts a sent datum as missed by each disconnected subscription whose filter matches it. */
   count(datum: unknown): void {
     for (const absence of this.#absent.values()) if (absence.matches?.(datum) ?? true) absence.missed += 1
   }

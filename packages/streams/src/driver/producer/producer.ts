@@ -13,9 +13,9 @@ import { ConnectedPeers } from '../connected-peers.ts'
 import type { Subscribe } from '../../wire/messages.ts'
 import { MAX_SUBSCRIPTIONS_PER_PEER, StreamCloseReasons } from '../../wire/protocol.ts'
 
-/** Time that `close` waits for the queues to drain, ms. */
+/** Maximum time in ms that `close` waits for queued items to be sent. */
 export const DRAIN_MS = 2_000
-/** Time that `close` then waits for each consumer to close its side, ms. */
+/** Maximum time in ms that `close` waits for each consumer to close its side, after the queued items were sent. */
 const HANG_UP_MS = 1_500
 
 export interface ProducerParts {
@@ -27,7 +27,7 @@ export interface ProducerParts {
   readonly onClose: (done: Promise<void>) => void
 }
 
-/** Close reason of a suspended subscription whose consumer node has restarted, and so cannot resume it. */
+/** The close reason for a subscription that was waiting to be resumed when its consumer node restarted. */
 const RESTARTED: CloseReason = { ...CloseReasons.UnexpectedClose, detail: 'the consumer node has restarted' }
 
 /** A subscribe request that has passed the rules and ticket checks. */
@@ -58,7 +58,7 @@ export class StreamProducer implements Producer<unknown> {
    * was logged.
    */
   #cancelLateWarning: (() => void) | undefined
-  /** Whether the warning that a consumer has a different definition was logged. */
+  /** Whether the warning about a consumer with a different stream definition has already been logged. */
   #hasWarnedOfTypes = false
   #errorWritable: (() => void) | undefined
 
@@ -88,7 +88,7 @@ export class StreamProducer implements Producer<unknown> {
       channels: () => this.#fanout.downstreams,
     })
     this.when = this.#connectedPeers.when
-    this.#withdraw = context.discovery.advertise({ stream: this.id, name: definition.name }) // throws if the entry is full
+    this.#withdraw = context.discovery.advertise({ stream: this.id, name: definition.name }) // throws if this node's catalog entry has no room for another stream
     context.metrics.producers.add(1)
   }
 
@@ -152,12 +152,18 @@ export class StreamProducer implements Producer<unknown> {
     return this.close()
   }
 
-  /** Ends all subscriptions without waiting for their queues, which can no longer be delivered. */
+  /**
+   * Ends all subscriptions at once, discarding queued items. Used when the node shuts down before they could be
+   * delivered.
+   */
   cutOff(): void {
     for (const downstream of this.#fanout.downstreams) void downstream.end(CloseReasons.GracefulShutdown, HANG_UP_MS)
   }
 
-  /** Whether a subscription with this id can be resumed, which is also possible while the producer closes. */
+  /**
+   * Whether this producer holds a resumable subscription with this id. Resuming is possible even while the producer is
+   * closing.
+   */
   keeps(id: UniqueId): boolean {
     return this.#fanout.downstreams.some((downstream) => downstream.isKeptAs(id))
   }
@@ -175,8 +181,8 @@ export class StreamProducer implements Producer<unknown> {
   }
 
   /**
-   * Adds a new subscription, which receives every datum from now on, or resumes one, which receives every datum that
-   * its consumer node lacks. Returns false if the subscription cannot be resumed.
+   * Adds a new subscription or resumes an existing one. A new one receives every datum from now on; a resumed one also
+   * receives those it missed. Returns false if the subscription cannot be resumed.
    */
   admit({ link, entry, subscribe, matches, until }: Admitted): boolean {
     const key = subscriptionKey(entry.peerId, subscribe)
@@ -213,7 +219,10 @@ export class StreamProducer implements Producer<unknown> {
     return true
   }
 
-  /** Ends the peer's suspended subscription, after a rule or ticket check has refused the peer's new request for it. */
+  /**
+   * Called when a rule or ticket check has refused a peer's subscribe request. If the same subscription is waiting to
+   * be resumed, ends it too.
+   */
   dismiss(peerId: PeerId, subscribe: Subscribe, reason: CloseReason): void {
     const key = subscriptionKey(peerId, subscribe)
     for (const downstream of this.#fanout.downstreams) if (downstream.key === key) downstream.endIfSuspended(reason)
@@ -224,8 +233,8 @@ export class StreamProducer implements Producer<unknown> {
   }
 
   /**
-   * Checks a peer's subscriptions against the rules after its entry has changed, and ends them if it has left the
-   * catalog.
+   * Called when a peer's catalog entry has changed. Checks its subscriptions against the rules again, or ends them if
+   * the peer has left the catalog.
    */
   review(peerId: PeerId, entry: PeerEntry | undefined): void {
     if (entry === undefined) this.#fanout.missedItems.forget(peerId)
@@ -342,8 +351,8 @@ export class StreamProducer implements Producer<unknown> {
 showAs(StreamProducer, ({ id, isOnline, stats, consumers }) => ({ id, isOnline, stats, consumers }))
 
 /**
- * Returns the key that identifies a subscription at its producer. A peer has at most one subscription per set of
- * criteria.
+ * Returns the key that identifies a subscription at its producer. A peer has at most one subscription per `where`
+ * filter.
  */
 export function subscriptionKey(peerId: PeerId, { criteria }: Subscribe): string {
   return `${peerId} ${Buffer.from(criteria).toString('base64')}`
