@@ -42,7 +42,7 @@ export async function startCliNode({ options, connect, logger }: Run, part: Visi
   if (options.networkId === undefined) {
     throw new MosaikError(
       'ERR_INVALID_OPTION',
-      'which network? Give its name with --network-id, or save it once: mosaik context save NAME --network-id …',
+      'no network was specified; give its name with --network-id, or save it once: mosaik context save NAME --network-id …',
     )
   }
   const heard: string[] = []
@@ -60,13 +60,16 @@ export function withMonitor(network: Network): NetworkClient {
   return { network, monitor, [Symbol.dispose]: () => monitor[Symbol.dispose]() }
 }
 
-/** The first warnings that each node has logged. They are shown only if no peer is found, which they may explain. */
+/**
+ * The first few warnings logged by each node that this program has started. They are shown only if no peer is found,
+ * because they may explain why.
+ */
 const warnings = new WeakMap<Network, readonly string[]>()
 const MAX_KEPT_WARNINGS = 3
 
 /**
- * Returns a logger that logs warnings at info level, visible with `-v`, and saves the first few in `heard`. A node's
- * warnings matter to the operator of a service, rarely to a short-lived command.
+ * Returns a logger that demotes warnings to info level (visible with `-v`), and saves the first few in `heard`. A
+ * node's warnings matter for a long-running service, but rarely for a short-lived command.
  */
 function demoteWarnings(logger: Logger, heard: string[]): Logger {
   return {
@@ -97,7 +100,8 @@ export async function waitForPeers(network: Network, { options, signal }: Pick<R
       signal,
     },
   )
-  // The first peer may have been discovered on its own. Only a catalog sync brings in all other nodes.
+  // So far the catalog may contain only the first peer that was discovered. Syncing catalogs with a peer adds all other
+  // nodes.
   const compared = [...catalog]
     .slice(0, SYNCED_PEERS)
     .map(({ peerId }) =>

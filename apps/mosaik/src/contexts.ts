@@ -15,7 +15,10 @@ export interface Contexts {
 
 const NONE: Contexts = { current: undefined, contexts: {} }
 
-/** Path of the contexts in the user's configuration directory. Undefined when the user has no such directory. */
+/**
+ * Returns the path of the file with the saved contexts (named sets of connection flags), in the user's configuration
+ * directory. Returns undefined if the user has no such directory.
+ */
 export function contextsFile(env: NodeJS.ProcessEnv = process.env, platform: NodeJS.Platform = process.platform): string | undefined {
   const below = (base: string | undefined, ...parts: readonly string[]): string | undefined => (base ? join(base, ...parts) : undefined)
   if (platform === 'darwin') return below(home(), 'Library', 'Preferences', 'mosaik', 'contexts.json')
@@ -31,7 +34,10 @@ function home(): string | undefined {
   }
 }
 
-/** Returns no contexts when there is no file. Throws `ERR_INVALID_OPTION` for a file that cannot be read. */
+/**
+ * Reads the saved contexts (named sets of connection flags). A missing file counts as empty. Throws
+ * `ERR_INVALID_OPTION` if the file cannot be read.
+ */
 export function readContexts(file: string | undefined = contextsFile()): Contexts {
   if (file === undefined) return NONE
   let text: string
@@ -47,14 +53,15 @@ export function readContexts(file: string | undefined = contextsFile()): Context
       typeof value === 'object' && value !== null && Object.values(value).every((each) => typeof each === 'string')
     if (typeof contexts === 'object' && contexts !== null && Object.values(contexts).every(isContext)) return { current, contexts }
   } catch {
-    // Invalid JSON gets the same error as a wrong shape, below.
+    // Invalid JSON is reported below, with the same error as JSON of the wrong shape.
   }
   throw new MosaikError('ERR_INVALID_OPTION', `${file} does not hold saved contexts; remove or repair it`)
 }
 
 /**
- * Replaces the file atomically and returns its path. Only the user may read it: the name of a network gives access to that network. Throws
- * `ERR_INVALID_OPTION` when the user has no configuration directory.
+ * Saves the contexts by replacing their file atomically, and returns the file's path. Only the user may read the file,
+ * because knowing a network's name can be enough to join it. Throws `ERR_INVALID_OPTION` if the user has no
+ * configuration directory.
  */
 export function writeContexts(contexts: Contexts, file: string | undefined = contextsFile()): string {
   if (file === undefined)
@@ -81,19 +88,29 @@ const KEPT = {
   previousNetworkSecretText: 'MOSAIK_PREVIOUS_NETWORK_SECRET',
 } as const
 
-/** Variables that may be printed. Every other one is withheld, also one that was added to the file by hand. */
+/**
+ * The variables of a context whose values may be printed. All other values are hidden, including those of variables
+ * that were added to the file by hand.
+ */
 const PRINTABLE: ReadonlySet<string> = new Set([KEPT.networkId, KEPT.peers, KEPT.zeroConfig, KEPT.relays, KEPT.listen])
 
-/** The source from which `withContext` reads saved contexts, and to which it reports an unusable current context. */
+/**
+ * The dependencies of `withContext`: a way to read the saved contexts, and a way to warn that the current context
+ * cannot be used.
+ */
 export interface ContextSource {
   read(): Contexts
   warn(message: string): void
 }
 
 /**
- * Returns the environment with the variables of a saved context. A context named by `--context` or `MOSAIK_CONTEXT` overrides variables. The current
- * context applies only when nothing else names a network. The contexts are read only in these two cases. Throws `ERR_INVALID_OPTION` when a named
- * context does not exist or cannot be read.
+ * Returns the environment with the variables of a saved context (a named set of connection flags) added.
+ *
+ * A context selected with `--context` or `MOSAIK_CONTEXT` overrides existing variables. Otherwise the current (default)
+ * context is used, but only if no flag or variable names a network. If neither case applies, the saved contexts are not
+ * read.
+ *
+ * Throws `ERR_INVALID_OPTION` if the selected context does not exist or cannot be read.
  */
 export function withContext(source: ContextSource, argv: readonly string[], env: Environment): Environment {
   if (!joinsNetwork(argv)) return env
@@ -120,8 +137,8 @@ export function contextOf(options: Readonly<Record<string, unknown>>): Context {
 }
 
 /**
- * Returns the current context. An unreadable file only causes a warning: a command that needs a network fails later,
- * and `dht NAME` needs none.
+ * Returns the current (default) context. An unreadable contexts file only causes a warning, because some commands, such
+ * as `mosaik dht NAME`, work without a context. A command that does need one fails later.
  */
 function currentOf(source: ContextSource): Context | undefined {
   try {
@@ -144,7 +161,10 @@ function namesNetwork(argv: readonly string[], env: Environment): boolean {
   return isGiven || variableOf(env, 'NETWORK_ID') !== undefined
 }
 
-/** Returns the value of a shared flag's variable, under any of its names. */
+/**
+ * Returns the value that the environment gives for a connection flag. Several variables can set the same flag, and all
+ * of them are tried.
+ */
 function variableOf(env: Environment, flag: string): string | undefined {
   return ['MOSAIK_CLI_', 'MOSAIK_MOSAIK_', 'MOSAIK_'].map((prefix) => env[prefix + flag]).find(Boolean)
 }

@@ -8,7 +8,7 @@ import { deadline } from '@mosaik/core'
 import { createNetwork, generateSecretKey, MosaikError, peerIdOf, secretKey } from '@mosaik/node'
 import { waitForPeers } from './connect.ts'
 
-/** Timeout for finding out whether a running node already has the inherited identity, ms. */
+/** Timeout for checking whether a running node already uses the secret key from `MOSAIK_SECRET`, ms. */
 const PROBE_MS = 5_000
 
 type Environment = Readonly<Record<string, string | undefined>>
@@ -21,8 +21,9 @@ const FLAGS: Readonly<Record<Setting, RegExp>> = {
 }
 
 /**
- * Returns the settings that come from a variable that all programs share, rather than from a flag, a context or a
- * variable of `mosaik` itself.
+ * Returns which of the settings `listen`, `announce` and `secret` are inherited. A setting is inherited if it comes
+ * from a variable that all Mosaik programs read, such as `MOSAIK_LISTEN`, and not from a flag, a saved context or a
+ * `MOSAIK_CLI_` variable.
  */
 export function inheritedSettings(argv: readonly string[], given: Environment, withContext: Environment): ReadonlySet<Setting> {
   const flags = argv.includes('--') ? argv.slice(0, argv.indexOf('--')) : argv
@@ -35,7 +36,10 @@ export function inheritedSettings(argv: readonly string[], given: Environment, w
   return new Set((Object.keys(FLAGS) as Setting[]).filter(isInherited))
 }
 
-/** Wraps a command so that its node drops inherited settings that another node is already using. */
+/**
+ * Wraps a command so that it can run next to a service with the same environment variables. The command's node ignores
+ * inherited ports, addresses and keys that the service is already using.
+ */
 export function besideService(command: ProgramCommand, inherited: ReadonlySet<Setting>): ProgramCommand {
   return { ...command, main: (run) => command.main({ ...run, connect: (overrides) => connect(run, inherited, overrides) }) }
 }
@@ -56,8 +60,8 @@ async function connect(run: Run, inherited: ReadonlySet<Setting>, overrides: Par
 }
 
 /**
- * Returns whether no running node has the inherited identity. Two nodes with one identity steal each other's
- * connections, so a hidden node with a fresh identity does the check.
+ * Returns true if no running node uses the secret key from `MOSAIK_SECRET`. The check runs on a hidden node with a
+ * fresh key, because two nodes with the same key would take over each other's connections.
  */
 async function isIdentityFree({ options, signal }: Run): Promise<boolean> {
   const { networkId, secret } = options
@@ -75,7 +79,10 @@ async function isIdentityFree({ options, signal }: Run): Promise<boolean> {
   return !catalog.value.has(peerIdOf(secretKey(secret)))
 }
 
-/** Returns the same interfaces and transports with port 0. A Unix socket has no ports, so loopback TCP replaces it. */
+/**
+ * Returns the listen addresses with their ports set to 0, so that the OS picks free ones. A Unix socket has no port, so
+ * it is replaced with loopback TCP.
+ */
 function onFreePorts(listen: readonly string[]): string[] {
   const free = listen.map((address) =>
     address.startsWith('/unix/') ? '/ip4/127.0.0.1/tcp/0' : address.replace(/\/(tcp|udp)\/\d+/, '/$1/0'),

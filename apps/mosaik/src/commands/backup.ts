@@ -70,7 +70,11 @@ async function save(run: Run<BackupFlags>): Promise<void> {
     onCopied: (each, staleFrom) => {
       progress.finish(each, formatBytes(each.items.length))
       if (staleFrom !== undefined)
-        logger.warn('%s is the copy of %s, which may lack acknowledged writes', collectionTitle(each), sanitize(staleFrom))
+        logger.warn(
+          '%s was copied from the replica on %s without confirmation by a majority, and may lack acknowledged writes',
+          collectionTitle(each),
+          sanitize(staleFrom),
+        )
     },
   })
   const { collections, missing } = saved
@@ -86,13 +90,13 @@ async function save(run: Run<BackupFlags>): Promise<void> {
   if (missing.length === 0) return createScreen(output, options).note(summary)
   throw new MosaikError(
     'ERR_INCOMPLETE',
-    `the backup is incomplete: ${summary}, ${formatCount(missing.length)} not (--exclude NAME skips one):${reasons}`,
+    `the backup is incomplete: ${summary}, ${formatCount(missing.length)} could not be saved (--exclude NAME skips one):${reasons}`,
   )
 }
 
 /**
- * Writes the backup and returns its location. An incomplete backup never replaces an existing file, which may be
- * complete.
+ * Writes the backup and returns its location. If some collections could not be saved and the file already exists, the
+ * backup goes to `<file>.incomplete`, so that it cannot overwrite a complete backup.
  */
 async function write(saved: Backup, given: string, signal: AbortSignal): Promise<string> {
   const isKept = given !== '-' && saved.missing.length > 0 && (await stat(given).catch(() => undefined))?.isFile() === true
@@ -150,8 +154,8 @@ async function read(file: string, signal: AbortSignal): Promise<Backup> {
 }
 
 /**
- * Runs `work`, and rejects with `ERR_INTERRUPTED` if a signal stops it. Other commands exit with code 0 on a signal,
- * which would make half a backup or restore look complete.
+ * Runs `work`, and rejects with `ERR_INTERRUPTED` if a signal such as SIGINT stops it. Without this error the command
+ * would exit with code 0, and an interrupted backup or restore would look complete.
  */
 async function failIfStopped({ signal }: Run, message: string, work: () => Promise<void>): Promise<void> {
   try {

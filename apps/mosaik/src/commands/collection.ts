@@ -23,7 +23,7 @@ interface Flags extends TransferFlags {
   readonly group?: string
 }
 
-/** The open collection and the command line that an action works with. */
+/** The inputs of an action such as `get` or `set`: the open collection and the parsed command line. */
 interface ActionContext {
   readonly run: Run<Flags>
   readonly kind: CollectionKindName

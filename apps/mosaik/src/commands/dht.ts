@@ -10,7 +10,10 @@ interface DhtFlags {
   readonly seconds: number
 }
 
-/** Number of keys (slots) that a network has in the Mainline DHT. */
+/**
+ * Number of keys in the BitTorrent Mainline DHT under which one network's nodes publish their addresses. Each key is
+ * called a slot.
+ */
 const SLOTS = 8
 
 export const dht: ProgramCommand<DhtFlags> = {
@@ -22,7 +25,7 @@ export const dht: ProgramCommand<DhtFlags> = {
   flags: [new Option('--seconds <number>', 'duration of the search').argParser(wholeNumber(0)).default(5)],
   async main({ options, output, signal, connect }) {
     const name = options.name ?? options.networkId
-    if (name === undefined) throw new MosaikError('ERR_INVALID_OPTION', 'which network? Give its name')
+    if (name === undefined) throw new MosaikError('ERR_INVALID_OPTION', 'no network was specified; give its name as an argument')
     const screen = createScreen(output, options)
     for (const [place, key] of rendezvousKeysOf(uniqueId(name) as NetworkId)) {
       output.value({ place, key })

@@ -74,8 +74,8 @@ export const group: ProgramCommand<GroupFlags> = {
  * Finds a group by its name or by a prefix of its id. Throws `ERR_NOT_FOUND`, or `ERR_INVALID_OPTION` if several match.
  */
 export function groupCalled(name: string, { groups, collections }: Overview): GroupState {
-  // A collection with a secret does not report its name, but its id is derived from the name, so it can still be
-  // matched.
+  // A collection that has a secret leaves its name out of reports. Its id is derived from the name, so `isCalled` can
+  // still match it by id.
   const held = new Set(collections.filter((each) => isCalled(each, name)).map(({ group: id }) => id))
   const named = groups.filter((each) => each.name === name || held.has(each.id))
   const found = named.length > 0 ? named : groups.filter(({ id }) => name.length >= 4 && id.startsWith(name))
@@ -132,8 +132,8 @@ async function controlGroup(run: Run<GroupFlags>, client: NetworkClient, state: 
   const to = options.action === 'transfer' && options.node !== undefined ? nodeCalled(options.node, overview) : undefined
   const collection = overview.collections.find((each) => each.group === state.id)
   if (collection === undefined) return askMember(run, client, state, to)
-  // For a collection, this node joins the group as an observer and acts itself. That works with members of every
-  // version.
+  // For a collection, this node joins the group as an observer and starts the leadership transfer or recovery itself.
+  // This works whichever release of Mosaik the members run.
   const wanted = {
     name: state.name ?? options.name,
     kind: collection.kind as CollectionKindName,
@@ -148,8 +148,8 @@ async function controlGroup(run: Run<GroupFlags>, client: NetworkClient, state: 
 }
 
 /**
- * Asks a member to transfer or recover. This node cannot join a group that is not a collection, because it lacks the
- * group's state machine.
+ * Asks a member of the group to perform a leadership transfer or a recovery. This is needed for groups that are not
+ * collections: this program lacks their state machine, so it cannot join them.
  */
 async function askMember(
   { options, signal }: Run<GroupFlags>,
@@ -160,7 +160,7 @@ async function askMember(
   if (options.groupSecret === undefined) {
     throw new MosaikError(
       'ERR_INVALID_OPTION',
-      `steering ${nameOrId(state)} needs its key; give the text that its members pass to groupKey() with --group-secret`,
+      `a transfer or recovery of ${nameOrId(state)} needs the group's key; give it with --group-secret, as the text that the members pass to groupKey()`,
     )
   }
   const present = state.members.filter(({ isReachable }) => isReachable)

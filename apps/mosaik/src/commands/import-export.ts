@@ -31,7 +31,10 @@ export function checkTransferFlags(action: string, { replace, stale, skip }: Tra
   if (skip > 0) throw new MosaikError('ERR_INVALID_OPTION', '--replace skips the entries that are written already; leave out --skip')
 }
 
-/** Exports the current version if a majority confirms one, and otherwise the most advanced replica. */
+/**
+ * Implements `export --stale`. Exports the collection's current state if a majority confirms it. Otherwise exports the
+ * state of the most up-to-date replica, and logs a warning.
+ */
 export async function exportStale(
   run: Run<TransferFlags>,
   client: NetworkClient,
@@ -41,7 +44,8 @@ export async function exportStale(
   const kind = collection.kind as CollectionKindName
   const secrets = secret === undefined ? [] : [secret]
   const { items, staleFrom } = await copyCollection(client, collection, { secrets, stale: true, signal: run.signal })
-  if (staleFrom !== undefined) run.logger.warn('exporting the copy of %s, which may lack acknowledged writes', sanitize(staleFrom))
+  if (staleFrom !== undefined)
+    run.logger.warn('exporting the unconfirmed replica on %s, which may lack acknowledged writes', sanitize(staleFrom))
   await exportTo(run, kind, Array.from(unpack(items), (item) => decodeItem(kind, item))) // prettier-ignore
 }
 

@@ -15,11 +15,13 @@ import {
 } from '@mosaik/node'
 import type { CollectionKindName } from '../data/collections/kinds.ts'
 
-/** The stream that `mosaik bench stream` sends on. Beacons consume its items and discard them. */
+/**
+ * The stream that `mosaik bench stream` sends on. Nodes that run `mosaik beacon` consume its items and discard them.
+ */
 export const BENCH: StreamDef<Uint8Array> = defineStream<Uint8Array>('mosaik.bench')
 
 const CONNECT_MS = 10_000
-/** Time that the last item may take after the measurement has ended, ms. */
+/** Extra time allowed for sending the last item after the measurement period has ended, ms. */
 const STALL_MS = 10_000
 
 export interface StreamSpeed {
@@ -29,7 +31,10 @@ export interface StreamSpeed {
   readonly seconds: number
 }
 
-/** Sends items for `ms` milliseconds, at the pace of the slowest consumer. Rejects with `ERR_UNREACHABLE` when no beacon connects, or one stops reading. */
+/**
+ * Measures stream throughput by sending items for `ms` milliseconds, at the pace of the slowest consumer. Rejects with
+ * `ERR_UNREACHABLE` if no `mosaik beacon` node connects, or if one stops reading.
+ */
 export async function measureStream({ streams, discovery }: Network, size: number, ms: number, signal: AbortSignal): Promise<StreamSpeed> {
   const { clock, prng } = discovery.endpoint
   await using producer = streams.produce(BENCH, { lagging: 'wait' })
@@ -70,7 +75,10 @@ const NO_OP_WRITES: Readonly<Record<CollectionKindName, (handle: never) => Promi
   cell: (handle: CellWriter<unknown>) => handle.compareExchange(UNUSED_KEY, UNUSED_KEY),
   once: (handle: OnceWriter<unknown>) => {
     if (!handle.isEmpty) return handle.write(UNUSED_KEY)
-    throw new MosaikError('ERR_INVALID_OPTION', 'an empty once cannot be measured: the first write would set its value permanently')
+    throw new MosaikError(
+      'ERR_INVALID_OPTION',
+      'an empty once collection cannot be measured: the first write would set its value permanently',
+    )
   },
   'priority-queue': (handle: PriorityQueueWriter<number, unknown, unknown>) => handle.removeMany([UNUSED_KEY]),
 }

@@ -100,18 +100,22 @@ async function* typed({ signal }: Run): AsyncGenerator<unknown> {
 }
 
 /**
- * Longest wait for a consumer that appears in a node's report, ms. A consumer chooses its producers, so it may never
- * subscribe.
+ * Maximum time to wait for a known consumer (one listed in a node's report) to subscribe, ms. The wait is limited
+ * because consumers choose their producers, and may never choose this one.
  */
 const KNOWN_MS = 5_000
 /**
- * Longest wait for subscriptions that cannot be predicted, ms. `mosaik sub` sends no report, and a node's consumers
- * share a subscription only if their `where` is equal.
+ * Maximum time to wait for further subscriptions that may or may not arrive, ms. Their number cannot be known in
+ * advance: `mosaik sub` does not report its consumer, and several consumers on one node share a subscription only if
+ * their `where` filters are equal.
  */
 const UNKNOWN_MS = 1_000
 const POLL_MS = 10
 
-/** Waits until the stream's existing consumers have subscribed to a new producer. Returns the names of the nodes that have not. */
+/**
+ * Waits until the stream's existing consumers have subscribed to a new producer. Returns the names of the consuming
+ * nodes that did not subscribe in time.
+ */
 export async function awaitSubscribers(
   producer: Pick<Producer<unknown>, 'consumers'>,
   stream: StreamId,

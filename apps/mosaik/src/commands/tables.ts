@@ -158,7 +158,7 @@ function flat(options: object): readonly string[] {
   return Object.entries(options).flatMap(([name, value]) => (typeof value === 'object' ? flat(value as object) : `${name} ${value}`))
 }
 
-/** Returns the name of a group, stream or collection, or a prefix of its id if the name is withheld. */
+/** Returns the name of a group, stream or collection. If no node reports the name, returns a prefix of the id. */
 export function nameOrId({ name, id }: Pick<GroupState, 'name'> & { readonly id: string }): string {
   return name === undefined ? id.slice(0, 10) : sanitize(name)
 }

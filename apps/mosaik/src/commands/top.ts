@@ -32,8 +32,8 @@ export const top: ProgramCommand<{ readonly interval: number; readonly count?: n
     const { monitor } = client
     const screen = createScreen(output, options)
     const isLive = process.stdout.isTTY && !output.isJson && !options.quiet
-    // The live screen appears at once. Other output waits for a measurement, so that its first update already has
-    // rates.
+    // The full-screen display appears at once. Line-by-line output first waits for rates to be measured, so that its
+    // first update includes them.
     if (!isLive) await monitor.refresh({ measure: MEASURE_MS, signal })
     const quit = new AbortController()
     const ended = AbortSignal.any([signal, quit.signal])
@@ -46,7 +46,7 @@ export const top: ProgramCommand<{ readonly interval: number; readonly count?: n
       let [rounds, at] = [0, 0]
       for (let overview = monitor.overview.value; ; overview = await monitor.overview.changed({ signal: ended })) {
         draw()
-        if (overview.at === at) continue // only the catalog has changed; no poll has finished
+        if (overview.at === at) continue // print once per polling round, not on catalog changes
         at = overview.at
         output.value(overview)
         if (!isLive) for (const line of renderScreen(overview, ENDLESS, ENDLESS, screen.paint)) screen.line(line)
@@ -77,7 +77,10 @@ export function renderScreen(overview: Overview, width: number, rows: number, pa
   return fitted(blocks.filter((block) => block.length > 0), rows) // prettier-ignore
 }
 
-/** Shortens the longest blocks until all fit. A shortened block ends with the number of omitted lines. */
+/**
+ * Shortens the longest blocks of lines until all blocks fit into `rows` lines. A shortened block ends with the number
+ * of omitted lines.
+ */
 function fitted(blocks: readonly (readonly string[])[], rows: number): readonly string[] {
   const heights = blocks.map(({ length }) => length)
   const needed = (): number => heights.reduce((a, b) => a + b, blocks.length - 1)

@@ -6,15 +6,15 @@ import { suggestNames } from '../terminal/suggestions.ts'
 import { sanitize } from '../terminal/text.ts'
 
 /**
- * Highest stream version that is tried. Reports contain only the id, which is derived from name and version, so the
- * version is found by search.
+ * Highest version number that is tried when looking up a stream by name. Nodes report a stream's id but not its
+ * version. The id is derived from both name and version, so the version is found by trying each number.
  */
 const MAX_VERSION = 10_000
 
 /**
- * Returns the definition of the stream with this name, in the version that the network produces or consumes. Throws
- * `ERR_NOT_FOUND` if no node has the stream and `isFresh` is false, and `ERR_INVALID_OPTION` if there are several
- * versions.
+ * Returns the definition of the named stream. Its version is `given`, or else the version in use in the network. Throws
+ * `ERR_INVALID_OPTION` if several versions are in use. Throws `ERR_NOT_FOUND` if none is, unless `isFresh` allows a
+ * stream that does not exist yet.
  */
 export function streamOf(name: string, { streams }: Overview, given: number | undefined, isFresh: boolean): StreamDef<unknown> {
   const versions = given === undefined ? versionsOf(name, streams.map(({ id }) => id)) : [given] // prettier-ignore

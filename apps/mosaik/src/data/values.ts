@@ -79,8 +79,8 @@ function fieldsFrom(json: object): object {
 }
 
 /**
- * Decodes a tagged value such as `{"$bigint": "7"}`. Returns undefined for an ordinary object whose only field starts
- * with `$`.
+ * Decodes a tagged value such as `{"$bigint": "7"}`. Returns undefined if the object is not a valid tagged value, but
+ * ordinary data whose only field happens to start with `$`.
  */
 function specialFrom(name: string, inner: unknown): { readonly value: unknown } | undefined {
   if (name === 'undefined' && inner === true) return { value: undefined }
@@ -134,7 +134,10 @@ function dateFrom(text: string | null): Date {
   return date
 }
 
-/** Number of existing values that are sampled to decide whether an argument is text. */
+/**
+ * Number of the collection's existing values that are sampled to decide whether a command-line argument should be read
+ * as text.
+ */
 const SAMPLE = 100
 
 /**

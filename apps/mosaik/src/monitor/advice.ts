@@ -45,8 +45,9 @@ export function groupAdvice(group: GroupState, now: number): readonly string[] {
 }
 
 /**
- * Returns the members that should be restarted: all unreachable voters and, if the group has too few voters, members
- * that it has already removed. Of those, the most recently lost are chosen, because earlier ones have been replaced.
+ * Returns the members that the operator should restart. These are all unreachable voters and, if the group has too few
+ * voters, lost members that the group has already removed. Among removed members the most recently lost are chosen,
+ * because earlier ones have been replaced.
  */
 function missingVoters({ health, members, voters }: GroupState): readonly MemberState[] {
   const away = members.filter(({ isReachable }) => !isReachable)

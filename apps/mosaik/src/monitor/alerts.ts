@@ -16,11 +16,11 @@ export interface Alert {
   readonly text: string
 }
 
-/** Maximum number of unreachable nodes that get an alert each. More than this share one alert. */
+/** Maximum number of unreachable nodes that get individual alerts. If more are unreachable, they share one alert. */
 const NODES_NAMED = 3
-/** Number of sentences of advice in a group's alert. The group's details show all of them. */
+/** Maximum number of sentences of advice in a group's alert. The detail view of the group shows all its advice. */
 const ADVICE = 2
-/** Share of a consumer's queue above which its application counts as too slow. */
+/** Fill level of a consumer's queue, as a fraction, above which the consuming application counts as too slow. */
 const FULL = 0.5
 
 /** Returns the alerts at `now` (ms since the epoch), the most severe first. */

@@ -56,8 +56,8 @@ function replicaState({ by: { peerId }, report: { size, version, isCurrent } }: 
 }
 
 /**
- * Sorts the most advanced replica first. Indexes of different lineages are not comparable, so the caller prefers the
- * leader's replica to this order.
+ * Comparator that sorts the most up-to-date replica first. Log indexes of different lineages are not comparable, so the
+ * caller uses the leader's replica if there is one, and this order only as a fallback.
  */
 function byProgress({ report: a }: Replica, { report: b }: Replica): number {
   return Number(b.isCurrent) - Number(a.isCurrent) || b.version.index - a.version.index

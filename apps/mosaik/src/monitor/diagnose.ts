@@ -15,7 +15,10 @@ export interface Finding {
 /** Clock drift at which nodes reject a catalog entry as dated in the future, ms. */
 const MAX_DRIFT_MS = 10_000
 const NOTABLE_DRIFT_MS = 2_000
-/** Free space below which a disk is reported: as a share of its size (`problem`, `warning`), and in bytes. */
+/**
+ * Thresholds for reporting low disk space. `problem` and `warning` are free fractions of the disk's size, and `bytes`
+ * is an absolute amount of free space.
+ */
 const FULL = { problem: 0.03, warning: 0.1, bytes: 256 * 1024 ** 2 }
 const WARNINGS = 3
 
@@ -94,8 +97,8 @@ function versions(nodes: readonly NodeState[]): Finding {
 }
 
 /**
- * Finds collections and groups whose options differ between nodes. Such nodes are in different groups and wait for each
- * other forever.
+ * Finds collections and groups that different nodes define with different options. Different options give different
+ * group ids, so these nodes wait for each other forever.
  */
 function options({ collections, groups: all }: Overview): readonly Finding[] {
   const split = Map.groupBy(
@@ -128,7 +131,7 @@ function options({ collections, groups: all }: Overview): readonly Finding[] {
 function linkRoutes(nodes: readonly NodeState[]): Finding {
   const names = new Map<PeerId, string>(nodes.map(({ peerId, name }) => [peerId, name]))
   const ends = nodes.flatMap(({ peerId: from, name, report }) => (report?.links ?? []).map((link) => ({ ...link, from, name })))
-  // Both ends report a link. Links to visitors, such as this program, are not part of the network.
+  // Count each link once, although both ends report it. Skip links to inspection tools such as this program.
   const byPair = new Map(ends.filter(({ peerId }) => names.has(peerId)).map((end) => [[end.from, end.peerId].toSorted().join(), end]))
   const links = [...byPair.values()]
   const relayed = links.filter(({ relay }) => relay !== undefined)

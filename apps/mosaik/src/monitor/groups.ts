@@ -15,8 +15,8 @@ const NO_ANSWER: ReadonlySet<string | undefined> = new Set(['ERR_UNREACHABLE', '
 const STANDINGS: readonly MemberRole[] = ['voter', 'learner', 'observer', 'apart', 'gone', 'unknown']
 
 /**
- * Returns the state of every group that appears in a report or in the catalog. `visitors` observe a group only while
- * they read it, so they are not listed as members.
+ * Returns the state of every group that appears in a report or in the catalog. `visitors` are the nodes of inspection
+ * tools. They join a group only briefly to read it, so they are not listed as members.
  */
 export function groupStates(observed: readonly ObservedNode[], nameOf: NameOf, visitors: ReadonlySet<PeerId>): readonly GroupState[] {
   const statements = new Map<GroupId, MemberStatement[]>()
@@ -77,8 +77,8 @@ function healthOf(report: GroupReport | undefined): GroupHealth {
 }
 
 /**
- * Returns the leader of each lineage if there are several lineages. Within one lineage only the highest term counts,
- * even if an older leader still reports that role.
+ * Detects a split group. If the members report several lineages, returns the leader of each. Within a lineage only the
+ * leader of the highest term counts, even if a deposed leader still claims the role.
  */
 function rivalsAmong(statements: readonly MemberStatement[]): readonly PeerId[] {
   const led = new Map<string | undefined, MemberStatement>()
@@ -108,8 +108,8 @@ function membersOf(
   const listed = new Set(members.map(({ peerId }) => peerId))
   const others = claimed.filter(({ peerId, isVisitor }) => isWhole && !isVisitor && !listed.has(peerId))
   for (const { peerId, unreachableSince, problem } of others) {
-    // The catalog can take seconds to show a loss. A node that responds to neither the group nor this node counts as
-    // gone, not as apart.
+    // The catalog can take seconds to mark a node as unreachable. So a node also counts as `gone`, rather than `apart`,
+    // if it has neither contact with the group nor responded to our poll.
     const isGone = unreachableSince !== undefined || (authority !== undefined && NO_ANSWER.has(problem?.code))
     members.push({
       peerId,

@@ -14,7 +14,9 @@ const MAX_CONCURRENT_POLLS = 24
 const POLL_TIMEOUT_MS = 3_000
 /** Time within which catalog changes are combined into one update of the overview, ms. */
 const DEBOUNCE_MS = 100
-/** Maximum number of event logs kept for nodes that no longer respond. The oldest log is dropped first. */
+/**
+ * Maximum number of event logs kept from nodes that no longer respond. Beyond this number, the oldest log is dropped.
+ */
 const MAX_FORMER = 64
 
 export type FetchReport = (network: Inspectable, peer: PeerId, options: InspectOptions) => Promise<NodeReport>
@@ -98,8 +100,8 @@ export function createMonitor(network: Inspectable, { ask, compare }: MonitorOpt
   }
 
   const find = async (peer: PeerId, measure: number | undefined, signal: AbortSignal): Promise<PollResult> => {
-    // The first round measures round trips once. A second round indicates a long-running command, so they are then
-    // measured continuously.
+    // In the first polling round, measure each node's round-trip time just once. A second round means that the command
+    // is long-running, so from then on round-trip times are measured continuously.
     const once = at === 0
     const late = (): Error => new MosaikError('ERR_TIMEOUT', `${peer} has not answered within ${POLL_TIMEOUT_MS} ms`)
     const options = measure === undefined ? {} : { measure }
@@ -154,15 +156,15 @@ export function createMonitor(network: Inspectable, { ask, compare }: MonitorOpt
       }
     },
     [Symbol.dispose]: () => {
-      closed.abort(new MosaikError('ERR_CLOSED', 'the overview was closed'))
+      closed.abort(new MosaikError('ERR_CLOSED', 'the network monitor was closed'))
       overview.close()
     },
   }
 }
 
 /**
- * Keeps the latest event log of each incarnation of a node, so that an open page still shows events that replaced nodes
- * reported.
+ * Stores the latest event log of each run of each node. Logs outlive their nodes, so that the web page keeps showing
+ * events reported by nodes that have since been replaced.
  */
 function keepEventLogs(eventLogs: Map<string, NodeEventLog>, found: ReadonlyMap<PeerId, PollResult>): void {
   for (const [peerId, { report, drift = 0 }] of found) {

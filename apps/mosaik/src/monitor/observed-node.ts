@@ -42,7 +42,10 @@ export function namesOf(observed: readonly Pick<ObservedNode, 'peerId' | 'label'
   return (peer) => names.get(peer) ?? shortPeer(peer)
 }
 
-/** Returns a label without its host and number. Nodes that run the same program have the same stem. */
+/**
+ * Returns the program part of a node's label, such as `worker` for `worker-3@host`. Nodes that run the same program get
+ * the same result.
+ */
 export function stemOf(label = ''): string {
   const [program = ''] = label.split('@', 1)
   return program.replace(/[\s._#-]*\d+$/, '')

@@ -47,14 +47,17 @@ function nodeState(observedNode: ObservedNode, nameOf: NameOf): NodeState {
 }
 
 /**
- * Longest time until the loss of a node is detected, ms. A successor may have started this long before the detection.
+ * Maximum time that it takes to detect the loss of a node, ms. A node's replacement may therefore have started this
+ * long before the loss was detected.
  */
 const DETECTION_MS = 10_000
 
 /**
- * Maps each lost node that has been replaced to its successor. The catalog keeps a lost node for minutes, and a replica usually returns under
- * a new identity. A successor runs the same program, started after the loss, and replaces one node only. A node is not replaced while a group
- * still counts on its vote.
+ * Maps each unreachable node to the node that has replaced it, if any. This is needed because a restarted process
+ * usually has a new peer id, while the catalog keeps the old one for minutes.
+ *
+ * A replacement must run the same program and have started after the loss, and it replaces only one node. A node that
+ * is still a voter of some group never counts as replaced.
  */
 export function findReplacements(
   observed: readonly ObservedNode[],
@@ -86,8 +89,9 @@ function startOf({ startedAt, drift = 0 }: ObservedNode): number {
 }
 
 /**
- * Returns whether `other` started after `lost` was lost. The midpoint of the lost node's uptime excludes nodes that
- * started together with a short-lived one.
+ * Returns whether `other` started after `lost` became unreachable, allowing for the time it takes to detect that.
+ * `other` must also have started after the midpoint of `lost`'s uptime. Otherwise a node that started together with a
+ * short-lived node would count as its replacement.
  */
 function startedAfterLoss(lost: ObservedNode, other: ObservedNode): boolean {
   const { startedAt, unreachableSince = 0 } = lost
@@ -99,7 +103,8 @@ function hasSameLabel(lost: ObservedNode, other: ObservedNode): boolean {
 }
 
 /**
- * Returns whether the labels differ only in host and number, or `other` has all groups and streams of the lost node.
+ * Guesses whether two nodes run the same program. They do if their labels differ only in the host name and a trailing
+ * number, or if `other` has all groups and streams of the first node.
  */
 function runsSameProgram({ label, groups, streams }: ObservedNode, other: ObservedNode): boolean {
   if (stemOf(label) !== '' && stemOf(label) === stemOf(other.label)) return true

@@ -48,7 +48,10 @@ function streamState(id: StreamId, observed: readonly ObservedNode[], nameOf: Na
   }
 }
 
-/** Combines one node's reports for a stream, because a node may have several consumers of it. */
+/**
+ * Combines one node's reports about a stream into one summary. A node sends several if, for example, it has several
+ * consumers of the stream.
+ */
 function endOf(peerId: PeerId, reports: readonly StreamReport[], nameOf: NameOf): StreamEnd {
   const [first] = reports
   return {
@@ -63,8 +66,8 @@ function endOf(peerId: PeerId, reports: readonly StreamReport[], nameOf: NameOf)
 }
 
 /**
- * Builds one edge per producer and consumer. Both ends report the traffic between them, and the producer's figures take
- * precedence.
+ * Builds one edge for each connected pair of producer and consumer. Both ends report the traffic between them, and the
+ * producer's figures take precedence.
  */
 function edgesOf(ends: readonly { readonly by: ObservedNode; readonly end: StreamReport }[]): readonly StreamEdge[] {
   const channels = new Map<string, { readonly from: PeerId; readonly to: PeerId; readonly said: Record<Role, ChannelReport[]> }>()

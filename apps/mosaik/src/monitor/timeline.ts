@@ -16,7 +16,7 @@ export interface NodeEventLog {
   readonly history: readonly HistoryEvent[]
 }
 
-/** One event, with all nodes that reported it and the earliest of their times. */
+/** One event, with all nodes that reported it and the earliest time at which any of them noticed it. */
 interface Fact<Event extends HistoryEvent = HistoryEvent> {
   readonly at: number
   readonly event: Event
@@ -25,11 +25,11 @@ interface Fact<Event extends HistoryEvent = HistoryEvent> {
 
 /** Maximum number of events in the timeline. The latest ones are kept. */
 const MAX_EVENTS = 200
-/** Time within which reports of the same loss or return count as one event, ms. */
+/** Time window in which several nodes' reports that a peer was lost, or came back, count as one event, ms. */
 const SAME_EVENT_MS = 30_000
 /**
- * Time within which similar events are combined, ms. A node often leads many groups, and a partition hides many nodes
- * at once.
+ * Time window in which similar events are combined into one timeline entry, ms. Such bursts are common: one node often
+ * leads many groups, and a partition cuts off many nodes at once.
  */
 const TOGETHER_MS = 5_000
 
@@ -57,7 +57,10 @@ function isAboutGroup(fact: Fact): fact is Fact<GroupEventReport> {
   return 'group' in fact.event
 }
 
-/** Names peers by the labels that events carry, because those peers may have left the catalog. */
+/**
+ * Returns a function that gives peers their display names. It uses the labels recorded in the events, because the peers
+ * may no longer be in the catalog.
+ */
 function namesIn(eventLogs: readonly NodeEventLog[], reported: readonly Fact[]): NameOf {
   const labels = new Map<PeerId, string | undefined>()
   for (const { event } of reported) {
@@ -77,8 +80,8 @@ function nodeFacts(reported: readonly Fact<NodeEventReport>[]): readonly Fact[] 
       const last = facts.at(-1)
       const isSame = last?.event.type === type && report.at - last.at <= SAME_EVENT_MS
       if (isSame) for (const witness of report.witnesses) last.witnesses.add(witness)
-      // Two reports are ignored: a second join of one incarnation, and a loss reported by a node that missed the peer's
-      // goodbye.
+      // Ignore a repeated `joined` event for the same run of a peer. Also ignore events after the peer's `left`, such
+      // as a loss reported by a node that missed the peer's graceful departure.
       else if (last === undefined || (type !== 'joined' && last.event.type !== 'left')) facts.push(report)
     }
     return facts
@@ -90,7 +93,8 @@ function groupFacts(reported: readonly Fact<GroupEventReport>[]): readonly Fact[
   const begun = new Set<GroupId>()
   for (const report of reported) {
     const { type, group, name, lineage, term } = report.event
-    // The first lineage of a group is not a fork.
+    // A `founded` event is shown as a fork. Skip it if it is the group's first event, because then it is the normal
+    // bootstrap.
     const isFirst = type === 'founded' && !begun.has(group)
     begun.add(group)
     if (isFirst) continue
@@ -112,7 +116,10 @@ function eventOf({ at: exact, event, witnesses }: Fact, nameOf: NameOf): Unworde
   return { at, type: event.type, nodes, groups: [{ id: event.group, name: event.name }], seenBy }
 }
 
-/** Combines events that differ only in their group, and losses or returns that differ only in their node. */
+/**
+ * Combines events that differ only in their group. Also combines events about lost or returning nodes that differ only
+ * in their node.
+ */
 function combined(events: readonly Unworded[]): readonly Unworded[] {
   const all: Unworded[] = []
   const latest = new Map<string, number>()

@@ -72,7 +72,10 @@ export interface NodeState {
   readonly startedAt: number
   /** Round-trip time from the monitoring node, ms. */
   readonly rtt: number | undefined
-  /** Amount by which the node's clock is ahead of this machine's, ms. The error is up to one round trip. */
+  /**
+   * Amount by which the node's clock is ahead of this machine's, ms. The estimate is accurate to within one round-trip
+   * time.
+   */
   readonly drift: number | undefined
   /** Whether the node only inspects the network, as the `mosaik` command does. */
   readonly isVisitor: boolean
@@ -100,7 +103,7 @@ export type GroupHealth = 'ok' | 'at-risk' | 'stopped' | 'unknown'
 
 export interface GroupState {
   readonly id: GroupId
-  /** Name of the group. Undefined if every member withholds it. */
+  /** Name of the group. Undefined if no member includes the name in its report. */
   readonly name: string | undefined
   /** The kind of collection that the group holds, such as `map`, or `group` if it holds none. */
   readonly kind: string
@@ -111,7 +114,10 @@ export interface GroupState {
   /** Highest commit index that any member reports. */
   readonly committed: number
   readonly voters: { readonly total: number; readonly up: number; readonly needed: number }
-  /** Number of additional voters that may fail before writes stop. If negative, that many must come back. */
+  /**
+   * Number of additional voters that may fail before writes stop. A negative value gives the number of voters that must
+   * come back before writes resume.
+   */
   readonly mayLose: number
   /** All members, voters first. */
   readonly members: readonly MemberState[]
@@ -191,12 +197,16 @@ export interface CollectionState {
   readonly size: number
   readonly version: number
   readonly replicas: readonly ReplicaState[]
-  /** Values that merges have displaced, from the replica that has seen most of them. */
+  /**
+   * The values that lost a conflict in a merge of lineages, as reported by the replica that has seen the largest number
+   * of them.
+   */
   readonly displaced?: NonNullable<CollectionReport['displaced']>
   /** The options that reproduce the collection's definition when passed to `defineMap` or another define function. */
   readonly definition: CollectionDefinition
   /**
-   * Groups of other collections with the same name but different options. Their members never connect to this group.
+   * Group ids of other collections that have the same name but different options. Members of those groups never connect
+   * to this collection's group.
    */
   readonly strangers: readonly GroupId[]
 }

@@ -2,11 +2,17 @@ import type { PeerId } from '@mosaik/core'
 import type { NameOf, ObservedNode } from './observed-node.ts'
 import type { NodeWarning } from './types.ts'
 
-/** Warnings that replicas normally log while they start one after another, or while one of them is being replaced. */
+/**
+ * Patterns of warnings that are expected while nodes start one after another, or while one is being replaced. They are
+ * hidden once the node has peers or leaders.
+ */
 const FINDS_NO_PEER = /^(?:the bootstrap address \S+ cannot be reached|no other node of this network has been found)/
 const HAS_NO_LEADER = /^(?:group|collection) .* waits: /
 
-/** Returns the warnings of all nodes, the latest first. Warnings about a wait that has since ended are left out. */
+/**
+ * Returns the warnings of all nodes, the latest first. Warnings about waiting for peers or for a leader are left out
+ * once the wait has ended.
+ */
 export function warningsOf(observed: readonly ObservedNode[], nameOf: NameOf): readonly NodeWarning[] {
   const members = new Set(observed.filter(({ isVisitor }) => !isVisitor).map(({ peerId }) => peerId))
   const all = observed.flatMap(({ peerId, report }) => {

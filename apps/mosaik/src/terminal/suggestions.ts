@@ -4,8 +4,8 @@ import { sanitize } from './text.ts'
 const LISTED = 5
 
 /**
- * Returns the ending for a "not found" message. It suggests the known names that resemble `name`, or else lists the
- * known names.
+ * Returns a hint to append to a "not found" message. The hint suggests the known names that resemble `name`, or else
+ * lists the known names.
  */
 export function suggestNames(name: string, known: Iterable<string>): string {
   const all = [...new Set(known)]

@@ -10,7 +10,10 @@ export type Exemption = 'public' | 'login'
 export interface Incoming {
   readonly method: string | undefined
   readonly headers: IncomingHttpHeaders
-  /** Exemption of the requested route. Undefined for every other route, and for a path without a route. */
+  /**
+   * The requested route's exemption from access checks. Undefined if the route has none, or if the path matches no
+   * route.
+   */
   readonly exemption: Exemption | undefined
 }
 
@@ -20,7 +23,10 @@ export interface AccessRules {
    * address.
    */
   readonly token: string | undefined
-  /** Name of the cookie that holds the token. Browsers share cookies among the ports of a host. */
+  /**
+   * Name of the cookie that holds the token. It must differ between servers on one host, because browsers share cookies
+   * across ports.
+   */
   readonly cookie: string
   readonly canWrite: boolean
 }
@@ -35,8 +41,8 @@ export interface AccessDenial {
  */
 const OWN: ReadonlySet<string | undefined> = new Set(['same-origin', 'none', undefined])
 /**
- * Matches a loopback `Host` header, which defeats DNS rebinding: that attack needs a name that the attacker controls.
- * Any port is accepted, because a tunnel has its own.
+ * Matches a `Host` header that names a loopback address. Requiring one defeats DNS rebinding, which needs a host name
+ * that the attacker controls. Any port is accepted, because the page may be reached through a tunnel on another port.
  */
 const LOOPBACK_HOST = /^(?:localhost|127(?:\.\d{1,3}){3}|\[::1\])(?::\d{1,5})?$/
 

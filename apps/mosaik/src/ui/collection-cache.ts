@@ -26,7 +26,7 @@ export interface CollectionCache extends AsyncDisposable {
   acquire(group: string): Promise<Disposable & { readonly collection: OpenCollection }>
 }
 
-/** Maximum number of open collections. Each is a copy of the whole state on this machine. */
+/** Maximum number of open collections. The limit exists because each one holds a full replica on this machine. */
 const MAX_OPEN = 8
 /** Time for which an unused collection stays open, ms. */
 const LINGER_MS = 20_000

@@ -28,7 +28,7 @@ export function editIn(body: unknown): CollectionEdit & { readonly group: string
   const { group, old, put } = (body ?? {}) as Partial<CollectionEdit & { readonly group: string }>
   const isEntry = (entry: unknown): boolean => typeof entry === 'object' && entry !== null && Object.values(entry).every((text) => typeof text === 'string') // prettier-ignore
   if (typeof group !== 'string' || !Array.isArray(old) || !old.every(isEntry) || (put !== undefined && !isEntry(put)))
-    return fail('ERR_INVALID_OPTION', 'an edit is {"group": id, "old": [{field: json}], "put": {field: text}}')
+    return fail('ERR_INVALID_OPTION', 'an edit must have the form {"group": id, "old": [{field: json}], "put": {field: text}}')
   return { group, old: old as readonly DisplayedEntry[], ...(put !== undefined && { put }) }
 }
 
@@ -36,14 +36,20 @@ type Fields = Readonly<Record<string, unknown>>
 type Queue = PriorityQueueWriter<number | string | bigint, unknown, unknown>
 
 interface Changes<Writer> {
-  /** Fields that `put` must have for a new entry. A replacement needs all of them except the key. */
+  /**
+   * The fields that the user must enter to add an entry. To replace an entry, the same fields are required, except the
+   * key.
+   */
   readonly typed: readonly string[]
   add(handle: Writer, typed: Fields): Promise<Committed<unknown>>
   replace(handle: Writer, old: Fields, typed: Fields): Promise<Committed<unknown>>
   remove(handle: Writer, old: readonly Fields[]): Promise<Committed<unknown>>
 }
 
-/** Latest edit of each collection. Edits run one at a time, so that each is compared with the result of the one before. */
+/**
+ * The promise of the latest edit of each collection. Edits are chained to run one at a time, so that each edit's
+ * conflict check sees the result of the previous edit.
+ */
 const latest = new WeakMap<object, Promise<unknown>>()
 
 /**
@@ -64,7 +70,7 @@ async function apply({ kind, handle, adapter }: OpenCollection, { old, put }: Co
   const [replaced, ...others] = shown
   if (put === undefined)
     return replaced === undefined ? fail('ERR_INVALID_OPTION', 'the edit is empty; give "old" or "put"') : changes.remove(handle, shown)
-  if (others.length > 0) fail('ERR_INVALID_OPTION', `"put" replaces one entry, and "old" has ${shown.length}`)
+  if (others.length > 0) fail('ERR_INVALID_OPTION', `"put" replaces one entry, but "old" has ${shown.length}`)
   const samples = [...first(adapter.entries(handle), SAMPLE)]
   const typed = mapped(put, (text, field) => valueOf(text, samples.map((entry) => entry[field]))) // prettier-ignore
   if (replaced === undefined) return changes.add(handle, complete(typed, changes.typed))
@@ -97,8 +103,8 @@ const set: Changes<SetWriter<unknown>> = {
 }
 
 /**
- * A list has no conditional write. So the entry is compared before the write, and the write is undone if it still hit a
- * different value.
+ * Edits of a vec, which has no conditional write. The entry is compared with the displayed value before the write. If a
+ * concurrent change makes the write overwrite or remove a different value, the write is undone.
  */
 const vec: Changes<VecWriter<unknown>> = {
   typed: ['value'],
@@ -130,8 +136,8 @@ const once: Changes<OnceWriter<unknown>> = {
 }
 
 /**
- * A queue compares values in the write itself. Priorities and absent keys are compared on this node, after a no-op
- * write has brought its replica up to date.
+ * Edits of a priority queue. Its conditional write can compare only values. Priorities, and the absence of a key, are
+ * therefore checked on this node, after a no-op write has brought the local replica up to date.
  */
 const queue: Changes<Queue> = {
   typed: ['priority', 'key', 'value'],
@@ -157,7 +163,10 @@ const queue: Changes<Queue> = {
 
 const CHANGES: Readonly<Record<CollectionKindName, Changes<never>>> = { map, set, vec, cell, once, 'priority-queue': queue }
 
-/** Removes nothing if an entry has changed before the call. An entry that changes during the call stays, and the error names it. */
+/**
+ * Removes entries that still match what the page displayed. If any entry had already changed before the call, nothing
+ * is removed. An entry that changes during the call is kept, and the error names it.
+ */
 async function removeEach(
   old: readonly Fields[],
   exchange: (entry: Fields, next: unknown) => Promise<Committed<boolean>>,

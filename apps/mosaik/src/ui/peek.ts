@@ -13,7 +13,8 @@ const ITEM_TIMEOUT_MS = 60_000
 
 /**
  * Consumes the next ten items of a stream and yields them as JSON. A long item is truncated and becomes a JSON string.
- * Rejects with `ERR_NOT_FOUND` if the nodes withhold the stream's name, and with `ERR_TIMEOUT`.
+ * Rejects with `ERR_NOT_FOUND` if no node reports the stream's name, and with `ERR_TIMEOUT` if an item does not arrive
+ * in time.
  */
 export async function* peek(
   { streams, discovery }: Network,

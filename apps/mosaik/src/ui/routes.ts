@@ -83,7 +83,10 @@ export function routesOf({ rules, script, handlers, viewers }: RouteContext): Re
   return routes
 }
 
-/** Returns the request handler, which never rejects. Every request passes the access check, also one for a path without a route. */
+/**
+ * Returns the HTTP request handler, which never rejects. It runs the access check on every request, even if the path
+ * matches no route.
+ */
 export function handlerOf(context: RouteContext): (request: IncomingMessage, response: ServerResponse) => Promise<void> {
   const routes = routesOf(context)
   return async (request, response) => {

@@ -5,7 +5,8 @@ import { fileURLToPath } from 'node:url'
 const BUILT = fileURLToPath(new URL('page.js', import.meta.url))
 
 /**
- * Returns a function that loads the page's script. In a checkout, where nothing is built, the first call bundles it.
+ * Returns a function that loads the page's script. When running from source, where no bundle has been built, the
+ * function's first call builds it.
  */
 export function pageScript(): () => Promise<string> {
   let script: Promise<string> | undefined

@@ -14,7 +14,7 @@ export interface Trends {
 const EVERY_MS = 2_000
 const KEPT_MS = 600_000
 const RECENT = 30
-/** Maximum number of streams that have a trend. */
+/** Maximum number of streams for which rate samples are kept. */
 const MAX_STREAMS = 500
 const ALL = ''
 

@@ -24,7 +24,7 @@ export interface PageState {
   readonly timeline: readonly Omit<TimelineEvent, 'seenBy'>[]
   /** Recent items per second of all streams together, the oldest first. */
   readonly trend: readonly number[]
-  /** Numbers of edges and warnings that were left out to limit the size. */
+  /** Numbers of stream edges and warnings that were left out to keep this message small. */
   readonly omitted: { readonly edges: number; readonly warnings: number }
 }
 
@@ -40,7 +40,7 @@ export interface PageStream extends StreamState {
 export interface Sample {
   /** Time of the sample, ms since the epoch. */
   readonly at: number
-  /** Items per second. `dropped` is also per second. */
+  /** Items per second. The next field, `dropped`, is the number of dropped items per second. */
   readonly items: number
   readonly dropped: number
 }

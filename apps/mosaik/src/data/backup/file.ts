@@ -12,7 +12,7 @@ import { type CollectionKindName, KIND_ADAPTERS } from '../collections/kinds.ts'
 const FORMAT = 1
 const MAGIC = 'mosaik-backup'
 const HASH_BYTES = 32
-/** Node.js hashes less than 2 GiB in one call. */
+/** Maximum number of bytes passed to one `hash.update` call. Node.js accepts less than 2 GiB per call. */
 const MAX_UPDATE = 2 ** 30
 const GZIP = Buffer.of(0x1f, 0x8b)
 
@@ -50,8 +50,8 @@ export function encodeBackup(backup: Backup): AsyncIterable<Uint8Array> {
 }
 
 /**
- * Verifies and decodes a backup, which may have been decompressed or compressed a second time. Throws
- * `ERR_INVALID_DATUM`, with `file` as the name in the message.
+ * Verifies and decodes a backup file. It also accepts a file that the user has decompressed, or compressed a second
+ * time. Throws `ERR_INVALID_DATUM` for an invalid file; `file` is the name used in the message.
  */
 export async function decodeBackup(stored: Buffer, file: string): Promise<Backup> {
   const refused = (why: string): Error => new MosaikError('ERR_INVALID_DATUM', `${file} ${why}`)
@@ -75,22 +75,24 @@ function parse(body: Buffer): Backup {
   let at = body.indexOf('\n') + 1
   const { createdAt, collections: listed, missing } = JSON.parse(body.toString('utf8', 0, at)) as Manifest
   const collections = listed.map(({ bytes, ...saved }) => checked({ ...saved, items: body.subarray(at, (at += bytes)) }))
-  if (at !== body.length) throw new RangeError('its length differs from its manifest')
+  if (at !== body.length) throw new RangeError('the length of the data differs from the length that the manifest declares')
   return { createdAt, collections, missing: [...missing] }
 }
 
 function checked(saved: SavedCollection): SavedCollection {
   const { id, kind, items, entries } = saved
-  if (!isUniqueId(id) || !Object.hasOwn(KIND_ADAPTERS, kind)) throw new RangeError('a collection has no id, or an unknown kind')
+  if (!isUniqueId(id) || !Object.hasOwn(KIND_ADAPTERS, kind))
+    throw new RangeError('a saved collection has an invalid id or an unknown kind')
   let count = 0
   let previous: Buffer | undefined
   for (const item of unpack(items)) {
     decodeItem(kind, item)
-    if (previous !== undefined && previous.compare(item[0]) >= 0) throw new RangeError('keys are out of order')
+    if (previous !== undefined && previous.compare(item[0]) >= 0)
+      throw new RangeError('the keys of a saved collection are not in ascending order')
     ;[previous] = item
     count++
   }
-  if (count !== entries) throw new RangeError(`a collection has ${count} of ${entries} entries`)
+  if (count !== entries) throw new RangeError(`a saved collection has ${count} entries, but the manifest declares ${entries}`)
   return saved
 }
 

@@ -13,7 +13,7 @@ import type { Failure, SavedCollection } from './file.ts'
 import { collectionTitle, refreshGroups } from './selection.ts'
 
 export interface RestoreOptions {
-  /** Whether a collection that has entries may be changed. */
+  /** Whether the restore may overwrite a collection that already has entries (`--replace`). */
   readonly replace: boolean
   readonly secrets: readonly string[]
   readonly signal: AbortSignal
@@ -29,8 +29,8 @@ export interface RestoreResult extends Differences {
 }
 
 /**
- * A codec that lets this node's replica hold priorities encoded by the owner's codec. Only the owner's replicas order
- * them correctly.
+ * A pass-through codec for the priorities of a priority queue whose application encodes them with a custom codec. It
+ * lets this node's replica hold the encoded bytes. Only the application's own replicas sort such priorities correctly.
  */
 const OPAQUE_PRIORITY: Codec<unknown> = {
   encode: (priority) => (typeof priority === 'string' ? Buffer.from(priority, 'hex') : (priority as Uint8Array)),
@@ -38,8 +38,9 @@ const OPAQUE_PRIORITY: Codec<unknown> = {
 }
 
 /**
- * Makes the network's collections equal to the saved ones. Rejects with `ERR_NOT_ALLOWED` before the first write unless
- * all of them can be restored. A later failure rejects with `ERR_INTERRUPTED`.
+ * Restores the saved collections into the running network. All collections are checked first: if any cannot be
+ * restored, this rejects with `ERR_NOT_ALLOWED` and writes nothing. A failure after that check rejects with
+ * `ERR_INTERRUPTED`.
  */
 export async function restoreCollections(
   client: NetworkClient,
@@ -68,15 +69,15 @@ export async function restoreCollections(
     try {
       options.onRestored(saved, await restoreOne(client, saved, target, options))
     } catch (cause) {
-      const state = `${formatCount(done)} of ${plural(targets.length, 'collection')} restored, and ${collectionTitle(saved)} perhaps in part`
+      const state = `${formatCount(done)} of ${plural(targets.length, 'collection')} restored, and ${collectionTitle(saved)} may be partly restored`
       throw new MosaikError('ERR_INTERRUPTED', `${state}: ${(cause as Error).message}. Repeat the restore with --replace`, { cause })
     }
   }
 }
 
 /**
- * Finds the collection to restore into: the open one with the same definition, or else the only one with the same name,
- * version and kind.
+ * Finds the running collection to restore into. Prefers the one whose definition equals the saved definition. Otherwise
+ * accepts a collection with the same name, version and kind, if there is exactly one.
  */
 function targetOf(saved: SavedCollection, all: readonly SavedCollection[], { collections }: Overview): CollectionState {
   const isNamesake = ({ id, kind }: Pick<CollectionState, 'id' | 'kind'>): boolean => id === saved.id && kind === saved.kind
@@ -114,7 +115,10 @@ async function compare(
   return { ...replacement, written, removed, secret: copy.secret }
 }
 
-/** Restores one collection. It repeats the comparison, because the first one may be minutes old. */
+/**
+ * Restores one collection. It compares the collection with the backup again, because the initial check of all
+ * collections may be minutes old.
+ */
 async function restoreOne(
   client: NetworkClient,
   saved: SavedCollection,
@@ -135,14 +139,15 @@ async function restoreOne(
   if (differing > 0 && (await isRefused(handle, copy, replacement, signal)))
     throw new MosaikError(
       'ERR_INVALID_DATUM',
-      `its replicas refuse ${plural(left.written, 'entry', 'entries')}; give the program the codecs that wrote them`,
+      `its replicas refuse ${plural(left.written, 'entry', 'entries')}; define the collection with the codecs that it had when the backup was made`,
     )
   return { ...result, differing }
 }
 
 /**
- * Returns whether the program's replicas rejected restored entries. This node has no codecs and accepts every write. So
- * if its copy equals the file at a version at which a replica's copy does not, that replica rejected writes.
+ * Returns whether the application's replicas rejected some of the restored entries. This node's replica has no codecs,
+ * so it accepts every write. If it equals the backup while an application's replica at the same version does not, then
+ * that replica must have rejected writes.
  */
 async function isRefused(
   handle: Collection<unknown>,

@@ -53,7 +53,9 @@ export async function saveCollections(client: NetworkClient, options: SaveOption
   return { createdAt, collections, missing }
 }
 
-/** Returns the groups that hold or may hold a collection whose definition no node has reported. */
+/**
+ * Returns the groups that hold or may hold a collection, but for which no node has reported a collection definition.
+ */
 function unreported({ groups, collections, nodes }: Overview): readonly Candidate[] {
   const described = new Set(collections.map(({ group }) => group))
   const kinds = new Map(nodes.flatMap(({ report }) => report?.groups ?? []).map(({ id, kind }) => [id, kind]))

@@ -6,7 +6,10 @@ import { suggestNames } from '../../terminal/suggestions.ts'
 import { sanitize } from '../../terminal/text.ts'
 import type { NetworkClient } from '../../connect.ts'
 
-/** Delay before the only retry of a poll, ms. It gives an election time to finish and a busy node time to respond. */
+/**
+ * Delay before the nodes are polled a second and last time, ms. It gives an election time to finish and a busy node
+ * time to respond.
+ */
 const RETRY_DELAY_MS = 5_000
 /** Minimum length of a group id prefix that selects a collection. */
 const MIN_PREFIX = 8
@@ -34,13 +37,19 @@ export function select<T extends Candidate>(candidates: readonly T[], { only, ex
   return candidates.filter((each) => (only.length === 0 || isAmong(each, only)) && !isAmong(each, exclude))
 }
 
-/** Returns a title such as `map prices (version 2)`. If the name is withheld, the group id replaces it. */
+/**
+ * Returns a title such as `map prices (version 2)`. If no node reports the collection's name, the group id is used
+ * instead.
+ */
 export function collectionTitle({ kind, name, group, definition }: Candidate): string {
   const version = definition?.options.version
   return sanitize(`${commandNameOf(kind)} ${name ?? shortId(group)}${version === undefined ? '' : ` (version ${version})`}`)
 }
 
-/** Polls all nodes that are in a group. Polls once more if a group has no leader or no report. */
+/**
+ * Requests a report from every node that belongs to a group. Retries once if a group has no leader, or if none of its
+ * members responded.
+ */
 export async function refreshGroups({ monitor, network }: NetworkClient, signal: AbortSignal): Promise<Overview> {
   const look = (): Promise<Overview> => monitor.refresh({ signal, only: ({ groups }) => groups.size > 0 })
   const first = await look()

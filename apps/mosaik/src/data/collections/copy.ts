@@ -8,7 +8,10 @@ import { pack } from './items.ts'
 import { type CollectionKindName, KIND_ADAPTERS } from './kinds.ts'
 import { openCollection } from './open.ts'
 
-/** Number of replicas that are asked for a copy, one after the other, before the collection counts as unreadable. */
+/**
+ * Maximum number of replicas that are asked for a copy, one after the other. If all of them fail, the collection counts
+ * as unreadable.
+ */
 const TRIES = 3
 
 export interface CopyOptions {
@@ -31,7 +34,8 @@ export interface CollectionCopy extends GroupStateCopy {
 /** Copies the stored bytes of a collection from one replica. Rejects with an error whose message says why it cannot be read. */
 export async function copyCollection(client: NetworkClient, collection: CollectionState, options: CopyOptions): Promise<CollectionCopy> {
   const { hasSecret, validators } = collection.definition
-  if (validators > 0) throw new MosaikError('ERR_NOT_ALLOWED', 'its members need a ticket, which this program cannot have')
+  if (validators > 0)
+    throw new MosaikError('ERR_NOT_ALLOWED', 'the collection admits only nodes with a ticket, and this program cannot present one')
   for (const secret of hasSecret ? options.secrets : [undefined]) {
     try {
       return await copyWith(client, collection, secret, options)
@@ -92,7 +96,8 @@ async function firstOf<T>(replicas: readonly ReplicaState[], signal: AbortSignal
 }
 
 /**
- * Copies a collection by joining it as an observer. Members of older versions send their state only to other members.
+ * Copies a collection by joining its group as an observer. This is the fallback for members that run an older release,
+ * which send their state only to other members.
  */
 async function observe(
   client: NetworkClient,
@@ -103,8 +108,11 @@ async function observe(
   await using handle = await openCollection(client, definitionFor(collection, secret, collection.name), { signal })
   const kind = collection.kind as CollectionKindName
   const entries = [...KIND_ADAPTERS[kind].entries(handle as never)]
-  // An observer without the owner's codec cannot order priorities, and drops every entry.
+  // An observer that lacks the application's priority codec cannot sort the priorities, so it drops every entry.
   if (kind === 'priority-queue' && entries.length === 0 && collection.size > 0)
-    throw new MosaikError('ERR_NOT_SERVED', 'its priorities may have a codec, and its replicas are too old to send those; upgrade them')
+    throw new MosaikError(
+      'ERR_NOT_SERVED',
+      'the queue seems to use a custom priority codec, and its replicas run a release that is too old to send encoded priorities; upgrade them',
+    )
   return { ...handle.version, count: entries.length, items: pack(kind, entries) }
 }

@@ -18,9 +18,9 @@ export interface CollectionQuery {
 const DEFINE = { map: defineMap, vec: defineVec, set: defineSet, cell: defineCell, once: defineOnce, 'priority-queue': definePriorityQueue }
 
 /**
- * Finds a collection that a program in the network has open, and returns the same definition as that program uses.
- * Throws `ERR_NOT_FOUND` if there is none. Throws `ERR_INVALID_OPTION` if it is of another kind, if several match, or
- * if this node cannot be a member.
+ * Returns the definition of a collection that some program in the network has open, so that this node can join it.
+ * Throws `ERR_NOT_FOUND` if no collection matches. Throws `ERR_INVALID_OPTION` if the collection is of another kind, if
+ * several match, or if this node cannot become a member.
  */
 export function definitionOf(wanted: CollectionQuery, { collections }: Overview): Definition<unknown, unknown> {
   return definitionFor(findCollection(wanted, collections), wanted.secret, wanted.name)
@@ -32,15 +32,15 @@ export function findCollection(wanted: CollectionQuery, collections: readonly Co
   const found = choose(wanted, collections)
   const { hasSecret, validators } = found.definition
   const title = `${kind} ${JSON.stringify(sanitize(name))}`
-  if (validators > 0) throw refused(`members of the ${title} need a ticket, which this program cannot have; use a program of your own`)
+  if (validators > 0) throw refused(`members of the ${title} need a ticket, which this program cannot present; use a program of your own`)
   if (hasSecret && secret === undefined) throw refused(`the ${title} has a secret; give it with --collection-secret`)
   if (!hasSecret && secret !== undefined) throw refused(`the ${title} has no secret; leave out --collection-secret`)
   return found
 }
 
 /**
- * Builds the definition of a reported collection. If the name is unknown, the id is used instead; the id already
- * includes the version.
+ * Builds a collection's definition from what the nodes report about it. If the name is unknown, the collection's id is
+ * used as the name, and no version is set because the id already includes it.
  */
 export function definitionFor(
   { id, kind, definition }: CollectionState,
@@ -76,8 +76,8 @@ function choose({ name, kind, group }: CollectionQuery, collections: readonly Co
 }
 
 /**
- * Returns whether a collection has this name. It compares the id, which is derived from the name, so it also works if
- * nodes withhold the name.
+ * Returns whether a collection has this name. It derives the id from the name and compares ids, so it also works if no
+ * node reports the name.
  */
 export function isCalled({ id, definition }: Pick<CollectionState, 'id' | 'definition'>, name: string): boolean {
   const { version } = definition.options

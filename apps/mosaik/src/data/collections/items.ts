@@ -1,6 +1,6 @@
 /**
- * Converts entries to and from their stored form, the snapshot items of docs/protocol/collections.md. That form is
- * independent of the application's types.
+ * Converts collection entries to and from items. An item is the stored form of an entry, a key and a value in bytes, as
+ * it appears in a snapshot (see docs/protocol/collections.md). Items are independent of the application's types.
  */
 import { canonicalPooled, decodeCanonical } from '@mosaik/core'
 import type { CanonicalValue } from '@mosaik/core'
@@ -8,7 +8,10 @@ import type { CollectionEntry, CollectionKindName } from './kinds.ts'
 
 export type StoredItem = readonly [key: Buffer, value: Buffer]
 
-/** A sequence of items sorted by key. Each item is: key length (u32), value length (u32), key, value. */
+/**
+ * A collection's stored entries (items), sorted by key and concatenated. Each item is: key length (u32), value length
+ * (u32), key, value.
+ */
 export type PackedItems = Uint8Array
 
 const LENGTHS = 8
@@ -20,7 +23,7 @@ export function* unpack(items: PackedItems): Generator<StoredItem, undefined> {
   for (let at = 0; at < bytes.length;) {
     const middle = at + LENGTHS + bytes.readUInt32BE(at)
     const end = middle + bytes.readUInt32BE(at + 4)
-    if (end > bytes.length) throw new RangeError('an item is cut off')
+    if (end > bytes.length) throw new RangeError('the data ends in the middle of a stored entry')
     yield [bytes.subarray(at + LENGTHS, middle), bytes.subarray(middle, end)]
     at = end
   }
@@ -55,7 +58,7 @@ export function decodeKey(bytes: Buffer): CanonicalValue {
   const letter = bytes.toString('latin1', 0, 1)
   if (letter === 't') return bytes.toString('utf8', 1)
   if (letter === 'c') return decodeCanonical(bytes.subarray(1))
-  if (letter !== 'n') throw new RangeError('a key has an unknown type')
+  if (letter !== 'n') throw new RangeError('the key of a stored entry starts with an unknown type byte')
   const double = Buffer.from(bytes.subarray(1))
   return flipSign(double, double.readInt8() >= 0).readDoubleBE()
 }

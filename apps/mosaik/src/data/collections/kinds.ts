@@ -15,7 +15,10 @@ import { displayText, valueOf } from '../values.ts'
 
 export type CollectionKindName = 'map' | 'vec' | 'set' | 'cell' | 'once' | 'priority-queue'
 
-/** An entry of a collection. Its property names are the `fields` of the collection's adapter. */
+/**
+ * An entry of a collection, as an object such as `{ key, value }`. `KindAdapter.fields` lists the property names for
+ * each kind of collection.
+ */
 export type CollectionEntry = Readonly<Record<string, unknown>>
 
 type Written = Promise<Committed<unknown>>
@@ -29,14 +32,14 @@ export interface KindAdapter<Handle> {
   /** The arguments of `set`, `get` and `delete`, as help texts show them. */
   readonly usage: { readonly set: string; readonly get: string; readonly delete: string }
   entries(handle: Handle): Iterable<CollectionEntry>
-  /** Returns the value that `words` identify, or undefined if there is none. */
+  /** Returns the value that the command-line arguments (`words`) identify, or undefined if there is none. */
   get(handle: Handle, words: readonly string[]): { readonly value: unknown } | undefined
   set(handle: Handle, words: readonly string[]): Written
-  /** Deletes the entries that `words` identify, and returns how many existed. */
+  /** Deletes the entries that the command-line arguments (`words`) identify, and returns how many existed. */
   delete(handle: Handle, words: readonly string[]): Promise<number>
   /**
-   * Adds the entries in one write. A single entry may be as deeply nested and as large as with `set`. A list of entries
-   * uses two more levels of nesting.
+   * Adds the entries in one write. A single entry has the same limits on size and nesting depth as with `set`. Several
+   * entries are sent as a list, which uses up two of the allowed nesting levels.
    */
   add(handle: Handle, entries: readonly CollectionEntry[]): Written
 }
@@ -193,7 +196,7 @@ function onlyOne(entries: readonly CollectionEntry[]): unknown {
 
 async function writeOnce(handle: OnceWriter<unknown>, value: unknown): Promise<Committed<boolean>> {
   const written = await handle.write(value)
-  if (!written.result) throw refused(`the once has a value already, which cannot change: ${displayText(handle.get())}`)
+  if (!written.result) throw refused(`the once collection has a value already, which cannot change: ${displayText(handle.get())}`)
   return written
 }
 

@@ -1,9 +1,14 @@
-/** Makes a collection equal to given items by writing only the differences, so that readers of a map, set or queue keep seeing all other entries. */
+/**
+ * Replaces the contents of a collection by writing only the differences. Readers of a map, set or queue therefore keep
+ * seeing the unchanged entries throughout.
+ */
 import { type CellWriter, type Collection, type MapWriter, MosaikError, type PriorityQueueReader, type VecWriter } from '@mosaik/node'
 import { decodeItem, decodeKey, type PackedItems, type StoredItem, unpack } from './items.ts'
 import { type CollectionKindName, KIND_ADAPTERS } from './kinds.ts'
 
-/** Limits of one write when an import or a replacement is split into several. */
+/**
+ * Maximum number of bytes and of entries in each write, when an import or a replacement is split into several writes.
+ */
 export const BATCH: { readonly bytes: number; readonly entries: number } = { bytes: 1024 * 1024, entries: 10_000 }
 
 export interface Replacement {
@@ -24,7 +29,10 @@ export function countDifferences(replacement: Replacement): Differences {
   return counts
 }
 
-/** Returns the reason why no sequence of writes can perform this replacement, or undefined if it is possible. */
+/**
+ * Returns the reason why the collection's contents cannot be replaced with the wanted entries, or undefined if they
+ * can.
+ */
 export function whyNotReplaceable({ kind, current, wanted }: Replacement, count: number, capacity: number | undefined): string | undefined {
   if (capacity !== undefined && count > capacity) return `it has a capacity of ${capacity}, and the file has ${count} entries`
   if (kind !== 'once' || current.length === 0 || Buffer.compare(current, wanted) === 0) return undefined
@@ -32,8 +40,8 @@ export function whyNotReplaceable({ kind, current, wanted }: Replacement, count:
 }
 
 /**
- * Writes the differences, and reports the number of entries written or removed so far to `onProgress`. After a failure,
- * a new replacement continues the work.
+ * Replaces the collection's contents by writing the differences. Passes the number of entries written or removed so far
+ * to `onProgress`. After a failure, repeating the replacement completes the remaining work.
  */
 export async function replaceEntries(
   handle: Collection<unknown>,
@@ -56,7 +64,8 @@ export async function replaceEntries(
     if (first !== undefined) await (handle as VecWriter<unknown>).truncate(decodeItem(kind, first)['index'] as number)
     return write()
   }
-  // A bounded queue removes first. When full, it evicts its lowest entry, which may be one that must stay.
+  // For a queue with a capacity, remove old entries before writing new ones. A full queue evicts its lowest entry,
+  // which could be one that must stay.
   const isBounded = kind === 'priority-queue' && (handle as PriorityQueueReader<number, unknown, unknown>).capacity !== undefined
   for (const step of isBounded ? [remove, write] : [write, remove]) await step()
 }
@@ -99,8 +108,8 @@ function* inBatches(items: Iterable<StoredItem>, change: keyof Differences): Gen
 }
 
 /**
- * Sends the items, and halves the batch if it is rejected. A list of entries adds two levels of nesting, so a very deep
- * value is accepted only when sent alone.
+ * Sends the items as one batch. If the batch is rejected as invalid, splits it in half and retries. A batch uses up two
+ * nesting levels, so a very deeply nested value is accepted only when sent alone.
  */
 async function sendOrSplit(items: readonly StoredItem[], send: (items: readonly StoredItem[]) => Promise<unknown>): Promise<void> {
   try {

@@ -1,8 +1,8 @@
 import { printable } from '@mosaik/cli'
 
 /**
- * Matches a cell that is a number. Leading zeros are excluded, because they would be lost. An exponent needs its sign,
- * because 1E5 is more often a code than a number.
+ * Matches a CSV cell that should be read as a number. A cell with leading zeros does not match, because the zeros would
+ * be lost. An exponent must have a sign, because text such as 1E5 is more often an identifier than a number.
  */
 export const NUMBER: RegExp = /^-?(?:0|[1-9]\d*)(?:\.\d+)?(?:e[+-]\d+)?$/i
 export const BOOLEAN: RegExp = /^(?:true|false)$/i
@@ -11,8 +11,8 @@ export const JSON_START: RegExp = /^[[{"]/
 const FORMULA = '[=+\\-@＝＋－＠]'
 const FORMULA_START = new RegExp(`^${FORMULA}`)
 /**
- * Matches a semicolon before a formula. A spreadsheet that uses semicolons as separators starts a new cell there, even
- * inside the quotes of a later column.
+ * Matches a semicolon followed by the start of a spreadsheet formula. A spreadsheet that splits cells at semicolons
+ * would start a new cell there and run the formula, even if the text is inside a quoted CSV cell.
  */
 const INNER_FORMULA = new RegExp(`;(?=[\\s"\\\\]*${FORMULA})`, 'g')
 
@@ -31,7 +31,10 @@ export function safeJson(json: string): string {
   return json.replaceAll(/[^ -~]/gu, (character) => (printable(character) === character ? character : escaped(character)))
 }
 
-/** Escapes JSON text as `safeJson` does, and also so that a spreadsheet finds no formula in the cell. */
+/**
+ * Escapes JSON text for a CSV cell. In addition to what `safeJson` escapes, it escapes anything that a spreadsheet
+ * could run as a formula.
+ */
 export function safeJsonCell(json: string): string {
   return safeJson(json).replaceAll(INNER_FORMULA, escaped)
 }

@@ -8,8 +8,9 @@ import { LineError } from './line-error.ts'
 const SAMPLE = 100
 
 /**
- * Throws `ERR_BAD_LINE` if all sampled entries of the collection have one type in a field and the file has another. The
- * check exists because a table does not show whether 7 is a number or text.
+ * Checks that the file's types match a sample of the collection's existing entries. Throws `ERR_BAD_LINE` if a field
+ * has one type throughout the sample and another type in the file. This catches wrong guesses, because CSV does not say
+ * whether 7 is a number or text.
  */
 export function checkTypes(
   { file, entries, lines, types }: ReadEntries,

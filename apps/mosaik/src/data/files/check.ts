@@ -5,13 +5,16 @@ import { toJson } from '../values.ts'
 import { excerpt, type FilePosition, LineError } from './line-error.ts'
 import type { LocatedEntry } from './shape.ts'
 
-/** Entries that have passed all checks. The arrays have one item per entry. */
+/**
+ * The entries of an import file, after they have passed all checks. The arrays are parallel, with one element per
+ * entry.
+ */
 export interface Checked {
   readonly entries: readonly CollectionEntry[]
   readonly lines: readonly number[]
   /**
-   * Encoded size of each entry in bytes. `Infinity` marks an entry that is too deeply nested to share a write with
-   * others.
+   * Encoded size of each entry in bytes. `Infinity` means that the entry is too deeply nested for a batch, and must be
+   * written alone.
    */
   readonly sizes: readonly number[]
   /** Number of duplicate values that were left out. Only a set allows duplicates in its file. */
@@ -23,9 +26,15 @@ export const MAX_IMPORT_ENTRIES = 5_000_000
 const MAX_WRITE = 16 * 1024 * 1024
 /** Maximum nesting depth of a value that is written on its own. */
 const MAX_DEPTH = 30
-/** Share of the heap that the file's entries may fill. The rest is reserved for the collection. */
+/**
+ * Maximum fraction of the heap that the file's entries may use. The rest is reserved for this node's replica of the
+ * collection.
+ */
 const MAX_HEAP = 0.6
-/** For each kind, the name of the method that writes one entry. The name counts towards `MAX_WRITE`. */
+/**
+ * For each kind of collection, the name of the method that writes one entry. The name is encoded in the write, so it
+ * counts towards the size limit `MAX_WRITE`.
+ */
 const METHODS: Readonly<Record<CollectionKindName, string>> = {
   map: 'insert', vec: 'pushBack', set: 'insert', cell: 'write', once: 'write', 'priority-queue': 'insert',
 } // prettier-ignore
@@ -45,7 +54,7 @@ export function checkEntries(found: Iterable<LocatedEntry>, kind: CollectionKind
     checkImportLimits(place, entries.length)
     const size = sizeOf(place, entry, fields, METHODS[kind])
     if ((kind === 'cell' || kind === 'once') && entries.length > 0)
-      throw new LineError(place, `a ${kind} holds one value, and this is a second`)
+      throw new LineError(place, `a ${kind} holds one value, but the file has a second one`)
     if ('priority' in entry) checkPriority(place, entry['priority'])
     if ('index' in entry) lastIndex = checkIndex(place, entry['index'], lastIndex)
     const first = identity === undefined ? undefined : firstLineOf(place, entry[identity], client)
@@ -67,7 +76,7 @@ export function checkEntries(found: Iterable<LocatedEntry>, kind: CollectionKind
  */
 export function checkImportLimits(place: FilePosition, count: number): void {
   if (count >= MAX_IMPORT_ENTRIES)
-    throw new LineError({ line: place.line }, `an import has at most ${MAX_IMPORT_ENTRIES} entries; split the file`)
+    throw new LineError({ line: place.line }, `an import may have at most ${MAX_IMPORT_ENTRIES} entries; split the file`)
   if (count % 1024 !== 1023) return
   const { used_heap_size: used, heap_size_limit: limit } = getHeapStatistics()
   if (used <= limit * MAX_HEAP) return
@@ -82,7 +91,8 @@ export function quotedValue(value: unknown): string {
 
 function sizeOf(place: FilePosition, entry: CollectionEntry, fields: readonly string[], method: string): number {
   const command = [method, ...fields.map((field) => entry[field])] as CanonicalValue
-  // A write nests a single entry in two arrays, and an entry of a batch in four. Each array adds one byte.
+  // Compute the entry's encoded size both in a batch (`shared`) and when written by itself (`alone`). A batch wraps the
+  // entry in four arrays, and a single write in two. Each array adds one byte.
   const shared = encodedLength([[[command]]])
   const alone = shared === undefined ? encodedLength([command]) : shared - 2
   if (alone === undefined) throw new LineError(place, whyNotStorable(entry, fields))
@@ -108,10 +118,14 @@ function whyNotStorable(entry: CollectionEntry, fields: readonly string[]): stri
   return `the entry is nested deeper than ${MAX_DEPTH} levels, which a collection cannot store`
 }
 
-/** Returns the line in which this key first appeared. For a new key, records it and returns undefined. */
+/**
+ * Detects duplicate keys. Returns the line in which this key first appeared, or records a new key and returns
+ * undefined.
+ */
 function firstLineOf(place: FilePosition, key: unknown, client: Map<unknown, number>): number | undefined {
   if (Number.isNaN(key)) throw new LineError(place, 'NaN cannot be a key: it equals nothing')
-  // Stored text never contains a lone surrogate, so this prefix keeps object keys distinct from text keys.
+  // An object key is identified by its encoding. The prefix is a lone surrogate, which stored text never contains, so
+  // the result cannot collide with a text key.
   const identity = typeof key === 'object' ? `\udc00${Buffer.from(canonicalPooled(key as CanonicalValue)).toString('latin1')}` : key
   const first = client.get(identity)
   if (first === undefined) client.set(identity, place.line)

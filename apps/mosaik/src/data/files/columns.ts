@@ -13,19 +13,22 @@ export interface CsvColumn {
   readonly name: string
   /** Position of the column in a row, from 0. */
   readonly place: number
-  /** Whether the column holds the keys. Keys identify entries, so 1.10 must not become 1.1. */
+  /**
+   * Whether the column holds the entries' keys. A key is read as a number only if that keeps its spelling, so that the
+   * key 1.10 does not become 1.1.
+   */
   readonly isKey: boolean
   /**
-   * Whether the table has only the columns of an export. An export writes JSON in a text column for every value that is
-   * not plain text.
+   * Whether the table has only the columns that the `export` action writes. If so, text cells may contain JSON, because
+   * an export writes every value other than plain text as JSON.
    */
   readonly isExport: boolean
   readonly separator: string
 }
 
 /**
- * Returns the type that all non-empty cells of the column share, so 007 and 1E5 stay text. Throws a `LineError` for an
- * ambiguous number.
+ * Infers a column's type. A type is chosen only if every non-empty cell has it; otherwise the column is text, as it is
+ * with cells such as 007 or 1E5. Throws a `LineError` for an ambiguous number such as 1,234.
  */
 export function typeOf(column: CsvColumn, rows: readonly TableRow[]): ColumnType {
   const textOf = ({ cells }: TableRow): string => (cells[column.place] as string).trim()
@@ -41,7 +44,7 @@ export function typeOf(column: CsvColumn, rows: readonly TableRow[]): ColumnType
   }
   if (filled.length === 0) return 'text'
   if (all((text) => isNumber(text, column))) {
-    // Spreadsheets that separate cells with semicolons separate thousands with dots.
+    // In a semicolon-separated file, 1.234 may mean 1234: such spreadsheets use the dot as a thousands separator.
     if (column.separator === ';') refuseAmbiguous('.')
     return 'number'
   }
@@ -71,15 +74,15 @@ export function cellValue(row: TableRow, column: CsvColumn, type: ColumnType): u
 function isNumber(text: string, { isKey, isExport }: CsvColumn): boolean {
   if (!NUMBER.test(text) || !isExact(text)) return false
   const number = Number(text)
-  // Integers beyond 2^53 are ids and stay text, even if one happens to be exact as a number. Exports of version 0.1 are
-  // the exception: they quoted 16-digit ids, so an unquoted value is a number.
+  // An integer beyond 2^53 is assumed to be an id and stays text, even if a double could hold it exactly. The exception
+  // is a 16-digit value in an exported file: release 0.1 put such ids in quotes, so an unquoted one is a number.
   if (/^-?\d+$/.test(text) && !Number.isSafeInteger(number)) return isExport && !isKey && Math.abs(number) < 1e16
   return !isKey || text === String(number) || text === number.toExponential()
 }
 
 /**
- * Decodes a text cell of an export. If an export would have written the text without quotes, the quotes are part of the
- * text.
+ * Decodes a cell in a text column of an exported file, where values other than plain text are written as JSON. A JSON
+ * string whose content needs no quoting cannot have come from an export, so its quotes are kept as part of the text.
  */
 function exportedValue(row: TableRow, cell: string): unknown {
   const json = jsonOf(cell)
@@ -88,7 +91,7 @@ function exportedValue(row: TableRow, cell: string): unknown {
     checkJson(cell, row.line)
     return valueAt(row, json)
   } catch {
-    return cell // no export writes a value this way
+    return cell // an export never writes such JSON, so treat it as text
   }
 }
 

@@ -9,13 +9,17 @@ const MAX_DEPTH = 200
 const NUMBER = /[\d.eE+-]+/y
 
 /**
- * Checks that `JSON.parse` loses nothing from this valid JSON: neither digits of a number nor a field whose name is
- * repeated. Returns the line of each field of a top-level object. Throws a `LineError` with the line of the mistake.
+ * Checks that `JSON.parse` would lose no information from this valid JSON text. It would if a number has too many
+ * digits, or if an object repeats a field name; both throw a `LineError`. If the text is an object, returns the line
+ * number of each of its fields.
  */
 export function checkJson(text: string, firstLine: number): ReadonlyMap<string, number> {
   let line = firstLine
   let outermost: Map<string, number> | undefined
-  /** The stack of open objects and arrays. An object has the lines of its fields; an array is undefined. */
+  /**
+   * Stack of the objects and arrays that are still open. For an object, the element maps its field names to line
+   * numbers. For an array, the element is undefined.
+   */
   const open: (Map<string, number> | undefined)[] = []
   let isName = false
   const refusal = (message: string): LineError => new LineError(line === firstLine ? { line, text } : { line }, message)
@@ -75,7 +79,10 @@ function inexact(number: string): string {
 }
 
 const DECIMAL = /^-?(\d+)(?:\.(\d+))?(?:e[+-]?\d+)?$/i
-/** A double always keeps 15 significant digits, and 17 are enough to identify it (C's `%.17g`). */
+/**
+ * Numbers of significant decimal digits: any 15 survive conversion to a double, and 17 identify a double uniquely (as
+ * in C's `%.17g`).
+ */
 const [ALWAYS_KEPT, IDENTIFYING] = [15, 17]
 const SMALLEST_NORMAL = 2 ** -1022
 

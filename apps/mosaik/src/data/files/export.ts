@@ -9,15 +9,15 @@ export type Format = (typeof FORMATS)[number]
 /** Number of characters that are buffered before a write. */
 const CHUNK = 65_536
 
-/** Yields the lines of a file from which `readEntries` reads the same entries. */
+/** Yields the lines of an export file. Importing that file with `readEntries` gives the same entries back. */
 export function* exportLines(entries: readonly CollectionEntry[], fields: readonly string[], format: Format): Generator<string> {
   if (format === 'jsonl') {
     for (const entry of entries)
       yield `${safeJson(JSON.stringify(Object.fromEntries(fields.map((field) => [field, toJson(entry[field])]))))}\n`
     return
   }
-  // An import reads 7 and true as text if their column also has plain text. So a column with such literals writes all
-  // its text as JSON strings.
+  // Find the columns that contain literals such as 7 or true. In those columns, text is written as JSON strings. With
+  // unquoted text in the column, an import would read the literals as text too.
   const hasLiterals = fields.map((field) => entries.some((entry) => isLiteral(entry[field])))
   yield `${fields.join(',')}\n`
   for (const entry of entries) yield `${fields.map((field, i) => quoted(cellText(entry[field], hasLiterals[i] === true))).join(',')}\n`
@@ -47,7 +47,8 @@ function isLiteral(value: unknown): boolean {
 
 function cellText(value: unknown, hasLiterals: boolean): string {
   if (typeof value === 'string' && !hasLiterals && isPlainText(value)) return value
-  // An import would read the digits of such a large integer as an id, which is text.
+  // Use exponent notation for an integer beyond 2^53. An import would take its plain digits for an id, and read it as
+  // text.
   if (typeof value === 'number' && Number.isInteger(value) && !Number.isSafeInteger(value)) return value.toExponential()
   return safeJsonCell(JSON.stringify(toJson(value)))
 }

@@ -5,7 +5,10 @@ import { type EntryShape, findName, isWrapped, type LocatedEntry } from './shape
 
 type Fields = Readonly<Record<string, unknown>>
 
-/** Converts each JSON value to an entry. As in a table, all entries get the same shape. Throws a `LineError`. */
+/**
+ * Converts each JSON value of a file to a collection entry. The values are interpreted together, like the rows of a
+ * table, so that all entries get the same shape. Throws a `LineError`.
+ */
 export function* fromRecords(records: readonly FileRecord[], shape: EntryShape): Generator<LocatedEntry> {
   for (const { text, line } of records) checkJson(text, line)
   if (shape.fields.includes('key')) return yield* keyed(records, shape)
@@ -16,7 +19,11 @@ export function* fromRecords(records: readonly FileRecord[], shape: EntryShape):
   }
 }
 
-/** Whether a file's only value is a whole map, such as `{"new-ui": true}`, rather than one entry, or one entry with a misspelt key. */
+/**
+ * Returns whether the file's only JSON value represents a whole map, such as `{"new-ui": true}`. Returns false if it
+ * looks like a single entry: it has a `key` field, or it has `value` and at most one other field (probably a misspelt
+ * `key`).
+ */
 export function isWholeMap(value: unknown, { key }: EntryShape): boolean {
   if (!isObject(value) || key !== 'key') return false
   const names = Object.keys(value)
@@ -42,7 +49,7 @@ function* keyed(records: readonly FileRecord[], shape: EntryShape): Generator<Lo
     else if (rest.length === 1) bare ??= record
   }
   if (bare !== undefined && valueless !== undefined)
-    throw new LineError(valueless, `value is missing, which line ${bare.line} has; give all entries the same fields`)
+    throw new LineError(valueless, `value is missing here, but line ${bare.line} has that field; give all entries the same fields`)
   for (const record of records) {
     const { key, priority, rest } = split(record, shape)
     const read = (name: string): unknown => valueAt(record, (record.value as Fields)[name])
@@ -58,7 +65,7 @@ function split(
   record: FileRecord,
   shape: EntryShape,
 ): { readonly key: string; readonly priority: string | undefined; readonly rest: readonly string[] } {
-  if (!isObject(record.value)) throw new LineError(record, `an entry is an object with ${shape.fields.join(', ')}`)
+  if (!isObject(record.value)) throw new LineError(record, `an entry must be an object with ${shape.fields.join(', ')}`)
   const names = Object.keys(record.value)
   const key = findName(names, shape.key)
   if (key === undefined) throw new LineError(record, `${shape.key} is missing; --key names the field that has the keys`)

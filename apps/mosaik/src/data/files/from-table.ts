@@ -47,8 +47,8 @@ export function fromTable(
   const rest = columns.filter((column) => !own.some((part) => part.column === column))
   function* found(): Generator<LocatedEntry> {
     for (const row of rows) {
-      // A row may lack its last cells. But a row without any separator is a footer, a comment, or uses a different
-      // separator.
+      // A row may omit its trailing cells. But a row with no separator at all is rejected, because it is probably a
+      // footer or a comment, or uses a different separator.
       if (names.length > 1 && row.text?.includes(separator) === false)
         throw new LineError(row, `the row has 1 cell and the header ${table.names.length}; add the missing cells, or remove the row`)
       const entry: Record<string, unknown> = {}
@@ -68,7 +68,8 @@ export function fromTable(
 }
 
 /**
- * Maps each part of an entry to its column. If `value` has no column, the value is an object of the remaining columns.
+ * Maps each field of an entry (such as `key` or `value`) to the column that supplies it. If there is no `value` column,
+ * the value is an object built from the remaining columns.
  */
 function partsOf(names: readonly string[], shape: EntryShape): ReadonlyMap<string, string> {
   const { fields, key } = shape
@@ -81,8 +82,8 @@ function partsOf(names: readonly string[], shape: EntryShape): ReadonlyMap<strin
 }
 
 /**
- * Checks that each unnamed column is empty, because it is not stored. A first column of row numbers, as pandas and R
- * write it, is allowed.
+ * Checks that columns without a name are empty, because their data would not be imported. An unnamed first column of
+ * row numbers, as pandas and R write it, is allowed.
  */
 function checkUnnamed({ names, rows }: CsvTable): void {
   for (const [place, name] of names.entries()) {

@@ -7,7 +7,7 @@ import type { Checked } from './check.ts'
 /** Maximum encoded size, in bytes, of an import that is sent as one atomic write. */
 const ONE_WRITE = 4 * 1024 * 1024
 
-/** Divides entries of these sizes into writes, each as the range [from, to). */
+/** Splits entries with these encoded sizes into batches, one per write. Each batch is an index range [from, to). */
 export function batchesOf(sizes: readonly number[]): readonly (readonly [from: number, to: number])[] {
   if (sizes.reduce((a, b) => a + b, 0) <= ONE_WRITE) return sizes.length === 0 ? [] : [[0, sizes.length]]
   const batches: [number, number][] = []
@@ -55,7 +55,10 @@ function interrupted(written: number, under: number, isList: boolean, cause: unk
   return new MosaikError('ERR_INTERRUPTED', `${state}; ${next}. ${why}`, { cause })
 }
 
-/** Makes the collection equal to the entries. Rejects with `ERR_NOT_ALLOWED` before the first write, and with `ERR_INTERRUPTED` after it. */
+/**
+ * Replaces the collection's contents with the entries. Rejects with `ERR_NOT_ALLOWED`, before writing anything, if that
+ * is impossible. Rejects with `ERR_INTERRUPTED` if writing fails partway.
+ */
 export async function importReplacing(
   handle: Collection<unknown> & { readonly capacity?: number | undefined },
   kind: CollectionKindName,
@@ -69,9 +72,13 @@ export async function importReplacing(
   try {
     await replaceEntries(handle, replacement, { signal, onProgress: (done) => progress(done, written + removed) })
   } catch (cause) {
-    throw new MosaikError('ERR_INTERRUPTED', `the collection may be replaced in part; repeat the import. ${(cause as Error).message}`, {
-      cause,
-    })
+    throw new MosaikError(
+      'ERR_INTERRUPTED',
+      `the collection may have been only partly replaced; repeat the import. ${(cause as Error).message}`,
+      {
+        cause,
+      },
+    )
   }
   return { written, removed }
 }

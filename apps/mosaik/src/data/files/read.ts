@@ -26,8 +26,8 @@ export interface ReadRules {
 
 const MAX_BYTES = 512 * 1024 * 1024
 /**
- * Maximum length of a row or JSON value, in characters. JSON needs up to six characters for each byte of the largest
- * entry.
+ * Maximum length of a row or JSON value, in characters. It allows for the largest possible entry, even if JSON escapes
+ * each of its bytes as six characters.
  */
 const MAX_LINE = 128 * 1024 * 1024
 
