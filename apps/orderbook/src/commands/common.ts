@@ -6,8 +6,8 @@ const PRINT_EVERY_MS = 2_000
 const PERIODIC_EVENTS = ['status', 'streams']
 
 /**
- * Returns an emitter that prints every event with `--json`. Otherwise it prints one line with the event's scalar
- * fields, and periodic events at most every two seconds.
+ * Returns a function that prints events. With `--json` it prints every event in full. Otherwise it prints one line with
+ * the event's scalar fields, and prints periodic events at most once every two seconds.
  */
 export function printEvents(output: Output): Emit {
   const saidAt = new Map<string, number>()
@@ -24,7 +24,7 @@ export function printEvents(output: Output): Emit {
   }
 }
 
-/** The default pairs, which also occur in the sample file. */
+/** The default trading pairs. The sample order file uses them too. */
 const PAIRS = ['APPLE/EUR', 'PEAR/EUR']
 
 /** Creates a new `--pairs` flag with this description. */

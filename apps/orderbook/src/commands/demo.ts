@@ -10,7 +10,10 @@ const WITHIN_MS = 55_000
 
 /** Timeout for starting the market and its page with `--ui`, ms. */
 const OPENS_WITHIN_MS = 180_000
-/** Maximum instructions per second of each trader with `--ui`, where the market runs indefinitely. */
+/**
+ * Maximum number of instructions (orders and cancels) per second that each trader sends with `--ui`, where the market
+ * runs indefinitely.
+ */
 const MAX_UI_RATE = 100
 
 interface DemoFlags {
@@ -46,7 +49,7 @@ export const demoCommand: ProgramCommand<DemoFlags> = {
       const result = await runScenario(cluster, options)
       view.end()
       printResult(result, output)
-      if (result.broken.length > 0) throw new Error(`the sums do not hold: ${result.broken.join('; ')}`)
+      if (result.broken.length > 0) throw new Error(`the final consistency checks failed: ${result.broken.join('; ')}`)
     } finally {
       await cluster.kill()
       view.end()

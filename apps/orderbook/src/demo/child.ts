@@ -21,13 +21,16 @@ export interface Child {
   /** Suspends the process with SIGSTOP until `resume` is called. */
   pause(): void
   resume(): void
-  /** Closes the process's standard input, which a trader with `--hold-after` waits for. */
+  /**
+   * Closes the process's standard input. A trader started with `--hold-after` pauses until then, and now sends its
+   * remaining orders.
+   */
   release(): void
   /** Sends SIGTERM unless the process has already exited, and waits for it to exit. */
   leave(): Promise<void>
 }
 
-/** Directory of Node's compile cache. All children load the same modules. */
+/** Directory of Node's compile cache. The child processes share it, because they all load the same modules. */
 const CACHE = join(tmpdir(), 'node-compile-cache')
 const NOTHING: ChildEvent = {}
 

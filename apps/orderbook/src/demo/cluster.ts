@@ -13,7 +13,7 @@ export interface DemoClusterOptions {
   readonly signal: AbortSignal
 }
 
-/** In the bundled package `mosaik`, all programs are files in one directory. */
+/** Whether this code runs from the bundled `mosaik` package, where all programs are files in one directory. */
 const isBundled = import.meta.url.endsWith('/orderbook.js')
 const isSource = import.meta.url.endsWith('.ts')
 const [BOOTSTRAP, ORDERBOOK, MOSAIK] = (
@@ -45,7 +45,7 @@ export class DemoCluster {
     return this.#address
   }
 
-  /** Serves the live page of the network, and resolves with its address. */
+  /** Starts `mosaik ui`, the web page that shows the network live, and resolves with its URL. */
   async servePage(...flags: readonly string[]): Promise<string> {
     const page = this.#spawn('page', [MOSAIK, 'ui'], ['--peers', this.#address, '--port', '0', ...flags])
     this.#page = page
@@ -58,7 +58,7 @@ export class DemoCluster {
     return this.#start(name, [ORDERBOOK, role], ['--peers', this.#address, ...flags])
   }
 
-  /** The matchers that have not been killed. */
+  /** The matcher processes (the voters that replicate the order book) that have not been killed. */
   get matchers(): readonly Child[] {
     return this.children.filter(({ name, state }) => name.startsWith('matcher') && state !== 'killed')
   }

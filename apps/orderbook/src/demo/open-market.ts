@@ -3,7 +3,7 @@ import type { Child } from './child.ts'
 import type { DemoCluster } from './cluster.ts'
 
 export interface OpenMarketOptions {
-  /** Instructions per second of each of the two traders. */
+  /** Number of instructions (orders and cancels) that each of the two traders sends per second. */
   readonly rate: number
   readonly seed: string
   readonly signal: AbortSignal
@@ -12,13 +12,16 @@ export interface OpenMarketOptions {
 /** A number of instructions so large that the traders never finish. */
 const ENDLESS = 1_000_000_000
 const MATCHERS = 3
-/** Time between kills of the leader (`CALM_MS`), and until a new matcher replaces the killed one (`MISSING_MS`), ms. */
+/**
+ * Delays in ms. `CALM_MS` is the wait before the demo kills the leader again. `MISSING_MS` is the wait before a new
+ * matcher process replaces the killed one.
+ */
 const CALM_MS = 40_000
 const MISSING_MS = 20_000
 
 /**
- * Runs a market with its live page. Periodically, the leader is killed and a new matcher joins. The user may kill
- * processes too. Runs until the signal aborts, and then rejects.
+ * Runs a market and its live web page until the signal aborts, and then rejects. Periodically, the demo kills the
+ * leader and starts a new matcher process in its place. The user may kill processes too.
  */
 export async function openMarket(cluster: DemoCluster, { rate, seed, signal }: OpenMarketOptions): Promise<void> {
   await cluster.bootstrap()
@@ -30,7 +33,8 @@ export async function openMarket(cluster: DemoCluster, { rate, seed, signal }: O
   for (let last = MATCHERS; ;) {
     await pause(CALM_MS, undefined, { signal })
     const { leader } = cluster
-    // Only a complete group loses its leader. Killing one of two matchers would stop the market.
+    // Kill the leader only if all matchers (voters) are present. Killing one of two would lose the majority and stop
+    // the market.
     if (leader !== undefined && isWhole(leader)) {
       await leader.kill()
       cluster.say(`killed ${leader.name}, the leader; another matcher joins in ${MISSING_MS / 1000} s`)

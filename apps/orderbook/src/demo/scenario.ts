@@ -3,7 +3,7 @@ import type { DemoCluster } from './cluster.ts'
 import { failedChecks, type FinalEvents, number, type Sums, sumsOf } from './summary.ts'
 
 export interface ScenarioOptions {
-  /** Number of instructions that each of the two traders sends. */
+  /** Number of instructions (orders and cancels) that each of the two traders sends. */
   readonly count: number
   /** Instructions per second of each trader. */
   readonly rate: number
@@ -15,16 +15,22 @@ export interface Result {
   readonly sums: Sums
   /** Descriptions of the checks that failed. Empty if all passed. */
   readonly broken: readonly string[]
-  /** Time from the SIGKILL until a new leader was elected, and until the next fill arrived, ms. */
+  /**
+   * Failover times in ms, counted from killing the leader: until a new leader was elected (`leader`), and until the
+   * next trade was seen (`fills`).
+   */
   readonly failover: { readonly leader: number; readonly fills: number }
-  /** Instructions per second, from the first one until all were acknowledged. This includes the failover. */
+  /**
+   * Instructions (orders and cancels) processed per second, measured from the first instruction until all were
+   * acknowledged. This period includes the failover.
+   */
   readonly throughput: number
 }
 
 const PAUSE_MS = 1_000
 /**
- * Maximum share of their instructions that traders send before the failover. Otherwise they might finish before the
- * kill on a busy machine.
+ * Maximum fraction of its orders that a trader sends before the leader is killed. The rest is held back, because on a
+ * busy machine the traders might otherwise finish before the failover.
  */
 const EARLY_SHARE = 0.7
 
@@ -84,7 +90,7 @@ async function killLeader(cluster: DemoCluster, observer: Child, traders: readon
   const isLast = ({ lastEvent }: Child): boolean =>
     number(lastEvent('state'), 'instructions') === all && number(lastEvent('state'), 'fills') === before
   await cluster.until('the next fills', () => seen() > before || cluster.matchers.some(isLast))
-  if (seen() === before) throw new Error('nothing was filled after the leader was killed: give a higher --count')
+  if (seen() === before) throw new Error('no order was filled after the leader was killed; give a higher --count')
   const fills = Math.round(performance.now() - killedAt)
   cluster.say(`another matcher leads after ${led} ms, the next fills are seen after ${fills} ms`)
   return { leader: led, fills }
@@ -110,8 +116,8 @@ async function join(cluster: DemoCluster, taken: () => number): Promise<void> {
 }
 
 /**
- * Waits until all matchers and the observer agree, and returns their final events. After a timeout it returns them
- * anyway, and the checks show what is missing.
+ * Waits until all matchers and the observer report the same totals, and returns their final events. After a timeout it
+ * returns the events anyway, so that the final consistency checks can show what differs.
  */
 async function settled(cluster: DemoCluster, traders: readonly Child[], observer: Child, all: number): Promise<FinalEvents> {
   const outcome = (): FinalEvents => ({

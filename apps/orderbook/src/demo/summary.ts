@@ -21,7 +21,10 @@ export interface Sums {
   readonly rejected: number
   readonly fills: number
   readonly fillsSeen: number
-  /** Lots and ticks traded, according to the fills on the stream. They are strings, because they can exceed 2⁵³. */
+  /**
+   * Total quantity (`lotsSeen`) and value in price ticks (`notionalSeen`) of the trades that the observer received.
+   * Both are strings, because they can exceed 2⁵³.
+   */
   readonly lotsSeen: string
   readonly notionalSeen: string
   /** Number of matchers whose state was compared. `states` is the number of distinct states among them. */

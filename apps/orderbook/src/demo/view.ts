@@ -74,7 +74,8 @@ function liveView(out: NodeJS.WriteStream, err: NodeJS.WritableStream): DemoView
   const size = (): typeof USUAL => ({ columns: out.columns || USUAL.columns, rows: out.rows || USUAL.rows })
   const styled = ({ text, state }: StatusItem): string => (state === undefined ? text : styleText(COLOURS[state], text, { stream: out }))
   /**
-   * Returns escape codes that erase the status display. Its lines take more rows if the terminal has become narrower.
+   * Returns escape codes that erase the status display. It accounts for lines that have wrapped onto more rows because
+   * the terminal has become narrower.
    */
   const erase = (): string => {
     const { columns } = size()
@@ -83,8 +84,8 @@ function liveView(out: NodeJS.WriteStream, err: NodeJS.WritableStream): DemoView
     return `\r${rows > 0 ? `\u001B[${rows}A` : ''}\u001B[0J`
   }
   /**
-   * Redraws in a single write to prevent flicker, with the permanent text `above` first. One column and one row stay
-   * free for the cursor.
+   * Prints the text `above`, which stays on screen, and redraws the status display below it. Uses a single write to
+   * prevent flicker. One column and one row stay free for the cursor.
    */
   const draw = (above = ''): void => {
     clearTimeout(timer)

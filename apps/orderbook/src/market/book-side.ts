@@ -8,23 +8,26 @@ export interface PriceTime {
   readonly arrival: number
 }
 
-/** The sum of all resting orders at one price. */
+/** The combined size of all open orders at one price. */
 export interface PriceLevel {
   readonly price: number
   readonly lots: bigint
   readonly orders: number
 }
 
-/** An immutable snapshot of one side's orders and their remaining lots, the best first. */
+/**
+ * An immutable snapshot of the buy or sell orders of one trading pair, with their unfilled quantities (lots). The best
+ * price comes first.
+ */
 export interface BookSideView<O extends PriceTime> {
   readonly size: number
-  /** Iterates from the given priority, or from the best order. */
+  /** Iterates over the orders, the best first. Starts at the price and arrival position `from`, if given. */
   entries(from?: PriceTime): IterableIterator<[order: O, lots: number]>
 }
 
 /**
- * The buy or sell side of one pair: its resting orders with their remaining lots, the best first. Operations take O(log
- * n).
+ * The buy or sell side of one trading pair: its open orders with their unfilled quantities (lots), the best price
+ * first. Operations take O(log n).
  */
 export class BookSide<O extends PriceTime> {
   readonly #orders: SortedMap<PriceTime, number>
@@ -39,7 +42,7 @@ export class BookSide<O extends PriceTime> {
     return this.#orders.minKey() as O | undefined
   }
 
-  /** Returns the remaining lots of a resting order. */
+  /** Returns the unfilled quantity of an open order, in lots. */
   lotsOf(order: O): number {
     return this.#orders.get(order) ?? 0
   }
@@ -55,7 +58,10 @@ export class BookSide<O extends PriceTime> {
     }
   }
 
-  /** Takes `lots` from an order, leaving `left`. Removes the order if nothing is left. */
+  /**
+   * Reduces an order's unfilled quantity by `lots`; `left` is the quantity that remains. Removes the order if `left` is
+   * 0.
+   */
   take(order: O, lots: number, left: number): void {
     const level = this.#levels.get(order.price) as { lots: bigint; orders: number }
     level.lots -= BigInt(lots)

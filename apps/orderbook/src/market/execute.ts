@@ -4,7 +4,9 @@ import type { Cancel, Exception, Executed, InstructionOutcome, Order, OrderId, R
 
 const TAKEN: InstructionOutcome = { outcome: 'taken' }
 
-/** Executes instructions in order. Never throws for instructions that passed `checkInstruction`. */
+/**
+ * Executes instructions (orders and cancels) in order. Never throws for instructions that passed `checkInstruction`.
+ */
 export function execute(market: Market, instructions: readonly TraderInstruction[]): Executed {
   const first = market.fills.count + 1
   const exceptions: Exception[] = []
@@ -17,8 +19,8 @@ export function execute(market: Market, instructions: readonly TraderInstruction
 }
 
 /**
- * Executes one instruction. Each sequence number of a trader is consumed once and in order, even if the instruction is
- * rejected.
+ * Executes one order or cancel. A trader's instructions are processed exactly once, in the order of their sequence
+ * numbers. A rejected instruction still uses up its number.
  */
 function take(market: Market, instruction: TraderInstruction): InstructionOutcome {
   const { sequence } = instruction
@@ -81,8 +83,8 @@ function accountFor(market: Market, trader: Trader, name: string): Account | Rej
 }
 
 /**
- * Matches an incoming order against resting orders, the best first, including the trader's own. Returns the unfilled
- * lots.
+ * Matches an incoming order against the open orders on the opposite side, the best price first. A trader's own orders
+ * can match too. Returns the quantity that remains unfilled.
  */
 function match(market: Market, taker: Resting, quantity: number): number {
   const others = taker.account.pair[taker.side === 'buy' ? 'sell' : 'buy']
@@ -104,7 +106,7 @@ function accepts({ side, price: limit }: Resting, price: number): boolean {
   return side === 'buy' ? price <= limit : price >= limit
 }
 
-/** Records a fill at the price of the resting order. */
+/** Records a trade (fill) between two orders, at the price of `maker`, the order that was already in the book. */
 function settle({ fills }: Market, maker: Resting, taker: Resting, quantity: number): void {
   const { price } = maker
   const [buyer, seller] = taker.side === 'buy' ? [taker, maker] : [maker, taker]

@@ -1,8 +1,8 @@
 /** The size limits of an order book. An instruction that would exceed one is rejected; see `Rejection`. */
 export interface MarketLimits {
-  /** Maximum number of traders. A trader that has sent an instruction is remembered forever. */
+  /** Maximum number of traders. A trader is never forgotten once it has sent an order or cancel. */
   readonly traders: number
-  /** Maximum number of pairs that have ever had an order. */
+  /** Maximum number of trading pairs. A pair counts forever once it has had an order. */
   readonly pairs: number
   /** Maximum number of accounts. A trader has one account for each pair in which it has ever had an order. */
   readonly accounts: number
@@ -11,9 +11,9 @@ export interface MarketLimits {
    * Maximum number of open orders per trader. At this limit, even an order that would be filled at once is rejected.
    */
   readonly openOrdersOfTrader: number
-  /** Number of the newest fills that are kept so that they can be read again. */
+  /** Maximum number of recent trades (fills) that are kept for queries. Older ones are dropped. */
   readonly fillsKept: number
-  /** Maximum number of instructions in one command. */
+  /** Maximum number of instructions (orders and cancels) in one Raft command. */
   readonly instructions: number
 }
 

@@ -3,7 +3,7 @@ import type { MarketLimits } from './limits.ts'
 import type { Fill, OrderId, Side } from './types.ts'
 
 export interface Trader {
-  /** Index of the trader, from 0, in the order of the traders' first instructions. */
+  /** Index of the trader. Traders are numbered from 0 in the order in which they first appear. */
   readonly number: number
   readonly name: string
   /** The next sequence number expected from this trader. */
@@ -14,7 +14,7 @@ export interface Trader {
 }
 
 export interface TradingPair {
-  /** Index of the pair, from 0, in the order of the pairs' first orders. */
+  /** Index of the trading pair. Pairs are numbered from 0 in the order in which they first appear. */
   readonly number: number
   readonly name: string
   readonly buy: BookSide<Resting>
@@ -22,8 +22,8 @@ export interface TradingPair {
 }
 
 /**
- * Running totals of one trader in one pair. Counts are safe integers, and sums of lots and ticks are bigints. No total
- * ever decreases.
+ * Running totals of one trader in one trading pair. Counts are safe integers. Sums of quantities (lots) and of money
+ * (price ticks) are bigints. No total ever decreases.
  */
 export interface AccountTotals {
   orders: number
@@ -31,7 +31,7 @@ export interface AccountTotals {
   filled: number
   /** Number of orders that were cancelled before they were filled completely. */
   cancelled: number
-  /** Number of fills. A trade with oneself counts twice. */
+  /** Number of trades (fills). A trade between two of the trader's own orders counts twice. */
   fills: number
   lotsOrdered: bigint
   lotsBought: bigint
@@ -48,7 +48,7 @@ export interface Account {
   readonly tally: AccountTotals
 }
 
-/** An order that rests in the book. Its `BookSide` stores the remaining lots. */
+/** An open order that waits ("rests") in the book. Its unfilled quantity is stored in its `BookSide`. */
 export interface Resting extends PriceTime {
   readonly account: Account
   readonly id: OrderId
@@ -65,7 +65,10 @@ export interface Market {
   /** All accounts, in the order of their first orders. */
   readonly accounts: Account[]
   readonly fills: FillRing
-  /** Number of orders ever accepted, including those filled at once. It supplies each order's `arrival`. */
+  /**
+   * Number of orders ever accepted, including those filled at once. This counter gives each new order its `arrival`
+   * number, which breaks ties between equal prices.
+   */
   arrivals: number
   openOrders: number
   duplicates: number
@@ -117,7 +120,10 @@ export function addResting(market: Market, order: Resting, lots: number): void {
   market.openOrders++
 }
 
-/** Takes `lots` from a resting order, leaving `left`. Removes the order if nothing is left. */
+/**
+ * Reduces an open order's unfilled quantity by `lots`; `left` is the quantity that remains. Removes the order if `left`
+ * is 0.
+ */
 export function takeFromResting(market: Market, order: Resting, lots: number, left: number): void {
   const { trader, pair } = order.account
   pair[order.side].take(order, lots, left)
@@ -145,7 +151,8 @@ function emptyTally(): AccountTotals {
 export class OpenOrders {
   #bySequence = new Map<number, Resting>()
   /**
-   * One more than the highest sequence ever added. As long as orders are added in sequence, the Map needs no sorting.
+   * One more than the highest sequence number ever added. It detects an order that is added out of sequence, after
+   * which the Map must be sorted.
    */
   #next = 0
   #isInOrder = true
@@ -171,7 +178,7 @@ export class OpenOrders {
 
   /** Returns up to `limit` orders in sequence order, starting at `sequence`. */
   from(sequence: number, limit: number): Resting[] {
-    if (!this.#isInOrder) this.#sort() // a snapshot adds orders by price, not by sequence
+    if (!this.#isInOrder) this.#sort() // restoring a snapshot adds orders sorted by price
     return this.#bySequence
       .values()
       .filter(({ id }) => id.sequence >= sequence)
@@ -207,7 +214,10 @@ export class FillRing {
     this.put(fill)
   }
 
-  /** Stores a fill without changing `count`. Its number must be within the kept range. */
+  /**
+   * Stores a fill at the position given by its number, without changing `count`. The number must be within the range
+   * that the buffer currently keeps.
+   */
   put(fill: Fill): void {
     this.#fills[(fill.number - 1) % this.#kept] = fill
   }

@@ -10,13 +10,13 @@ import { receiverOf } from './snapshot-install.ts'
 import { sourceOf } from './snapshot.ts'
 import type { MarketCommand, MarketReply } from './types.ts'
 
-/** The market as the state machine that a group of matchers replicates. */
+/** The market as a replicated state machine. The voters of its group are called matchers. */
 export interface OrderBook extends KeyedStateMachine<MarketCommand, MarketQuery, QueryResult, MarketReply> {
   /** Runs a query against this member's local state. */
   read<Q extends MarketQuery>(query: Q): QueryResults[Q['type']]
   /**
-   * Returns fills starting at `number`, like the query `fills`. A new leader reads from it the fills that the previous
-   * leader may not have published.
+   * Returns the trades (fills) from this fill number on, like the `fills` query. A new leader uses it to read the fills
+   * that the previous leader may not have published.
    */
   fillsFrom(number: number, limit?: number): FillPage
   /** Returns up to `limit` trader names in the order of their first instructions, starting at index `from`. */

@@ -31,7 +31,10 @@ export interface Top {
 }
 
 export interface TraderProgress {
-  /** The next expected sequence. Every lower one has been processed exactly once. */
+  /**
+   * The sequence number that the market expects next from the trader. Every lower number has been processed exactly
+   * once.
+   */
   readonly expected: number
   /** Number of the trader's instructions that were rejected. */
   readonly rejected: number
@@ -42,7 +45,7 @@ export interface OpenOrder {
   readonly pair: string
   readonly side: Side
   readonly price: number
-  /** Remaining lots. */
+  /** Unfilled quantity of the order, in lots. */
   readonly left: number
 }
 

@@ -51,7 +51,7 @@ function restore(market: Market, [key, value]: SnapshotItem): void {
     case KIND.fill:
       return restoreFill(market, numberOfKey(key), row as FillRow)
     default:
-      throw new Error(`an item of a market has no kind ${key[0]}`)
+      throw new Error(`order book snapshot: an item's key starts with the unknown kind ${key[0]}`)
   }
 }
 

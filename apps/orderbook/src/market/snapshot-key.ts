@@ -1,7 +1,10 @@
 import type { PriceTime } from './book-side.ts'
 import type { Side } from './types.ts'
 
-/** The first byte of a snapshot key, which gives the kind of item. Items refer only to kinds that sort before them. */
+/**
+ * Values of the first byte of a snapshot key, which identifies the kind of item. An item refers only to kinds with a
+ * lower value, which come earlier in the snapshot.
+ */
 export const KIND = { market: 0, trader: 1, account: 2, order: 3, fill: 4 } as const
 
 const MAX_PRICE = Number.MAX_SAFE_INTEGER
@@ -52,8 +55,8 @@ export function placeOfKey(key: Uint8Array): OrderPlace {
 }
 
 /**
- * Pads a key with zeros, or truncates it, to the longest key length. Seeking from the result skips no key at or after
- * the given one.
+ * Converts a seek position to the longest key length, by padding it with zeros or truncating it. Seeking to the result
+ * still finds every key at or after the original position.
  */
 export function padKey(key: Uint8Array): Uint8Array {
   const full = new Uint8Array(LONGEST)

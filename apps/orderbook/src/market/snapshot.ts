@@ -20,13 +20,14 @@ interface View {
   readonly numberOf: (name: string, of: 'trader' | 'pair') => number
 }
 
-const SIDES = ['buy', 'sell'] as const // in the order of their keys
+// The sides are listed in the order in which their snapshot keys sort.
+const SIDES = ['buy', 'sell'] as const
 
 type Items = Iterable<SnapshotItem>
 
 /**
- * Returns the state as snapshot items; see `KIND`. Takes O(traders + accounts + fills kept), about 20 ms at the limits,
- * however many orders are open.
+ * Returns the market's state as snapshot items; `KIND` lists their kinds. The cost is O(traders + accounts + fills
+ * kept) and does not depend on the number of open orders. It is about 20 ms for a market at its size limits.
  */
 export function sourceOf(market: Market): SnapshotSource {
   const view = viewOf(market)
@@ -62,7 +63,10 @@ function* itemsFrom(view: View, from: Uint8Array): Generator<SnapshotItem, void,
   }
 }
 
-/** Yields the items of a list whose elements are numbered from `first`, starting at the key `start`. */
+/**
+ * Yields one snapshot item for each element of a list, skipping items whose key is below `start`. The elements are
+ * numbered consecutively from `first`.
+ */
 function* numbered<T>(
   kind: number,
   list: readonly T[],

@@ -5,7 +5,10 @@ export interface TradingTotals {
   /** Number of instructions processed: orders, cancels and rejected ones. */
   readonly instructions: number
   readonly orders: number
-  /** Numbers of orders that are open, completely filled, and cancelled. The last is also the number of cancels. */
+  /**
+   * Number of open orders. The next two fields count completely filled and cancelled orders. Each successful cancel
+   * removes one order, so the cancelled orders also count the cancels.
+   */
   readonly ordersOpen: number
   readonly ordersFilled: number
   readonly ordersCancelled: number
@@ -19,13 +22,16 @@ export interface TradingTotals {
    * Number of fills. For one trader, a trade with oneself counts twice. For the whole market, each fill counts once.
    */
   readonly fills: number
-  /** Sum of price times quantity over those fills, in ticks. */
+  /** Total value of the fills: the sum of price times quantity, in price ticks. */
   readonly notional: bigint
 }
 
 /** The totals of the whole book since it was created. */
 export interface MarketTotals extends TradingTotals {
-  /** Numbers of instructions that were ignored because they were repeated (`duplicates`) or came too early (`gaps`). */
+  /**
+   * Number of instructions that were ignored as repeats. The next field, `gaps`, counts those ignored because an
+   * earlier instruction of the trader was missing.
+   */
   readonly duplicates: number
   readonly gaps: number
   readonly traders: number
@@ -35,9 +41,9 @@ export interface MarketTotals extends TradingTotals {
 /** A trader's net position in a pair. Over all traders, both `base` and `quote` add up to 0. */
 export interface Position {
   readonly pair: string
-  /** Lots bought minus lots sold. */
+  /** Quantity bought minus quantity sold, in lots. */
   readonly base: bigint
-  /** Ticks received minus ticks paid. */
+  /** Money received minus money paid, in price ticks. */
   readonly quote: bigint
 }
 
@@ -56,7 +62,10 @@ export function positionOf({ pair, tally }: Account): Position {
   return { pair: pair.name, base: tally.lotsBought - tally.lotsSold, quote: tally.received - tally.paid }
 }
 
-/** Adds up the given traders and accounts. `fills` and `notional` count both sides of each fill. */
+/**
+ * Adds up the totals of the given traders and accounts. A trade counts towards `fills` and `notional` once for the
+ * buyer and once for the seller.
+ */
 export function totalsOf(traders: Iterable<Trader>, accounts: Iterable<Account>): TradingTotals {
   let [instructions, rejected, orders, filled, cancelled, fills] = [0, 0, 0, 0, 0, 0]
   let [ordered, bought, sold, lotsCancelled, notional] = [0n, 0n, 0n, 0n, 0n]

@@ -1,7 +1,10 @@
 /** Whether an order buys or sells the first asset of a pair. */
 export type Side = 'buy' | 'sell'
 
-/** The permanent id of an instruction. Each trader numbers its orders and cancels in one sequence, from 1. */
+/**
+ * The permanent id of an instruction (an order or a cancel). Each trader numbers all its instructions consecutively,
+ * from 1.
+ */
 export interface OrderId {
   /** Name of the trader: 1 to 64 ASCII letters, digits and `. _ : @ / -`. */
   readonly trader: string
@@ -9,19 +12,22 @@ export interface OrderId {
   readonly sequence: number
 }
 
-/** A limit order for `quantity` lots at `price` or better. Lots that are not filled at once rest in the book. */
+/**
+ * A limit order for `quantity` lots (units of the asset) at `price` or better. Any part that is not filled at once
+ * stays in the book.
+ */
 export interface Order extends OrderId {
   readonly type: 'order'
   /** Name of the pair. The same rules apply as for a trader's name. */
   readonly pair: string
   readonly side: Side
-  /** Price of one lot in ticks, from 1 to 2⁵³ − 1. */
+  /** Price of one lot, as a whole number of ticks (the smallest price unit), from 1 to 2⁵³ − 1. */
   readonly price: number
   /** Number of lots, from 1 to 2⁵³ − 1. */
   readonly quantity: number
 }
 
-/** An instruction that removes the rest of one of the trader's own orders from the book. */
+/** An instruction that cancels the unfilled part of one of the trader's own orders. */
 export interface Cancel extends OrderId {
   readonly type: 'cancel'
   /** Sequence number of the order to cancel. */
@@ -30,7 +36,7 @@ export interface Cancel extends OrderId {
 
 export type TraderInstruction = Order | Cancel
 
-/** A trade between two orders, at the price of the resting one. */
+/** A trade between an incoming order and an order in the book, at the price of the order in the book. */
 export interface Fill {
   /** Number of the fill, counted from 1 across all pairs. */
   readonly number: number
@@ -39,7 +45,7 @@ export interface Fill {
   readonly quantity: number
   readonly buyer: OrderId
   readonly seller: OrderId
-  /** The side of the incoming order, which matched the resting one. */
+  /** Whether the incoming order of this trade was the buy or the sell. */
   readonly taker: Side
 }
 
@@ -48,15 +54,18 @@ export interface Refused {
   readonly refused: string
 }
 
-/** A list of instructions from any traders, executed in order. It has at most `LIMITS.instructions`. */
+/**
+ * A Raft command of the market: a list of orders and cancels from any traders, executed in order. Its maximum length is
+ * `LIMITS.instructions`.
+ */
 export type MarketCommand = readonly TraderInstruction[] | Refused
 
 /**
- * The reason why an instruction was rejected. A rejected instruction still consumes its sequence number and is counted.
- * The exception is `trader-limit`, because that trader has no sequence yet.
+ * The reason why an order or cancel was rejected. `no-such-order` means that a cancel named an order that is not in the
+ * book. All other reasons mean that one of `LIMITS` was reached.
  *
- * `no-such-order` is a cancel of an order that is not in the book. All other reasons mean that one of `LIMITS` was
- * reached.
+ * A rejected instruction still uses up its sequence number and is counted. The exception is `trader-limit`, because the
+ * market keeps no state for a trader that it has refused.
  */
 export type Rejection = 'no-such-order' | 'trader-limit' | 'pair-limit' | 'account-limit' | 'open-limit' | 'trader-open-limit'
 
@@ -70,13 +79,15 @@ export type InstructionOutcome =
   | { readonly outcome: 'gap'; readonly expected: number }
   | { readonly outcome: 'rejected'; readonly why: Rejection }
 
-/** An instruction whose outcome was not `taken`. `at` is its index in the command, from 0. */
+/**
+ * An instruction that was rejected or ignored instead of accepted (`taken`). `at` is its index in the command, from 0.
+ */
 export type Exception = Exclude<InstructionOutcome, { outcome: 'taken' }> & { readonly at: number }
 
 export interface Executed {
-  /** Number of instructions that were taken, which is all but the exceptions. */
+  /** Number of the command's instructions that were accepted, that is, all except those in `exceptions`. */
   readonly taken: number
-  /** The instructions that were not taken, in command order. */
+  /** The instructions that were rejected or ignored, in command order. */
   readonly exceptions: readonly Exception[]
   /** Numbers of the first and last fill that the command produced, or null if it produced none. */
   readonly fills: readonly [first: number, last: number] | null

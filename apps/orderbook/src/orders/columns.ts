@@ -92,8 +92,8 @@ function numberOf(column: OrderColumn, value: unknown): unknown {
 }
 
 /**
- * Parses scientific notation if it has all digits. 7.31E+02 is 731, but a spreadsheet may have rounded 7.3E+02 from any
- * number between 725 and 735.
+ * Parses scientific notation, but only if it spells out every digit of the number. 7.31E+02 is read as 731. 7.3E+02
+ * throws, because a spreadsheet may have rounded it from any number between 725 and 735.
  */
 function scientific(column: OrderColumn, text: string): unknown {
   const [, first = '', decimals = '', exponent = ''] = SCIENTIFIC.exec(text) ?? []
@@ -101,7 +101,7 @@ function scientific(column: OrderColumn, text: string): unknown {
   const places = Number(exponent)
   if (decimals.length < places)
     throw invalidOrder(
-      `${column} is ${JSON.stringify(text)}, which lacks digits; format the column as whole numbers and save the file again`,
+      `${column} is ${JSON.stringify(text)}, which lacks digits and may have been rounded; format the column as whole numbers and save the file again`,
     )
   return /^0*$/.test(decimals.slice(places)) ? Number(first + decimals.slice(0, places)) : text
 }
@@ -114,7 +114,8 @@ export function invalidOrder(message: string): MosaikError {
 export const TABLE: RecordRules = {
   required: COLUMNS.filter((column) => column !== 'order'),
   columns: columnPositions,
-  // In a comma-separated row, an unquoted 7,31 is two cells and shifts a value into the `order` column.
+  // Detects an unquoted decimal comma. In a comma-separated row, 7,31 splits into two cells, which shifts a value into
+  // the `order` column.
   check: ({ type = '', order = '' }, separator) => {
     if (separator !== ',' || type.trim().toLowerCase() !== 'order' || /^\s*0?\s*$/.test(order)) return undefined
     return invalidOrder(`order is ${JSON.stringify(order)}, but only a cancel has one; a number that contains a comma must be in quotes`)

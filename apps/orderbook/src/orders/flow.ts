@@ -2,16 +2,16 @@ import { check, type Prng, seededPrng } from '@mosaik/core'
 import type { TraderInstruction } from '../market/types.ts'
 
 export interface FlowOptions {
-  /** The random seed, which determines the whole flow. */
+  /** The random seed. The same seed always generates the same orders. */
   readonly seed: string
   readonly traders: readonly string[]
   readonly pairs: readonly string[]
-  /** Mean time between two instructions of one trader, logical ms. Default 200. */
+  /** Mean time between two instructions of one trader, in ms of simulated time. Default 200. */
   readonly interval?: number
 }
 
 export interface FlowStep {
-  /** Logical time of the instruction, ms. It never decreases. */
+  /** Simulated time of the instruction, ms. It never decreases. */
   readonly at: number
   readonly instruction: TraderInstruction
 }
@@ -19,13 +19,19 @@ export interface FlowStep {
 const CANCELS = 0.16
 /** Number of a trader's newest orders that are candidates for a cancel. */
 const REMEMBERED = 64
-/** Probability of stopping at each tick when a price moves away from the start. The mean distance is 5 ticks. */
+/**
+ * Parameter of the geometric distribution that decides how many ticks less aggressive than its starting price an order
+ * is. The mean is 5 ticks.
+ */
 const NEARER = 1 / 6
-/** Number of ticks across the mid price at which an order's price starts. */
+/**
+ * Distance of an order's starting price from the mid price, in ticks: above it for a buy, below it for a sell. A random
+ * offset then makes the price less aggressive.
+ */
 const EAGER = 2
 /**
- * Lot sizes, indexed by the number of heads in eight coin flips. This approximates a log-normal distribution with
- * integers.
+ * Base quantities of generated orders, indexed by the number of heads in eight coin flips. This approximates a
+ * log-normal distribution with integers.
  */
 const LOTS = [1, 2, 3, 5, 8, 13, 20, 30, 50] as const
 
@@ -65,7 +71,10 @@ export function* traderFlow({ seed, pairs, interval = 200 }: FlowOptions, trader
   }
 }
 
-/** Merges the flows of all traders by time; ties follow the order of `traders`. Each step takes O(traders). */
+/**
+ * Generates the orders and cancels of all traders, merged by time. Ties follow the order of `traders`. Each step takes
+ * O(traders).
+ */
 export function* flow(options: FlowOptions): Generator<FlowStep, never, undefined> {
   const flows = options.traders.map((trader) => traderFlow(options, trader))
   const next = flows.map((each) => each.next().value)

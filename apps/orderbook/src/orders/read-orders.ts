@@ -62,7 +62,10 @@ function numbered(file: string, { line, text, value }: FileRecord, numbering: Nu
   }
 }
 
-/** A run of consecutive sequence numbers in a file. It starts at `from`, which is renumbered to `to`. */
+/**
+ * A range of consecutive sequence numbers in a file. Its first number is `from` in the file, and `to` after
+ * renumbering.
+ */
 interface Run {
   readonly from: number
   readonly to: number

@@ -13,8 +13,8 @@ export interface MatcherOptions {
   /** Stops the matcher when it aborts. */
   readonly signal: AbortSignal
   /**
-   * Storage for the log, so that the book survives a restart of all matchers. It belongs to this node's key. Default:
-   * in memory.
+   * Storage for the Raft log, so that the order book survives a restart of all matchers. A stored log can be reused
+   * only with the same node key. Default: in memory.
    */
   readonly storage?: LogStore
   /**
@@ -38,8 +38,9 @@ interface Matcher extends MatcherOptions {
 const STATUS_MS = 500
 
 /**
- * Runs one voting member of the group that holds the book. While it leads, it also takes orders, publishes fills and
- * updates the views. Runs until the signal aborts or the group fails on this node, and rejects with that reason.
+ * Runs a matcher: a voter of the group that replicates the order book. While it is the leader, it also accepts orders,
+ * publishes trades (fills) and updates the derived collections (`Views`). Runs until the signal aborts or the group
+ * fails on this node, and rejects with that reason.
  */
 export async function runMatcher(options: MatcherOptions): Promise<void> {
   const { network, signal, storage } = options
@@ -100,7 +101,8 @@ async function emitStatus({ network, book, group, emit, isChecked = false }: Mat
     const members = group.members.value
     const voters = members.filter(({ standing }) => standing === 'voter').length
     emit('status', { leader, isLeader, term, members: members.length, voters, instructions, open: ordersOpen, fills })
-    const changes = instructions + duplicates + gaps // ignored instructions are counted, so they change the state too
+    // Duplicate and out-of-order instructions are ignored, but their counters are part of the state.
+    const changes = instructions + duplicates + gaps
     if (isChecked && changes === before && changes !== checked) {
       emit('state', { ...totals, digest: digestOf(book), broken: book.brokenSums() })
       checked = changes

@@ -21,8 +21,8 @@ export interface ObserverOptions {
   readonly pairs: readonly string[]
   readonly signal: AbortSignal
   /**
-   * Receives the event `status` ten times a second, and `lost` with the number of missed fills that no matcher keeps
-   * any more.
+   * Receives events. `status` is emitted ten times a second. `lost` gives the number of missed trades (fills) that are
+   * too old to be resent.
    */
   readonly emit: Emit
   /** Receives each fill exactly once and in order. */
@@ -35,8 +35,9 @@ const CHECK_MS = 50
 const ASK_MS = 500
 
 /**
- * Runs an observer, which reads fills from their stream, best prices from a replica of the book, and the views. Runs
- * until the signal aborts or the group fails on this node, and rejects with that reason.
+ * Runs an observer of the market. It reads trades from the `Fills` stream, best prices from its own replica of the
+ * order book, and the derived collections (`Views`). Runs until the signal aborts or the group fails on this node, and
+ * rejects with that reason.
  */
 export async function runObserver(options: ObserverOptions): Promise<void> {
   const { network, signal } = options
@@ -122,7 +123,7 @@ function topOf(book: OrderBook, pairs: readonly string[]): Record<string, unknow
 export interface Taken {
   /** Fills that were not seen before. */
   readonly fresh: readonly Fill[]
-  /** Number of missed fills that no matcher keeps any more. They will never arrive. */
+  /** Number of missed fills that will never arrive, because they are too old for the order book to still keep them. */
   readonly lost: number
 }
 
@@ -139,7 +140,10 @@ export class FillLog {
   repeated = 0
   #published = 1
 
-  /** Whether the leader has announced fills that were neither received nor lost. */
+  /**
+   * Whether some fills are still outstanding: the leader has announced them, but they have been neither received nor
+   * given up as lost.
+   */
   get isBehind(): boolean {
     return this.#published > this.next
   }

@@ -9,16 +9,22 @@ import type { OpenOrder, TraderProgress } from '../market/queries.ts'
 import type { Position } from '../market/totals.ts'
 import type { Fill, TraderInstruction } from '../market/types.ts'
 
-/** Maximum number of instructions in one batch, and also of its `asks`. */
+/**
+ * Maximum number of instructions (orders and cancels) in one `OrderBatch`. The same limit applies to the trader names
+ * in its `asks`.
+ */
 export const MAX_BATCH_ITEMS = 64
 
 /** A batch from a trader process to the leader. One process may act for several traders. */
 export interface OrderBatch {
   /** Id of the sending process, to which the leader addresses its report. */
   readonly client: string
-  /** Traders whose next expected sequence the process needs before it sends for them. At most `MAX_BATCH_ITEMS`. */
+  /**
+   * Names of traders for which the process requests the next expected sequence number. It needs that number before it
+   * can send a trader's instructions. The maximum length is `MAX_BATCH_ITEMS`.
+   */
   readonly asks: readonly string[]
-  /** The instructions, at most `MAX_BATCH_ITEMS`. */
+  /** The orders and cancels to execute. The maximum length is `MAX_BATCH_ITEMS`. */
   readonly instructions: readonly TraderInstruction[]
 }
 
@@ -31,7 +37,10 @@ export interface Report {
   readonly client: string
   /** The progress of each trader that the process has just sent instructions for or asked about. */
   readonly standings: readonly TraderStanding[]
-  /** Whether an instruction arrived too early. The process must then resend from the expected sequence. */
+  /**
+   * Whether an instruction was ignored because an earlier one is missing. The process must then resend from the
+   * expected sequence number.
+   */
   readonly isGap: boolean
   /** Traders that were refused because the market has reached its limit of traders. */
   readonly refused: readonly string[]
@@ -51,7 +60,7 @@ export interface ReplayRequest {
   readonly from: number
 }
 
-/** `z.int()` accepts only safe integers. */
+/** Schema of a positive integer. It needs no upper bound, because `z.int()` accepts only safe integers. */
 const POSITIVE = z.int().check(z.minimum(1))
 const COUNT = z.int().check(z.minimum(0))
 
@@ -65,8 +74,9 @@ export const ReplayRequests: StreamDef<ReplayRequest> = defineStream<ReplayReque
 )
 
 /**
- * No matcher bootstraps a market alone or continues without a majority, so acknowledged orders are never lost. Matchers
- * wait a second before bootstrapping, so that they find each other and form one market even on a busy machine.
+ * Raft options of the market. A single voter never bootstraps the group, and voters never continue without a majority,
+ * so acknowledged orders are never lost. Voters wait a second before bootstrapping, so that they find each other and
+ * form one lineage even on a busy machine.
  */
 export const CONSENSUS: ConsensusOptions = { preset: 'fast', minMembers: 2, bootstrapDelay: '1s', recoveryTimeout: 'never' }
 
@@ -74,10 +84,13 @@ export function marketKey(): GroupKey {
   return groupKey('mosaik.orderbook')
 }
 
-/** The newest price of each pair, with the number of the fill that made it. */
+/** The latest trade price of each trading pair, with the number of the trade (fill) that set it. */
 export type Prices = Readonly<Record<string, { readonly price: number; readonly fill: number }>>
 
-/** A trader's open orders in the view `Open`: their number, and the oldest of them. */
+/**
+ * The summary of one trader's open orders that the `Open` collection stores: their count, and a list of the oldest
+ * ones.
+ */
 export interface OpenOrdersView {
   readonly count: number
   readonly oldest: readonly OpenOrder[]
@@ -112,9 +125,9 @@ function sentCodec(): Codec<OrderBatch> {
       const [client, asks, packed] = plain.decode(bytes)
       const instructions = command.decode(packed)
       if ('refused' in instructions) throw new MosaikError('ERR_INVALID_DATUM', instructions.refused)
-      if (typeof client !== 'string') throw new MosaikError('ERR_INVALID_DATUM', 'client must be text')
+      if (typeof client !== 'string') throw new MosaikError('ERR_INVALID_DATUM', 'order batch: the field "client" must be a string')
       if (!Array.isArray(asks) || asks.length > MAX_BATCH_ITEMS)
-        throw new MosaikError('ERR_INVALID_DATUM', `asks must be a list of at most ${MAX_BATCH_ITEMS} traders`)
+        throw new MosaikError('ERR_INVALID_DATUM', `order batch: the field "asks" must be a list of at most ${MAX_BATCH_ITEMS} traders`)
       for (const trader of asks) checkMarketName('trader', trader)
       return { client, asks, instructions }
     },
@@ -139,7 +152,10 @@ function reportSchema() {
   return z.object({ client: z.string(), standings: z.readonly(z.array(standing)), isGap: z.boolean(), refused: names })
 }
 
-/** The schema requires consecutive fills. Otherwise an observer would request the missing ones forever. */
+/**
+ * Returns the schema of a `FillBatch`. It requires consecutive fill numbers, because an observer would otherwise
+ * request the missing fills forever.
+ */
 function publishedSchema() {
   const id = z.object({ trader: z.string(), sequence: POSITIVE })
   const fill = z.object({

@@ -16,8 +16,8 @@ export interface PublishFills {
 
 const MAX_FILLS_PER_BATCH = 256
 /**
- * Interval at which the leader announces the number of fills even if there are no new ones, ms. This is how an observer
- * notices that it missed the last ones.
+ * Interval at which the leader announces the total number of trades (fills), even if there are no new ones, ms. The
+ * announcement lets an observer notice that it has missed the most recent fills.
  */
 const REMINDER_MS = 200
 
@@ -52,7 +52,8 @@ export async function publishFills({ clock, group, book, fills, replayRequests }
         const seen = news.value
         const found = book.fillsFrom(from, MAX_FILLS_PER_BATCH)
         if (found.fills.length > 0 || isReminderDue) {
-          from = (found.fills.at(-1)?.number ?? from - 1) + 1 // set before the wait, during which a request may lower it
+          // Advance `from` before awaiting the send, because a replay request may lower it in the meantime.
+          from = (found.fills.at(-1)?.number ?? from - 1) + 1
           isReminderDue = false
           await fills.send(found, { signal: over })
         }

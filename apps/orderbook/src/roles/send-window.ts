@@ -1,29 +1,30 @@
 import type { TraderInstruction } from '../market/types.ts'
 import type { TraderStanding } from './protocol.ts'
 
-/** The unacknowledged instructions, kept in order so that they can be resent. */
+/** The orders and cancels that the market has not yet acknowledged, kept in order so that they can be resent. */
 export class SendWindow {
   #waiting: TraderInstruction[] = []
   readonly #size: number
   /**
-   * Number of waiting instructions that have been sent since the last rewind (`#sent`), and at least once
-   * (`#sentOnce`).
+   * Numbers of unacknowledged instructions that have been sent. `#sent` is reset by `rewind()`, so that they are sent
+   * again. `#sentOnce` counts those that were ever sent, and is not reset.
    */
   #sent = 0
   #sentOnce = 0
   /**
-   * The progress of each known trader. `rejectedBefore` counts its rejections from before this process sent anything.
+   * The state that the market last reported for each trader: the next expected sequence number and the number of
+   * rejected instructions. `rejectedBefore` is the number of rejections from before this process sent anything.
    */
   readonly #traders = new Map<string, { expected: number; rejected: number; readonly rejectedBefore: number }>()
   /**
-   * Traders with waiting instructions whose progress is unknown, and whether it has been requested since the last
-   * rewind.
+   * Traders that have queued instructions, but whose next expected sequence number is not known yet. `isAsked` is true
+   * if that number has been requested since the last `rewind()`.
    */
   readonly #unknown = new Map<string, { isAsked: boolean }>()
   /** Number of instructions that were sent again. */
   repeated = 0
   acknowledged = 0
-  /** Number of instructions that the market had already taken before this process first tried to send them. */
+  /** Number of instructions that the market had already processed before this process first tried to send them. */
   takenBefore = 0
 
   constructor(size: number) {
@@ -38,7 +39,10 @@ export class SendWindow {
     return this.#size - this.#waiting.length
   }
 
-  /** Number of these traders' instructions that were rejected since this process started sending. */
+  /**
+   * Number of instructions that the market has rejected since this process started sending, summed over the process's
+   * traders.
+   */
   get rejected(): number {
     return this.#traders.values().reduce((sum, { rejected, rejectedBefore }) => sum + rejected - rejectedBefore, 0)
   }
@@ -53,8 +57,8 @@ export class SendWindow {
   }
 
   /**
-   * Returns up to `most` traders whose progress must be requested. Nothing is sent for a trader until its progress is
-   * known.
+   * Returns up to `most` traders whose next expected sequence number must be requested from the leader. No instruction
+   * of a trader is sent until that number is known.
    */
   asks(most: number): readonly string[] {
     const asks = this.#unknown.entries().filter(([, { isAsked }]) => !isAsked).take(most) // prettier-ignore
@@ -64,7 +68,10 @@ export class SendWindow {
     })
   }
 
-  /** Returns up to `most` instructions to send next. It stops at the first one whose trader's progress is unknown. */
+  /**
+   * Returns up to `most` instructions to send next. Stops at the first instruction whose trader's expected sequence
+   * number is not known yet.
+   */
   next(most: number): readonly TraderInstruction[] {
     let batch = this.#waiting.slice(this.#sent, this.#sent + most)
     const stop = this.#unknown.size === 0 ? -1 : batch.findIndex(({ trader }) => this.#unknown.has(trader))
@@ -92,7 +99,10 @@ export class SendWindow {
     return taken
   }
 
-  /** Marks all waiting instructions, and all requests for a trader's progress, to be sent again. */
+  /**
+   * Restarts sending from the beginning: all unacknowledged instructions, and all requests for a trader's expected
+   * sequence number, will be sent again.
+   */
   rewind(): void {
     this.#sent = 0
     for (const unknown of this.#unknown.values()) unknown.isAsked = false

@@ -6,7 +6,10 @@ import { type AsyncSource, ReadAhead } from './read-ahead.ts'
 import { SendWindow } from './send-window.ts'
 
 export interface TraderTotals {
-  /** Number of distinct instructions that this process has sent or is about to send. It excludes `takenBefore`. */
+  /**
+   * Number of distinct instructions that this process has sent or is about to send. It excludes those that the market
+   * already had (`takenBefore`).
+   */
   readonly sent: number
   /** Number of sent instructions that the market has acknowledged. */
   readonly acknowledged: number
@@ -50,11 +53,14 @@ export class OrderSender {
   #progressAt = 0
   #rewoundAt = 0
   #read = 0
-  /** Peer ids of the matchers that consume orders. When they change, the new leader lacks the waiting instructions. */
+  /**
+   * Peer ids of the nodes that currently consume this node's orders. A change means that there is a new leader, to
+   * which the unacknowledged instructions must be resent.
+   */
   #takers = ''
   /**
-   * The expected sequences in the last report of a gap. Batches that were already in flight report the same gap, which
-   * must not cause another rewind.
+   * The expected sequence numbers from the last report of a gap (a missing instruction). Batches that were already in
+   * flight cause more reports of the same gap, and those must not trigger another resend.
    */
   #gap = ''
 
@@ -112,8 +118,8 @@ export class OrderSender {
   }
 
   /**
-   * Rejects with `ERR_TIMEOUT` if instructions wait for `ACK_TIMEOUT_MS` without any acknowledgement, including when no
-   * matcher takes orders.
+   * Watches for a stalled market. Rejects with `ERR_TIMEOUT` if instructions are pending and none is acknowledged for
+   * `ACK_TIMEOUT_MS`, including when no leader is consuming orders.
    */
   async watch(orders: Producer<OrderBatch>, signal: AbortSignal): Promise<void> {
     for (;;) {
@@ -133,7 +139,7 @@ export class OrderSender {
     return this.#read - this.#window.takenBefore
   }
 
-  /** Moves instructions from the source into the window, as far as the rate and the window's room allow. */
+  /** Moves instructions from the source into the send window, until the rate limit is reached or the window is full. */
   #fill(source: ReadAhead<TraderInstruction>): void {
     const due = ((this.#now - (this.#startedAt as number)) / 1000) * this.#options.rate
     while (this.#sent < due && this.#window.room > 0) {

@@ -4,7 +4,10 @@ import { readOrders } from '../orders/read-orders.ts'
 import type { ReadOptions } from '../orders/read-orders.ts'
 import type { TraderInstruction } from '../market/types.ts'
 
-/** Generates `count` instructions of one trader, with the same model as the sample; see `traderFlow`. */
+/**
+ * Generates `count` random orders and cancels of one trader, with the model that also produced the sample file; see
+ * `traderFlow`.
+ */
 export async function* generated(trader: string, seed: string, pairs: readonly string[], count: number): AsyncGenerator<TraderInstruction> {
   if (count === 0) return
   let left = count
@@ -14,7 +17,7 @@ export async function* generated(trader: string, seed: string, pairs: readonly s
   }
 }
 
-/** Passes on the first `count` items, and the rest when `goOn` has resolved. */
+/** Yields the first `count` items, waits for `goOn` to resolve, and then yields the rest. */
 export async function* heldAfter<T>(source: AsyncIterable<T>, count: number, goOn: () => Promise<unknown>): AsyncGenerator<T> {
   let passed = 0
   for await (const item of source) {

@@ -19,7 +19,10 @@ export interface TakeOrders {
 
 /** Maximum number of commands that have been proposed but not yet applied. */
 const MAX_IN_FLIGHT = 8
-/** Number of instructions and `asks` at which a command takes no further batch. */
+/**
+ * Size at which the leader stops adding incoming batches to a Raft command. The size counts instructions, plus requests
+ * for a trader's sequence number (`asks`).
+ */
 const FULL_COMMAND = LIMITS.instructions / 4 - MAX_BATCH_ITEMS
 
 /**
@@ -32,9 +35,9 @@ export async function takeOrders({ group, book, orders, reports, emit }: TakeOrd
     underWay.set(underWay.value + 1)
     try {
       const { reply } = await group.execute(commandOf(batch), { signal })
-      for (const report of reportsOn(batch, reply, book)) reports.trySend(report) // a sender that misses its report resends
+      for (const report of reportsOn(batch, reply, book)) reports.trySend(report) // if dropped, the trader resends
     } catch (error) {
-      // The senders get no report, so they will resend.
+      // The traders get no acknowledgement for this command, so they will resend its instructions.
       if (error !== signal.reason) emit('unanswered', { reason: error instanceof Error ? error.message : String(error) })
     } finally {
       underWay.set(underWay.value - 1)

@@ -4,7 +4,9 @@ import type { Network, WriterOf } from '@mosaik/node'
 import type { OrderBook } from '../market/order-book.ts'
 import { type Emit, LastPrices, Open, Positions, type Prices } from './protocol.ts'
 
-/** Collections derived from the order book, which any node can read without being a matcher. */
+/**
+ * The views: collections that summarize the order book, so that any node can read them without replicating the book.
+ */
 export interface Views extends AsyncDisposable {
   readonly positions: WriterOf<typeof Positions>
   readonly open: WriterOf<typeof Open>
@@ -19,13 +21,17 @@ export interface UpdateViewsOptions {
 }
 
 const EVERY_MS = 100
-/** Number of traders whose views are checked in each round. */
+/**
+ * Maximum number of traders whose entries in the derived collections are compared with the order book in one update
+ * round.
+ */
 const TRADERS = 256
 /** Maximum number of open orders listed per trader. */
 const SHOWN = 16
 
 /**
- * Opens the views as a writer. Every matcher keeps them open, leader or not, because the matchers are their replicas.
+ * Opens the views (collections derived from the order book) as a writer. Every matcher keeps them open, even while it
+ * is not the leader, because the matchers are the voters that replicate them.
  */
 export function openViews({ collections }: Network): Views {
   const [positions, open, prices] = [collections.writer(Positions), collections.writer(Open), collections.writer(LastPrices)]
@@ -38,8 +44,9 @@ export function openViews({ collections }: Network): Views {
 }
 
 /**
- * Keeps the views equal to the book until the signal aborts, checking 256 traders per round. It writes absolute values
- * wherever a view differs, so even a late write from a previous leader is corrected.
+ * Keeps the views (collections derived from the order book) up to date until the signal aborts, checking 256 traders
+ * per round. Wherever a view differs from the book, it writes the correct value rather than a delta. This also repairs
+ * a late write from a previous leader.
  */
 export async function updateViews({ clock, book, views, emit }: UpdateViewsOptions, signal: AbortSignal): Promise<void> {
   const prices = new PricesSoFar(book)
@@ -89,8 +96,8 @@ function pricesOf(prices: PricesSoFar, views: Views, signal: AbortSignal): Write
 }
 
 /**
- * Tracks the newest price of each pair from the fills that are kept. For pairs with only older fills, the Cell's value
- * is retained.
+ * Tracks the latest trade price of each pair, using the recent fills that the order book keeps. If a pair has no recent
+ * fill, its price in the shared prices collection is left unchanged.
  */
 class PricesSoFar {
   readonly #book: OrderBook
