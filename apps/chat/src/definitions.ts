@@ -1,7 +1,7 @@
 import { defineMap, defineVec } from '@mosaik/node'
 import type { ConsensusOptions, Definition, MapReader, MapWriter, PeerId, VecReader, VecWriter } from '@mosaik/node'
 
-/** Number of messages kept in the history, which late joiners receive. */
+/** Maximum number of messages kept in the room's chat history. People who join later receive these messages. */
 export const KEPT_MESSAGES = 1_000
 
 export interface ChatMessage {
@@ -14,7 +14,10 @@ export interface ChatMessage {
   readonly at: number
 }
 
-/** Checks a value's shape, because other members may run a different program. */
+/**
+ * Returns whether a value has the shape of a chat message. The check is needed because other members may run a
+ * different program.
+ */
 export function isMessage(value: unknown): value is ChatMessage {
   const { id, from, name, text, at } = (value ?? {}) as Partial<Record<keyof ChatMessage, unknown>>
   return [id, from, name, text].every((part) => typeof part === 'string') && typeof at === 'number'
@@ -36,7 +39,10 @@ export interface Definitions {
   readonly messages: Definition<VecReader<ChatMessage>, Messages>
 }
 
-/** A silent member is detected after 2 s. If that leaves no majority, the remaining members continue 5 s later. */
+/**
+ * Raft timing for a room. An unresponsive member is detected after 2 s. If the group then has no majority, the
+ * remaining members continue in a child lineage 5 s later.
+ */
 const CONSENSUS: ConsensusOptions = {
   preset: 'fast',
   heartbeatInterval: 200,

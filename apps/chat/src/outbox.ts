@@ -5,8 +5,8 @@ import { mayFail } from './presence.ts'
 
 const IN_FLIGHT = 32
 /**
- * Number of old messages removed at once. Each sender has up to `IN_FLIGHT` writes pending, so this keeps up with 16
- * senders at full speed.
+ * Maximum number of old messages removed from the chat history at once. Each sender has up to `IN_FLIGHT` (32) writes
+ * pending, so removal keeps up with 16 senders at full speed.
  */
 const REMOVED_AT_A_TIME = 512
 
@@ -49,7 +49,10 @@ export class MessageSender {
     await Promise.all(this.#inFlight)
   }
 
-  /** Removes the oldest messages beyond `KEPT_MESSAGES`, however fast others write. Only the leader does this. */
+  /**
+   * Trims the chat history to the newest `KEPT_MESSAGES` messages, even while other members keep writing. Only the
+   * leader does this.
+   */
   async trim(): Promise<void> {
     while (this.#messages.group.isLeader) {
       const excess = Math.min(this.#messages.length - KEPT_MESSAGES, REMOVED_AT_A_TIME)

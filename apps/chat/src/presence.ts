@@ -2,7 +2,7 @@ import { type Clock, MosaikError, sleep } from '@mosaik/core'
 import type { PeerId } from '@mosaik/node'
 import type { People } from './definitions.ts'
 
-/** Time without a bond after which a member is removed from the list, ms. */
+/** Time after which the leader removes a member from the room's member list if it has no bond with that member, ms. */
 export const GONE_AFTER_MS = 3_000
 const TRY_AGAIN_MS = 500
 

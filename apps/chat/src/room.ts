@@ -43,7 +43,8 @@ export function enterRoom(network: Network, room: string, name: string, notify: 
   const left = new AbortController()
   const { signal } = left
 
-  // Each task has its own loop, so that a stalled message group does not delay the removal of absent members.
+  // Each task runs in its own loop, so that absent members are still removed while the collection of messages is
+  // stalled.
   const again = async (task: () => unknown): Promise<void> => {
     for (;;) {
       await sleep(clock, LOOK_EVERY_MS, { signal })
@@ -129,7 +130,8 @@ class RoomNotifier {
 
   look(): void {
     if (!this.#hasBegun) return
-    // While this node switches to another lineage, the member list reflects neither lineage, so it is not reported.
+    // Report the member list only when it is settled. While this node switches to another lineage in a merge, the list
+    // reflects neither lineage.
     if (this.#people.isOnline && this.#people.has(this.#me)) this.#notifyPeople()
     this.#notifyMessages()
   }
@@ -149,8 +151,8 @@ class RoomNotifier {
 }
 
 /**
- * Picks the new messages out of a history that is read repeatedly. It remembers the ids of the latest history, and at
- * least the last `limit` ids.
+ * Finds the new messages each time the chat history is read. It remembers the ids of all messages in the latest read,
+ * and never fewer than the last `limit` ids seen.
  */
 export class SeenMessages {
   readonly #ids = new Set<string>()

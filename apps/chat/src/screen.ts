@@ -32,7 +32,7 @@ export function openScreen(write: (line: string) => void, isForPeople: boolean, 
   }
   const close = (): void => {
     if (!isOpen) return
-    // The flag is cleared first. Closing resets the terminal, which emits another error if the terminal is gone.
+    // Clear `isOpen` before closing. Closing resets the terminal, which emits another error if the terminal is gone.
     isOpen = false
     input.close()
   }

@@ -84,13 +84,14 @@ function line({ from, name, text, at }: ChatMessage, people: People): string {
 }
 
 /**
- * Matches addresses that cannot be dialled from another machine. A relayed address starts with the relay's own, so this
- * also covers local relays.
+ * Matches addresses that cannot be dialled from another machine. A relayed address starts with the relay's address, so
+ * the pattern also matches addresses through a relay on loopback.
  */
 const HERE = /^\/(?:ip4\/127\.|ip6\/::1\/|unix\/|memory\/)/
 
 /**
- * Returns instructions for other people to join: one address for this machine, and all addresses for other machines.
+ * Returns the lines that tell other people how to join. They give one address for use on this machine, and every
+ * address that other machines can dial.
  */
 export function invitation(addresses: readonly string[]): readonly string[] {
   if (addresses.length === 0) return ['Others cannot join through this node: it does not listen']
