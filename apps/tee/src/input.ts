@@ -4,7 +4,10 @@ import { MosaikError } from '@mosaik/node'
 import { inspectEvidence, readTeeTicket } from '@mosaik/tee'
 import type { Collateral, Evidence } from '@mosaik/tee'
 
-/** The content of an input file: bare evidence, or a ticket, which may also include collateral. */
+/**
+ * The content of an input file: either bare attestation evidence, or a ticket. A ticket may also include collateral,
+ * the vendor's data needed to verify the evidence.
+ */
 export interface Input {
   readonly evidence: Evidence
   readonly collateral?: Collateral
@@ -16,7 +19,7 @@ const SNP_REPORT_BYTES = 1184
 const CBOR_TAG = 0xd9
 /** Size limit for an evidence file. It is far above what any platform produces, even as hex. */
 const MAX_EVIDENCE_BYTES = 2 ** 20
-/** Size limit for other input files, of which bundles are the largest. */
+/** Maximum size of input files other than evidence, in bytes. The largest such files are bundles. */
 const MAX_BYTES = 2 ** 26
 
 /** Returns the `<file>` operand shared by all commands that read evidence. */

@@ -21,7 +21,10 @@ function plain(name: string, value: unknown): unknown {
   return TIMES.has(name) ? new Date(value as number).toISOString() : value
 }
 
-/** Expands `measurements` and `tcb`, so that each register and version gets its own line. */
+/**
+ * Flattens the nested fields `measurements` and `tcb`, so that each measurement register and each TCB version is
+ * printed on its own line.
+ */
 function flat([name, value]: readonly [string, unknown]): readonly (readonly [string, unknown])[] {
   return name === 'measurements' || name === 'tcb' ? Object.entries(value as object) : [[name, value]]
 }

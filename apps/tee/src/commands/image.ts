@@ -73,7 +73,10 @@ export const imageCommand: ProgramCommand<Options> = {
   },
 }
 
-/** Builds an image and returns its measurements. `buildImage` reports missing options. */
+/**
+ * Builds a guest image and returns its measurements. Missing options are not checked here, because `buildImage` throws
+ * for them.
+ */
 async function build(options: Options, signal: AbortSignal, logger: Logger): Promise<object> {
   const { rootfs, base = rootfs === undefined ? 'debian' : { rootfs }, repository, repositoryKey, sshKeys } = options
   const textOf = async (file: string): Promise<string> =>

@@ -55,8 +55,8 @@ async function collateralFor(
 }
 
 /**
- * Verifies the evidence for its platform. The library validates the options, and rejects a register or an allowance of
- * another platform.
+ * Verifies attestation evidence with the verifier of its platform (TDX, SNP or CCA). The verifier also validates the
+ * options, and rejects `--expect` and `--allow` values that belong to another platform.
  */
 async function verifyEvidence({ platform, report }: Evidence, collateral: Collateral | undefined, options: VerifyOptions): Promise<object> {
   const now = options.at ?? Date.now()
