@@ -23,12 +23,15 @@ const SHARED: ReadonlySet<string> = new Set([
 export const LIBRARY_VARIABLES: readonly string[] = ['MOSAIK_QUORUM', 'MOSAIK_MACHINE_DIR', 'MOSAIK_DATA_DIR']
 
 /**
- * Prefix of the variables of the program `mosaik`. With a bare `MOSAIK_`, `--port` would read the `MOSAIK_PORT` that
- * Kubernetes sets for a Service named mosaik, and an unrelated `MOSAIK_HOST` or `MOSAIK_WRITE` could expose the web UI
- * to other machines.
+ * Prefix of the environment variables of the `mosaik` command. A bare `MOSAIK_` would be unsafe. `--port` would read
+ * the `MOSAIK_PORT` that Kubernetes sets for a Service named mosaik. And an unrelated `MOSAIK_HOST` or `MOSAIK_WRITE`
+ * could expose the web UI to other machines.
  */
 const CLI_PREFIX = 'MOSAIK_CLI_'
-/** Former `CLI_PREFIX`. It is still read, but neither listed nor suggested. */
+/**
+ * The prefix that `CLI_PREFIX` has replaced. Variables with it are still read, but are not listed in `--help` or
+ * suggested in warnings.
+ */
 const DEPRECATED_PREFIX = 'MOSAIK_MOSAIK_'
 
 /** Variables that Kubernetes sets in every pod for each Service, other than `<SERVICE>_PORT`. */
@@ -52,8 +55,8 @@ export function fillFromEnvironment(program: string, command: Command, env: Envi
     const attribute = option.attributeName()
     if (command.getOptionValueSource(attribute) === 'cli') continue
     const variables = variablesOf(program, option).flatMap(spellingsOf)
-    // An empty variable counts as unset. An empty network secret is kept and rejected later, since ignoring it would
-    // open the network.
+    // An empty variable counts as unset, except for the network secret. An empty secret is kept and rejected later,
+    // because ignoring it would let any node join.
     const empty = attribute === 'networkSecretText' ? variables.find((name) => env[name] === '') : undefined
     const variable = variables.find((name) => (env[name] ?? '') !== '') ?? empty
     if (variable === undefined) continue

@@ -87,8 +87,8 @@ export function connectionFlags(defaults: ConnectionDefaults = {}, json?: 'event
 }
 
 /**
- * Stores a flag's value under another name, because a program may define its own flag with the same spelling and a
- * different meaning.
+ * Makes commander store a shared flag's value under the property `name`. This avoids a clash with a program's own flag
+ * that has the same spelling but a different meaning.
  */
 function storedAs(name: keyof ConnectionOptions, option: Option): Option {
   return Object.assign(option, { attributeName: () => name })

@@ -94,7 +94,8 @@ function refuseFlagBeforeRole(root: Command, [first = '']: readonly string[]): v
 function flagsOf(line: CommandLine): readonly Option[] {
   const shared = line.isLocal === true ? outputFlags(line.json) : connectionFlags(line.defaults, line.json)
   const own = line.flags ?? []
-  // A program may have defined the network-secret flags before they were built in. Its own definition takes precedence.
+  // Older programs may define their own `--network-secret` or `--previous-network-secret`, from before these flags were
+  // built in. The program's definition takes precedence.
   const isTaken = ({ long }: Option): boolean => long?.endsWith('-network-secret') === true && own.some((option) => option.long === long)
   return [...own, ...shared.filter((option) => !isTaken(option))]
 }

@@ -10,7 +10,11 @@ import { type CommandLine, type Parsed, parseProgram } from './parse.ts'
 import { printableLines } from './printable.ts'
 import { FAILED, watchForShutdown } from './shutdown.ts'
 
-/** Shutdown time limits in milliseconds. The first two are counted from the request to stop. */
+/**
+ * Time limits during shutdown, ms. `MAIN_GRACE_MS` (for `main` to finish) and `LEAVE_TIMEOUT_MS` (for leaving the
+ * network) are counted from the request to stop. `MAIN_GRACE_AFTER_CLOSE_MS` is extra time for `main` after the network
+ * has closed.
+ */
 const MAIN_GRACE_MS = 1_000
 const LEAVE_TIMEOUT_MS = 4_000
 const MAIN_GRACE_AFTER_CLOSE_MS = 500
@@ -19,8 +23,8 @@ const DONE = 0
 const BAD_ARGUMENTS = 2
 
 /**
- * A program or one of its roles: a command line and a `main` function. `Own` is the type of the values of `flags`,
- * under camel-case names.
+ * A program or one of its roles (subcommands): a command line and a `main` function. The type parameter `Own` describes
+ * the parsed values of the command's own `flags`, with camel-case property names.
  */
 export interface ProgramCommand<Own extends object = object> extends CommandLine {
   /**
@@ -116,8 +120,8 @@ async function runCommand(name: string, { line, options }: Parsed<ProgramCommand
 }
 
 /**
- * Labels the node with its role. The library's default label has only the program's name, which is the same for all
- * roles.
+ * Returns a default node label that includes the role (subcommand). The library's default label has only the program's
+ * name, which is the same for all roles.
  */
 function roleLabel(program: string, { name }: CommandLine): Pick<ConnectionOptions, 'nodeLabel'> {
   return name === program ? {} : { nodeLabel: `${name}@${systemHostName().split('.', 1)[0]}` }

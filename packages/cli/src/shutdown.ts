@@ -75,9 +75,10 @@ export function watchForShutdown(): Shutdown {
     finish: (code) => {
       isFinished = true
       process.exitCode = code
-      // The unread output would keep the process alive.
+      // Force the exit, because output that nobody reads would keep the process alive.
       if (reason === 'output-stalled') process.exit()
-      // Exit explicitly: during a natural exit, Node removes the signal handlers before the process has ended.
+      // Exit explicitly. During a natural exit, Node removes the signal handlers early, so a late signal could still
+      // change the exit code.
       process.once('beforeExit', () => process.exit())
     },
   }

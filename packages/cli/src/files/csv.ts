@@ -20,8 +20,8 @@ export interface Dialect {
 }
 
 /**
- * The parser's state within a cell. `quote`: after a quote that closes the cell unless another quote follows. `skip`:
- * in a line that was reported as invalid.
+ * The parser's state within a cell. In `quote`, it has just read a quote in a quoted cell; that quote closes the cell
+ * unless a second quote follows. In `skip`, it is skipping the rest of a line that was reported as invalid.
  */
 type State = 'start' | 'plain' | 'quoted' | 'quote' | 'closed' | 'skip'
 
@@ -31,19 +31,20 @@ const UNCLOSED = 'a quote is not closed'
 const MISMATCHED = 'the quotes do not match; a cell in quotes has "" for each quote within it'
 
 /**
- * Parses CSV (RFC 4180) as a stream, in linear time. Unlike csv-parse it returns a row as soon as its line ends, which a pipe needs, and it
- * continues after an error: a quote that is never closed invalidates its own line, and the lines after it are parsed again.
+ * Parses CSV (RFC 4180) as a stream, in linear time. It differs from the csv-parse package in two ways. It returns a
+ * row as soon as the row's line ends, which is needed for reading from a pipe. And it continues after an error: an
+ * unclosed quote invalidates only its own line, and the following lines are parsed again.
  */
 export class CsvParser {
   readonly #dialect: Dialect
   readonly #separator: number
-  /** Stack of pieces of text that have not been parsed yet. The last element is parsed next. */
+  /** Stack of text chunks that have not been parsed yet. The last element is parsed next. */
   readonly #pending: string[] = []
   #state: State = 'start'
   #line = 1
   /**
-   * State of the current row: its text from earlier pieces, the offsets of its separators, and the number of its line
-   * breaks.
+   * State of the row being parsed: its text from earlier chunks, the offsets of its separators, and the number of line
+   * breaks in it.
    */
   #text = ''
   #cuts: number[] = []
@@ -55,7 +56,10 @@ export class CsvParser {
     this.#separator = dialect.separator.charCodeAt(0)
   }
 
-  /** Yields the non-blank rows that this piece completes. Pass undefined at the end of the file. */
+  /**
+   * Parses the next chunk of the file, and yields the non-blank rows that end in it. Pass undefined at the end of the
+   * file.
+   */
   *take(piece: string | undefined): Generator<CsvRow, void, undefined> {
     if (piece !== undefined) this.#pending.push(piece)
     for (;;) {
@@ -66,7 +70,7 @@ export class CsvParser {
     }
   }
 
-  /** Reads up to the end of a row or an error, and leaves the rest of the piece pending. */
+  /** Parses a chunk of text up to the end of a row or an error. The rest of the chunk is queued for the next call. */
   #scan(piece: string): CsvRow | undefined {
     const { maxLine, width = Infinity } = this.#dialect
     for (let i = 0; i < piece.length; i++) {
@@ -80,7 +84,8 @@ export class CsvParser {
       if (this.#state === 'skip') continue
       const offset = this.#text.length + i
       const isMismatched = !this.#step(code, offset)
-      // Limiting the number of cells bounds how often the same line can be parsed again.
+      // A row that spans lines fails once it has twice as many separators as the header has cells. After an unclosed
+      // quote the following lines are parsed again, and this limit bounds how often that can happen to one line.
       if (!isMismatched && offset < maxLine && (this.#breaks === 0 || this.#cuts.length < 2 * width)) continue
       return this.#fail(piece, i, isMismatched ? MISMATCHED : `the row has more than ${maxLine} characters`)
     }
@@ -123,14 +128,15 @@ export class CsvParser {
       from = cut + 1
     }
     this.#reset(this.#breaks + 1)
-    // A quote within an unquoted cell is text, as in 12" pipe, unless the row is also of the wrong width.
+    // A quote inside an unquoted cell is normally text, as in `12" pipe`. It counts as unclosed only if it is unpaired
+    // and the row also has the wrong number of cells.
     const isStray = cells.length !== (this.#dialect.width ?? cells.length) && text.split('"').length % 2 === 0
     return { line, text, cells: isStray ? invalidRecord(UNCLOSED) : cells, isEnded: lineEnd !== '' }
   }
 
   /**
-   * Returns true if an unclosed quote seems to have swallowed later rows: the row has the wrong width, and one of its
-   * later lines looks like a row.
+   * Returns true if an unclosed quote seems to have merged later rows into the current one. That is assumed if the row
+   * has the wrong number of cells, and one of its later lines has enough cells to be a row itself.
    */
   #hasSwallowedRows(): boolean {
     const { separator, width } = this.#dialect

@@ -2,8 +2,8 @@ import { isAscii, isUtf8 } from 'node:buffer'
 import type { RecordRules } from './record.ts'
 
 /**
- * Marks bytes that cannot be decoded. Unlike U+FFFD, a lone surrogate never occurs in valid text, so a reader can
- * reject the record that contains it.
+ * Replacement character for bytes that cannot be decoded. It is a lone surrogate, which unlike U+FFFD never occurs in
+ * valid text, so a reader can reject the record that contains it.
  */
 const UNDECODABLE = '\udc80'
 /**
@@ -58,8 +58,8 @@ function sequenceLength(lead: number): number {
 }
 
 /**
- * Returns the length of the prefix that ends on a character boundary. The last character may continue in the next
- * piece.
+ * Returns how many leading bytes form complete characters. The remaining bytes may start a character that continues in
+ * the next chunk of the file.
  */
 function wholeCharacters(bytes: Buffer, encoding: Encoding | undefined): number {
   if (encoding === 'utf-16le' || encoding === 'utf-16be') return bytes.length - (bytes.length % 2)

@@ -7,8 +7,9 @@ import type { TextStream } from './text.ts'
 const SEPARATORS = [',', ';', '\t', '|']
 const DECLARATION = /^\s*"?sep=(.)"?[\s,;]*$/i
 /**
- * A row that names this many of the required columns counts as an incomplete header. A row with this many non-empty
- * cells is not a title.
+ * Threshold, in cells, at which the search for a header stops with an error. A row that names this many required
+ * columns, but not all, is reported as an incomplete header. A row with this many non-empty cells cannot be a title
+ * above the table, so the header must be missing.
  */
 const ENOUGH = 4
 const MAX_TITLES = 20
@@ -30,7 +31,10 @@ interface Reading extends Header {
 /** Returns the row with this index as parsed with each candidate separator. Blank rows are not counted. */
 type Peek = (index: number) => Promise<readonly Reading[]>
 
-/** Finds the header and the separator without consuming the text. Returns a fatal record if there is none, and undefined for a blank file. */
+/**
+ * Finds a table's header row and separator, without consuming the text. Returns a record with a fatal error if there is
+ * no header, and undefined for a blank file.
+ */
 export async function findHeader(text: TextStream, rules: RecordRules): Promise<Header | FileRecord | undefined> {
   const { required = [], maxLine = MAX_LINE } = rules
   const pieces: string[] = []
@@ -102,8 +106,8 @@ async function namingHeader(peek: Peek, required: readonly string[]): Promise<He
 }
 
 /**
- * Takes the first row below any titles as the header. Prefers a separator that gives the header and the next row the
- * same number of cells.
+ * Uses the first row of the table as the header, skipping any title lines above it. Prefers a separator that gives the
+ * header and the next row the same number of cells.
  */
 async function firstHeader(peek: Peek, declared: string | undefined): Promise<Header | FileRecord | undefined> {
   const index = await countTitles(peek)
@@ -116,8 +120,9 @@ async function firstHeader(peek: Peek, declared: string | undefined): Promise<He
 }
 
 /**
- * Counts the title rows above the table. A title has one non-empty cell. The last title must end in empty cells or be
- * followed by a blank line, and then by two rows of a wider table.
+ * Counts the title rows that spreadsheets often put above a table. A title row has one non-empty cell. Titles are
+ * recognized only if the last one is set off, by trailing empty cells or a blank line, and the next two rows each have
+ * several non-empty cells.
  */
 async function countTitles(peek: Peek): Promise<number> {
   const isWide = async (index: number): Promise<boolean> => (await peek(index)).some((reading) => filledIn(reading) > 1)

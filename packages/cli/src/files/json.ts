@@ -52,12 +52,15 @@ class Scanner {
   #firstLine = 1
   #text = ''
   /**
-   * Nesting depth of the kind of bracket that the value starts with. The other kind is not counted, so a mismatch in it
-   * cannot affect later values.
+   * Nesting depth, counting only the kind of bracket (`{}` or `[]`) that the current value starts with. A mismatched
+   * bracket of the other kind therefore cannot affect later values.
    */
   #depth = 0
   #isQuoted = false
-  /** The previous character, or a space if that was escaped. */
+  /**
+   * The previous character, used to detect a backslash escape. It is a space if the previous character was itself
+   * escaped.
+   */
   #last = ' '
 
   constructor(max: number, keepArrays: boolean) {
@@ -65,7 +68,7 @@ class Scanner {
     this.#keepArrays = keepArrays
   }
 
-  /** Yields the values that this piece completes. */
+  /** Scans the next chunk of the file, and yields the JSON values that end in it. */
   *take(piece: string): Generator<FileRecord, void, undefined> {
     let from = 0
     for (let i = 0; i < piece.length; i++) {

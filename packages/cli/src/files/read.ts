@@ -49,7 +49,8 @@ async function hasValuePerLine(file: string, first: string, stream: TextStream):
   const isNamedSo = JSON_LINES_NAME.test(file)
   const isCut = first.length >= MAX_START
   if (!first.startsWith('[')) return isCut ? !JSON_NAME.test(file) : isJson(first) || !(CONTINUED.test(first) || JSON_NAME.test(file))
-  // Programs write an array of objects under any file name, and paginated output contains several such arrays.
+  // Treat an array of objects as a list of records, not as one JSON line, unless the file name says JSON lines.
+  // Programs write such arrays under any file name, and paginated output contains several of them.
   const hasObjects = /^\[\s*(?:\{|\]|$)/.test(first)
   if (hasObjects && !isNamedSo) return false
   if (isCut) return isNamedSo && !hasObjects

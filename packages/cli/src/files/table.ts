@@ -72,6 +72,7 @@ function valuesOf(
     return isFilled ? invalidRecord(`${counts}; a cell that contains ${JSON.stringify(separator)} must be in quotes`) : values
   }
   if (!isEnded) return invalidRecord(`${counts}, and the file ends within this line; it may have been cut off`)
-  // Spreadsheets omit empty cells at the end of a row. But if the last cell is in an ignored column, an earlier cell may be missing.
+  // Accept a short row, because spreadsheets omit empty cells at the end. But reject it if its last cell falls in a
+  // column that the caller ignores, because an earlier cell may then be missing.
   return [...positions.values()].includes(cells.length - 1) ? values : invalidRecord(`${counts}; add the missing cells, empty or not`)
 }

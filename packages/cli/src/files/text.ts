@@ -7,10 +7,10 @@ import { MosaikError } from '@mosaik/node'
 import { decoded } from './decode.ts'
 import type { RecordRules } from './record.ts'
 
-/** The text of a file as a stream of pieces. A reader can look ahead, and put back what it has read. */
+/** The text of a file as a stream of chunks. A reader can look ahead, and put back chunks that it has read. */
 export class TextStream {
   readonly #pieces: AsyncGenerator<string, void, undefined>
-  /** Stack of pieces that were put back. The last element is read next. */
+  /** Stack of text chunks that were put back. The last element is read next. */
   readonly #unread: string[] = []
 
   /** The file name `-` means standard input. */
@@ -18,12 +18,15 @@ export class TextStream {
     this.#pieces = decoded(bytesOf(file, rules), rules.onEncoding)
   }
 
-  /** Returns the next piece, or undefined at the end. Throws file system errors, `ERR_TOO_LARGE` and `AbortError`. */
+  /**
+   * Returns the next chunk of text, or undefined at the end. Throws file system errors, `ERR_TOO_LARGE` and
+   * `AbortError`.
+   */
   async read(): Promise<string | undefined> {
     return this.#unread.pop() ?? (await this.#pieces.next()).value ?? undefined
   }
 
-  /** Puts back pieces, which are given in the order of the file. */
+  /** Puts back chunks of text so that they are read again. Pass them in file order. */
   unread(pieces: readonly string[]): void {
     for (const piece of pieces.toReversed()) if (piece !== '') this.#unread.push(piece)
   }
@@ -45,7 +48,8 @@ async function* bytesOf(file: string, { signal, maxBytes = Infinity }: RecordRul
 }
 
 async function opened(file: string): Promise<{ readonly stream: Readable; readonly size: number }> {
-  // A blocking open or read of a pipe holds a thread that even process exit cannot interrupt.
+  // Use non-blocking I/O. A blocking open or read of a pipe would hold a thread that even process exit cannot
+  // interrupt.
   const fd = await promisify(open)(file, constants.O_RDONLY | constants.O_NONBLOCK)
   const stats = await promisify(fstat)(fd)
   return { stream: stats.isFIFO() ? new Socket({ fd, readable: true, writable: false }) : createReadStream('', { fd }), size: stats.size }
