@@ -5,15 +5,19 @@ import { secretOf } from './group-key.ts'
 import type { GroupKey } from './group-key.ts'
 
 /**
- * Consensus settings. They enter the group's id as written, so all members must use the same ones; only
- * `forwardTimeout` and `queryTimeout` may differ. Omitting an option differs from setting its default.
+ * Consensus settings. They are hashed into the group's id exactly as given, so all members must use the same ones; only
+ * `forwardTimeout` and `queryTimeout` may differ. Omitting an option gives a different id than setting it to its
+ * default.
  */
 export interface ConsensusOptions {
   /** `fast` shortens the defaults of the timings below, for tests and local networks. */
   preset?: 'fast'
   /** Interval between heartbeats of two members. Default 500 ms. */
   heartbeatInterval?: Duration
-  /** Maximum random time by which a heartbeat is sent early. Default 150 ms, at most `heartbeatInterval`. */
+  /**
+   * Maximum random amount of time by which a heartbeat is sent early. Default 150 ms. Must not exceed
+   * `heartbeatInterval`.
+   */
   heartbeatJitter?: Duration
   /**
    * Number of heartbeat intervals without a response after which a bond (the connection between two members) is closed.
@@ -106,8 +110,8 @@ export function groupHint(key: GroupKey): Uint8Array {
 }
 
 /**
- * Returns the consensus options that enter the id, with durations in ms and without omitted options. The timeouts of
- * single calls are left out, since each member may choose its own.
+ * Returns the consensus options that are hashed into the group's id, with durations in ms and without omitted options.
+ * `forwardTimeout` and `queryTimeout` are left out, since each member may choose its own.
  */
 function normalConsensus(options: 'fast' | ConsensusOptions | undefined): CanonicalValue {
   const given = options === 'fast' ? { preset: 'fast' as const } : check.options('consensus', options)
@@ -136,7 +140,10 @@ function machineSignature(machine: GroupIdParts['machine']): Uint8Array {
   return digest([check.text<string>('machine.name', machine.name), version ?? null])
 }
 
-/** Hashes a value to a fixed length, so that adjacent inputs in the chain of derivations cannot be confused. */
+/**
+ * Hashes one input of the group's id. The result has a fixed length, so the boundary between two inputs is never
+ * ambiguous.
+ */
 function digest(value: CanonicalValue): Uint8Array {
   return utf8.encode(uniqueId(canonical(value)))
 }

@@ -37,7 +37,7 @@ export function groupKeyFrom(validator: TicketValidator): GroupKey {
   if (typeof validator?.signature !== 'string' || validator.secret !== true) {
     throw new MosaikError(
       'ERR_INVALID_OPTION',
-      'groupKeyFrom takes a validator with a secret; a key made of public values protects nothing, use groupKey(secret) or randomGroupKey()',
+      'groupKeyFrom needs a validator that has a secret, since anyone could compute a key from public values; otherwise use groupKey(secret) or randomGroupKey()',
     )
   }
   return keyOf(uniqueId(validator.signature))
@@ -50,8 +50,8 @@ export function groupKeyFrom(validator: TicketValidator): GroupKey {
 export function secretOf(key: GroupKey): Uint8Array {
   const secret = secrets.get(key)
   if (secret === undefined) {
-    // A key from another copy of this library, of any release, has this mark and is frozen. A clone of a key has only
-    // the mark.
+    // A key that was created by another installed copy of this library, of any release, has the `~groupKey` property
+    // and is frozen. A clone of a key has the property but is not frozen.
     if (key?.['~groupKey'] && Object.isFrozen(key)) throw otherCopyError('the group key, or the collection definition that contains it,')
     throw new MosaikError('ERR_INVALID_OPTION', 'key must be made by groupKey(secret), randomGroupKey() or groupKeyFrom(validator)')
   }

@@ -1,8 +1,9 @@
 import type { ApplyContext, KeyedStateMachine, SnapshotItem, SnapshotReceiver, SnapshotSource } from './types.ts'
 
 /**
- * The set of writes that a state has applied or merged, identified by their stamps. A stamp is the caller's client
- * session and the command's number in that session, and identifies the write in every lineage.
+ * The set of writes that a state includes, whether it applied them or received them in a merge. Each write is
+ * identified by its *stamp*: the caller's client session and the command's number in that session. A write has the same
+ * stamp in every lineage.
  *
  * Internal: shared by Mosaik's packages; programs should not need it.
  *
@@ -10,25 +11,28 @@ import type { ApplyContext, KeyedStateMachine, SnapshotItem, SnapshotReceiver, S
  */
 export interface Coverage {
   has(session: string, number: number): boolean
-  /** Adds a stamp, or refreshes one that is already present. The least recently added stamps are forgotten first. */
+  /**
+   * Adds a write's stamp (its session and command number), or marks an existing stamp as recently added. The least
+   * recently added stamps are forgotten first.
+   */
   add(session: string, number: number): void
 }
 
 /**
- * The coverages that take part in a merge.
+ * For a merge of two states: the sets of writes that each state includes, and that the result will include.
  *
  * Internal: shared by Mosaik's packages; programs should not need it.
  *
  * @category Internal
  */
 export interface MergeCoverages {
-  /** Coverage of the local state, into which the other state is merged. */
+  /** The writes that the local state includes. The incoming state is merged into the local one. */
   readonly ours: Pick<Coverage, 'has'>
-  /** Coverage of the incoming state. */
+  /** The writes that the incoming state includes. */
   readonly theirs: Pick<Coverage, 'has'>
   /**
-   * The union of both coverages. The machine must add the stamp of every entry, from either side, that the merged state
-   * drops.
+   * The writes that the merged state includes, initially the union of `ours` and `theirs`. Whenever the merge drops an
+   * entry of either state, the machine must add the stamp (write id) of that entry.
    */
   readonly merged: Pick<Coverage, 'add'>
 }
@@ -41,7 +45,10 @@ export interface MergeCoverages {
  * @category Internal
  */
 export interface PreparedMerge {
-  /** Whether the merge changes the local state's entries, their order or their stamps. */
+  /**
+   * Whether the merge changes the local state's entries, their order or their stamps (the ids of the writes that
+   * created them).
+   */
   readonly isChanged: boolean
   /** Makes the merged state the current state. A merge that is never committed is discarded. */
   commit(): void
@@ -58,9 +65,10 @@ export interface PreparedMerge {
 export type Steps<Result> = Generator<void, Result, void>
 
 /**
- * The methods with which a machine merges the states of two lineages. Every method must be deterministic: members with
- * the same entries and stamps produce the same bytes and make the same calls to a coverage in the same order, whether
- * they applied the log or installed a snapshot.
+ * The methods with which a state machine merges the states of two lineages. Each entry of such a state carries a
+ * *stamp*, the id of the write that created it. Every method must be deterministic. Members with the same entries and
+ * stamps must produce the same bytes and make the same calls to a `Coverage` in the same order, whether they applied
+ * the log or installed a snapshot.
  *
  * Internal: shared by Mosaik's packages; programs should not need it.
  *
@@ -68,33 +76,42 @@ export type Steps<Result> = Generator<void, Result, void>
  */
 export interface StateMerging<Command, Reply> {
   /**
-   * Replaces the machine's `apply` once the member has stamps. Entries that the command writes keep the command's
-   * stamp. Unless it refuses the write, the machine adds that stamp to `coverage`, followed by the stamps of the
-   * entries that the command removed or overwrote.
+   * Applies a command and records its stamp, the pair of `session` and `number`. Once the state has stamps, this method
+   * is called instead of the machine's own `apply`. Each entry that the command writes keeps that stamp. Unless the
+   * machine refuses the write, it adds the stamp to `coverage`, followed by the stamps of the entries that the command
+   * removed or overwrote.
    */
   apply(command: Command, context: ApplyContext, session: string, number: number, coverage: Coverage): Reply
   /**
-   * Replaces the stamps of all entries with stamps derived from their content. No command is applied until this
+   * Gives every entry a new stamp (write id) that is derived from the entry's content. No command is applied until this
    * finishes.
    */
   restamp(): Steps<void>
   /**
-   * Returns an immutable view of the current stamps. It matches the view that the machine's `source` returns at the
-   * same moment.
+   * Returns an immutable view of the stamps (write ids) of all entries. It corresponds to the view of the entries that
+   * the machine's `source` returns at the same moment.
    */
   stamps(): SnapshotSource
-  /** Like the machine's `receiver`, for a state whose stamps are the items of a `stamps` view. */
+  /**
+   * Like the machine's `receiver`, but also restores the entries' stamps (write ids). `stamps` holds the items of a
+   * view that `stamps()` returned.
+   */
   receiver(stamps: readonly SnapshotItem[]): SnapshotReceiver
   /**
-   * Returns an immutable view of the current entries with their stamps, which can be iterated many times. A record has
-   * about 64 KiB at most, unless it holds a single larger entry.
+   * Returns the current entries and their stamps (write ids), encoded as a sequence of binary records. The sequence is
+   * immutable and can be iterated many times. A record is limited to about 64 KiB, unless it holds a single larger
+   * entry.
    */
   records(): Iterable<Uint8Array>
-  /** Shortens a record of another state by removing the values that the current state holds under the same stamps. */
+  /**
+   * Shortens a record that was encoded from another state. It omits each value that the current state already holds
+   * with the same stamp (write id).
+   */
   abridge(record: Uint8Array): Uint8Array
   /**
-   * Merges the records of another state, abridged or not, into a copy of the state that is taken at the first step. The
-   * result may be committed only if no command has been applied since then.
+   * Merges another state, given as records that may have been shortened by `abridge`, into a copy of the current state.
+   * The copy is taken in the generator's first step. The result may be committed only if no command has been applied
+   * since that step.
    */
   merge(records: Iterable<Uint8Array>, coverages: MergeCoverages): Steps<PreparedMerge>
 }

@@ -10,7 +10,7 @@ export interface SyncSettings {
   readonly fetchBatchSize: number
   /** How long an outdated snapshot stays available after it was last requested. */
   readonly snapshotTtl: number
-  /** Time without receiving any part after which a fetch is abandoned. */
+  /** Time without receiving any part of a snapshot after which the member abandons fetching it. */
   readonly snapshotRequestTimeout: number
   /** Timeout of the request for one chunk. */
   readonly fetchTimeout: number
@@ -28,7 +28,7 @@ export interface GroupSettings {
   readonly preference: Preference
   readonly validators: readonly TicketValidator[]
   readonly resubmit: boolean
-  /** Bytes of log that the store keeps for `resubmit`. */
+  /** Bytes of old log entries that the store keeps, so that their commands can be resubmitted after a merge. */
   readonly resubmitBytes: number
   readonly limits: Limits
 }
@@ -64,7 +64,7 @@ const GRACE_IN_BOND_TIMEOUTS = 3
 const MAX_VOTERS = 5
 const MAX_RELUCTANCE = 1_000
 const MAX_RETENTION = 2 ** 24
-/** Default of `retention.resubmitBytes`. It holds about 250 000 small commands. */
+/** Default of `retention.resubmitBytes`. This is enough for about 250 000 small commands. */
 const RESUBMIT_BYTES = 64 * 1024 * 1024
 const MAX_FETCH_BATCH = 1_000_000
 const MIN_SYNC_TIME = '10ms'

@@ -7,7 +7,7 @@ import { decodePiece, decodeStateHead, MAX_PIECE_BYTES } from './wire/state-copy
 import type { StateHead } from './wire/state-copy.ts'
 import { encodeSteerRequest, steerProof } from './wire/steering.ts'
 
-/** Longest wait for the member's next message, ms. */
+/** Maximum time to wait for the member's next message, ms. The copy then fails with `ERR_TIMEOUT`. */
 const SILENCE_MS = 30_000
 
 export interface ReadStateOptions extends WaitOptions {
@@ -77,6 +77,6 @@ export async function readGroupState(endpoint: Endpoint, options: ReadStateOptio
     link.abort(CloseReasons.Cancelled)
     signal?.throwIfAborted()
     if (ended?.code !== CloseReasons.ProtocolViolation.code) throw ended === undefined ? error : errorOf(member, ended)
-    throw new MosaikError('ERR_NOT_SERVED', `${member} cannot send its state, since its version is older; upgrade it`)
+    throw new MosaikError('ERR_NOT_SERVED', `${member} cannot send its state, since it runs an older release; upgrade it`)
   }
 }

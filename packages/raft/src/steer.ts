@@ -15,7 +15,10 @@ import { secretOf } from './group-key.ts'
 import type { GroupKey } from './group-key.ts'
 import { CannotLead, encodeSteerRequest, MAX_STEER_BYTES, STEER_ACTIONS, STEER_PROTOCOL, steerProof } from './wire/steering.ts'
 
-/** Maximum wait for the member's response, ms. With default timing the member itself times out sooner. */
+/**
+ * Maximum time to wait for the member's response, ms. With default timing, the member reports its own timeout before
+ * this one expires.
+ */
 const ANSWER_MS = 60_000
 
 export interface SteerOptions extends WaitOptions {
@@ -26,7 +29,7 @@ export interface SteerOptions extends WaitOptions {
   key: GroupKey
   /** The method that the member calls on its group: `transferLeadership(to)` or `recover()`. */
   action: 'transfer' | 'recover'
-  /** The next leader, for `transfer`. Default: the most advanced voter. */
+  /** The peer that should become leader, for `transfer`. Default: the voter with the most up-to-date log. */
   to?: PeerId | undefined
 }
 
@@ -70,7 +73,11 @@ export async function openSteering(endpoint: Endpoint, member: PeerId, maxMessag
   } catch (cause) {
     if (!MosaikError.is(cause, 'ERR_UNREACHABLE') || !endpoint.connections.value.has(member)) throw cause
     const advice = 'upgrade it, or call transferLeadership() or recover() in its program'
-    throw new MosaikError('ERR_NOT_SERVED', `${member} cannot be steered, since its version is older; ${advice}`, { cause })
+    throw new MosaikError(
+      'ERR_NOT_SERVED',
+      `${member} does not accept remote transfer or recover requests, since it runs an older release; ${advice}`,
+      { cause },
+    )
   }
 }
 

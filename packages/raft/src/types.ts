@@ -84,7 +84,10 @@ export interface KeyedStateMachine<Command, Query, Result, Reply = void> extends
    * thousand commands.
    */
   source(): SnapshotSource
-  /** Returns a receiver that builds a new state beside the current one. */
+  /**
+   * Returns a receiver that builds a new state from snapshot items. The current state stays in use until the receiver
+   * commits.
+   */
   receiver(): SnapshotReceiver
 }
 
@@ -112,7 +115,10 @@ export interface SnapshotSource {
 export interface SnapshotReceiver {
   /** Adds the next items. The receiver may keep their bytes; the items of one call share memory. */
   add(items: readonly SnapshotItem[]): void
-  /** Makes the added items the state. A receiver that is never committed is discarded, and the current state stays. */
+  /**
+   * Replaces the machine's state with the added items. If this is never called, the receiver is discarded and the state
+   * is unchanged.
+   */
   commit(): void
 }
 
@@ -140,8 +146,9 @@ export interface JoinOptions {
     entries?: number
     bytes?: number
     /**
-     * With `resubmit`: bytes of log that the store keeps for resubmission, counting 128 extra bytes per entry. Older
-     * commands are not resubmitted. Minimum 0, default 64 MiB.
+     * Applies only with `resubmit`: the number of bytes of old log entries that the store keeps so that their commands
+     * can be resubmitted. Each entry counts as its size plus 128 bytes. Older commands are not resubmitted. Minimum 0,
+     * default 64 MiB.
      */
     resubmitBytes?: number
   }
@@ -152,9 +159,10 @@ export interface JoinOptions {
    */
   resubmit?: boolean
   /**
-   * Number of members that must confirm the group's start and every recovery, commit and strong read, in addition to a
-   * majority of the voters. Learners count, observers do not. If it is more than half of all members that ever run at
-   * once, only one lineage accepts writes. 1 to 255; default: the node's `quorum`, or 1. Not part of the group's id.
+   * Number of members that must confirm the group's start and every recovery, commit and strong read. A majority of the
+   * voters is required as well. Learners count towards this number, observers do not. Set it to more than half of the
+   * largest number of members that ever run at once to ensure that only one lineage accepts writes. 1 to 255; default:
+   * the node's `quorum`, or 1. Not part of the group's id.
    */
   quorum?: number
   /**
@@ -186,8 +194,8 @@ export interface MemberStatus extends Member {
   /** Number of the leader's entries that the member lacks. Set only on the leader. */
   readonly lag?: number
   /**
-   * Time since the leader's last contact with the member, ms. Set only on the leader. In an idle group, contact in any
-   * group that the two nodes share counts.
+   * Time since the leader's last contact with the member, ms. Set only on the leader. If this group is idle, a message
+   * of any other group that the two nodes share also counts as contact.
    */
   readonly silence?: number
 }
@@ -253,10 +261,10 @@ export type GroupEvent =
    */
   | { readonly type: 'lineage'; readonly lineage: LineageId; readonly parent?: LineageId; readonly fork?: Index }
   /**
-   * This member's lineage has ended, and the member has moved to lineage `by`. `entries` are its commands since the two
-   * lineages diverged. With `resubmit` they are proposed again; otherwise they are no longer in any state. `complete`
-   * is false if the log did not reach back that far, and `state` is then the machine's former state: its snapshot or a
-   * view of its items. A store on disk keeps the whole ended lineage in `directory`.
+   * This member's lineage has ended, and the member has moved to lineage `by`. `entries` holds the old lineage's
+   * commands since the two lineages diverged. With `resubmit` they are proposed again; otherwise their effect is lost.
+   * `complete` is false if the log no longer held all of those commands. `state` is then the machine's former state:
+   * its snapshot or a view of its items. A store on disk keeps the whole ended lineage in `directory`.
    */
   | {
       readonly type: 'superseded'
@@ -268,9 +276,9 @@ export type GroupEvent =
       readonly directory?: string
     }
   /**
-   * Emitted on the leader when this list changes: the group's nodes that have had no bond with the leader for 30 s
-   * although they are running (they renew their catalog entries). They may form a separate lineage. Two lineages merge
-   * as soon as a member of one reaches a member of the other.
+   * Emitted on the leader whenever `peers` changes. `peers` lists the group's nodes that are running (they renew their
+   * catalog entries) but have had no bond with the leader for 30 s. They may form a separate lineage. Two lineages
+   * merge as soon as a member of one reaches a member of the other.
    */
   | { readonly type: 'apart'; readonly peers: readonly PeerId[] }
   /** This member's state or log differs from the majority's. */
@@ -331,9 +339,10 @@ export interface Group<Command, Query, Result, Reply> extends AsyncDisposable {
    */
   events(options?: WaitOptions): AsyncIterable<GroupEvent>
   /**
-   * Transfers leadership to `peer`, by default to the most advanced voter. Any member may call this. Resolves when this
-   * node knows the new leader, and rejects with `ERR_TIMEOUT` after 15 s. A learner may become a voter within that
-   * time. An observer never does, so naming one rejects at once with `ERR_INVALID_OPTION`.
+   * Transfers leadership to `peer`, by default to the voter with the most up-to-date log. Any member may call this.
+   * Resolves when this node knows the new leader, and rejects with `ERR_TIMEOUT` after 15 s. `peer` may be a learner,
+   * since a learner may become a voter within that time. If `peer` is an observer, the call rejects at once with
+   * `ERR_INVALID_OPTION`.
    */
   transferLeadership(peer?: PeerId): Promise<void>
   /**
@@ -385,9 +394,15 @@ export interface Groups extends AsyncDisposable {
   join(options: JoinOptions): Group<never, never, never, never>
   /** Describes every group that this node is in. */
   describe(): readonly GroupDescription[]
-  /** Calls the listener, which must not throw, for each transition in any group of this node. Returns a function that removes it. */
+  /**
+   * Registers a listener for changes of leader or lineage in any group of this node. The listener must not throw.
+   * Returns a function that removes the listener.
+   */
   onTransition?(listener: (transition: GroupTransition) => void): () => void
-  /** Returns the groups with an open handle that have failed on this node, or whose current state this node lacks. */
+  /**
+   * Returns the groups that are not ready: they have failed on this node, or this node has not caught up with their
+   * current state. Only groups with an open handle are included.
+   */
   unready(): readonly UnreadyGroup[]
   /** Leaves every group, as `Group.close` does, waiting at most `timeout` (default 5 s, at most 10 min). Throws `ERR_INVALID_OPTION`. Idempotent. */
   close(options?: { readonly timeout?: Duration }): Promise<void>

@@ -56,7 +56,12 @@ export class AdminServer {
     this.#links.add(link)
     const answer = await this.#answer(link).catch((error: unknown) => because(CloseReasons.ProtocolViolation, error))
     if (answer !== CloseReasons.Success)
-      logger.info('%s sent a request to steer a group, which failed: %s %s', link.peerId, answer.name, answer.detail ?? '')
+      logger.info(
+        'an administrative request (transfer, recover or read) from %s failed: %s %s',
+        link.peerId,
+        answer.name,
+        answer.detail ?? '',
+      )
     await link.close(answer)
     this.#links.delete(link)
     leave()
@@ -88,7 +93,8 @@ export class AdminServer {
     if (settings.validators.length === 0) return undefined
     await this.#context.sync(caller) // the caller may have new tickets
     const entry = this.#context.entryOf(caller)
-    if (entry === undefined) return { ...GroupCloseReasons.NotAllowed, detail: 'it is not in the catalog, so its tickets are unknown' }
+    if (entry === undefined)
+      return { ...GroupCloseReasons.NotAllowed, detail: 'the caller is not in the catalog, so its tickets are unknown' }
     try {
       this.#context.ticketsHold(settings.validators, entry)
       return undefined

@@ -26,8 +26,9 @@ const NO_SESSIONS: readonly undefined[] = []
 export interface ApplyListener {
   opened(session: string): void
   /**
-   * Called when a batch is applied, or is recognized as a duplicate. `outcome` is undefined if the outcome of a
-   * duplicate has been forgotten, and has no replies if a merge already brought the batch's effect.
+   * Called when a batch of commands is applied, or is recognized as a duplicate. `outcome` is undefined for a duplicate
+   * whose outcome has been forgotten. `outcome.replies` is empty if the batch was skipped because a merge had already
+   * added its writes to the state.
    */
   applied(session: string, number: number, outcome: BatchOutcome | undefined): void
   expired(session: string): void
@@ -36,7 +37,10 @@ export interface ApplyListener {
    * snapshot's sessions and outcomes.
    */
   restored(): void
-  /** Called when the next piece of a contribution (the state of another lineage) has been applied. */
+  /**
+   * Called when a `piece` entry has been applied. Such an entry carries the next part of another lineage's state, which
+   * is being merged into this one.
+   */
   staged?(piece: PieceData): void
 }
 
@@ -45,7 +49,10 @@ const QUIET: ApplyListener = { opened: () => {}, applied: () => {}, expired: () 
 type ApplierEnvironment = Pick<MemberEnvironment, 'host' | 'groupId' | 'networkId'>
 
 export interface ApplyOptions {
-  /** Skips the listener, because the entries are not known to be committed or were applied before. Default false. */
+  /**
+   * Whether to apply without notifying the listener. Used for entries that are not known to be committed, or that were
+   * applied before. Default false.
+   */
   readonly isQuiet?: boolean
 }
 
@@ -68,7 +75,10 @@ export class Applier {
     this.#genesis = env.host.source()
   }
 
-  /** Applies entries synchronously. None of them may be long work (see `isLongWork`). Throws `ERR_GROUP_FAILED`. */
+  /**
+   * Applies entries synchronously. Long-running entries (see `isLongWork`) must go to `applyLong` instead. Throws
+   * `ERR_GROUP_FAILED`.
+   */
   apply(entries: readonly Span[], options?: ApplyOptions): void {
     const listener = options?.isQuiet === true ? QUIET : this.#listener
     for (const { index, term, data } of entries) {
@@ -122,8 +132,8 @@ export class Applier {
   }
 
   /**
-   * Returns a receiver that builds a new state beside the current one. Throws `ERR_GROUP_FAILED`, and `ERR_PROTOCOL`
-   * for items that do not form a valid state.
+   * Returns a receiver that builds a new state from snapshot items, without touching the current state until it
+   * commits. Throws `ERR_GROUP_FAILED`, and `ERR_PROTOCOL` for items that do not form a valid state.
    */
   receiver(annex?: ReceivedAnnex, options?: ApplyOptions): StateReceiver {
     const { host } = this.#env
@@ -178,8 +188,8 @@ export class Applier {
   }
 
   /**
-   * Runs the commands of a batch and returns their replies. Returns no replies if a merge has already brought the
-   * effect of any of the commands.
+   * Runs the commands of a batch and returns their replies. A command is skipped if a merge has already added its write
+   * to the state; the result is then empty.
    */
   #run(index: Index, term: number, data: CommandsData): readonly unknown[] {
     const { host, groupId, networkId } = this.#env
@@ -257,7 +267,8 @@ export class SessionReceiver {
         this.#sessions.push({ session, lastUsed: count(lastUsed, 'session'), lowWater: count(lowWater, 'session'), outcomes: [] })
       } else {
         const last = this.#sessions.at(-1)
-        if (last === undefined || key.length !== nameEnd + NUMBER_BYTES) throw malformed('session: an outcome without a session')
+        if (last === undefined || key.length !== nameEnd + NUMBER_BYTES)
+          throw malformed('snapshot: a command result does not follow its client session')
         const number = Number(Buffer.from(key.buffer, key.byteOffset + nameEnd, NUMBER_BYTES).readBigUInt64BE())
         last.outcomes.push({ number, outcome: decodeOutcome(value, this.#replies) })
       }
@@ -267,7 +278,7 @@ export class SessionReceiver {
 
 function nameKey(name: string): Uint8Array {
   const text = Buffer.from(name, 'utf8')
-  return Uint8Array.of(text.length, ...text) // a copy, since the key outlives the shared buffer pool
+  return Uint8Array.of(text.length, ...text) // copied, so that the key does not keep Node's shared buffer pool alive
 }
 
 function numberKey(name: Uint8Array, number: number): Uint8Array {

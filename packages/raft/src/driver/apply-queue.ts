@@ -5,7 +5,10 @@ import type { BackgroundQueue } from './background-queue.ts'
 /** Number of steps of a long task that run synchronously, so that a small state is merged without yielding. */
 const SYNCHRONOUS_STEPS = 4
 
-/** A change to the state. A long task returns its remaining steps. */
+/**
+ * A task that changes the replicated state. A long-running task returns a generator that performs the rest of its work
+ * in steps.
+ */
 type Task = () => Steps<void> | void
 
 /**

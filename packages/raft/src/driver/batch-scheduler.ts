@@ -3,8 +3,9 @@ import type { Clock } from '@mosaik/core'
 type Task = () => void
 
 /**
- * When this many groups have events in one iteration, new calls wait for one more iteration. The events mostly complete
- * other calls, whose callers then add theirs, so that each group needs one round of Raft for both instead of two.
+ * The node counts as busy when this many groups have events to process in one event-loop iteration. New calls then wait
+ * for one more iteration. Those events usually complete earlier calls, whose callers then make new ones, so the wait
+ * lets each group replicate both sets of calls in one Raft round instead of two.
  */
 const BUSY_GROUPS = 16
 
@@ -14,18 +15,24 @@ const BUSY_GROUPS = 16
  * does not wait for a further iteration.
  */
 export class BatchScheduler {
-  /** Clock for groups. Its `turn` schedules a task in the event-handling phase. */
+  /**
+   * Clock for groups. A task passed to its `turn` method runs in the first phase of the batch, in which groups process
+   * their events.
+   */
   readonly groups: Clock
-  /** Clock for links. Its `turn` schedules a task in the sending phase. */
+  /**
+   * Clock for links. A task passed to its `turn` method runs in the second phase of the batch, in which links send
+   * their frames.
+   */
   readonly links: Clock
   readonly #clock: Clock
   readonly #first: Task[] = []
   readonly #work: Task[] = []
   readonly #sends: Task[] = []
   readonly #last: Task[] = []
-  /** Whether an iteration is scheduled or running. */
+  /** Whether a batch is already scheduled or running. */
   #isArmed = false
-  /** Whether the last iteration left the `beforeGroups` tasks waiting. */
+  /** Whether the previous batch postponed the `beforeGroups` tasks because the node was busy. */
   #hasDelayedFirst = false
 
   constructor(clock: Clock) {
@@ -35,8 +42,8 @@ export class BatchScheduler {
   }
 
   /**
-   * Runs a task at the start of the next iteration, or of the one after it on a busy node. The groups handle the task's
-   * events in that same iteration.
+   * Runs a task at the start of the next event-loop iteration, or one iteration later if the node is busy. Any Raft
+   * events that the task submits are processed in the same iteration as the task.
    */
   readonly beforeGroups = (task: Task): void => this.#add(this.#first, task)
 

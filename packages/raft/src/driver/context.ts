@@ -29,7 +29,8 @@ export interface MemberEnvironment {
   readonly settings: GroupSettings
   readonly clock: Clock
   /**
-   * Schedules a task after the program's calls in this event-loop iteration, and before the groups handle their events.
+   * Schedules a task to run after the application has made its calls in this event-loop iteration, and before the
+   * groups process their Raft events.
    */
   readonly afterCalls: (task: () => void) => void
   /** Runs a task later in this event-loop iteration, after the links have sent the pending frames. */
@@ -65,10 +66,10 @@ export interface Incarnation {
   readonly runner: Runner
   readonly writer: LogWriter
   readonly membership: GroupTransport
-  /** Bonded peers that have announced that they are handing over writes from another lineage. */
+  /** Bonded peers that have announced that they are still bringing writes from another lineage into this one. */
   readonly handingOver: ReadonlySet<PeerId>
   /**
-   * Advances the core's time. The member calls this twice per heartbeat interval; an idle core skips most ticks.
+   * Advances the Raft core's clock. The member calls this twice per heartbeat interval; an idle core skips most ticks.
    * `heard` maps each bonded peer to the ms since its last contact.
    */
   tick(now: number, heard: ReadonlyMap<PeerId, number>): void
@@ -76,13 +77,22 @@ export interface Incarnation {
   tickIn(ms: number): void
   /** Whether the group is idle and its bonds are healthy, so that this member can tick rarely. */
   canQuiesce(heard: ReadonlyMap<PeerId, number>): boolean
-  /** Reports to the core and the peers what this member could contribute to a merge, if that has changed. */
+  /**
+   * Reports what this member could contribute to a merge (`holdings`), and whether it is still bringing in writes from
+   * another lineage. The Raft core and the peers are notified only of changes.
+   */
   report(holdings: Holdings, isHandingOver: boolean): void
   /** Raises this member's preference for voting and leading. */
   prefer(preference: Preference): void
-  /** Sends a snapshot frame, which bypasses the core. Returns false if the frame was dropped. */
+  /**
+   * Sends a snapshot request or response directly to a peer, without involving the Raft core. Returns false if the
+   * frame was dropped.
+   */
   sendFrame(peer: PeerId, bytes: Uint8Array): boolean
-  /** Starts to leave the group. With `force`, the core announces its departure without handing over first. */
+  /**
+   * Starts to leave the group. With `force`, the member announces its departure at once, without first handing over
+   * leadership or state.
+   */
   close(force: boolean): void
   /** Ends this incarnation immediately. Its store keeps everything that was written. */
   stop(reason?: CloseReason): Promise<void>
@@ -99,7 +109,7 @@ export interface DriverContext {
   readonly incarnation: Incarnation | undefined
   /** The Raft state of the current incarnation, if there is one. */
   readonly state: Readonly<State> | undefined
-  /** The highest preference for voting and leading among this member's handles. */
+  /** How willing this member is to vote and lead. If its handles differ, the most willing preference applies. */
   readonly preference: Preference
   /** The error with which this member was closed or failed. Undefined while it runs. */
   readonly ended: Error | undefined
@@ -114,9 +124,9 @@ export interface DriverContext {
   newId(): string
   /** Resumes regular ticks if this member is quiescent. */
   wake(): void
-  /** Passes this member's current holdings to `Incarnation.report`. */
+  /** Reports to the current incarnation what this member could contribute to a merge; see `Incarnation.report`. */
   reportHoldings(): void
-  /** Called when the current lineage has merged the state that this member had in `lineages`. */
+  /** Called when the state that this member had in the former `lineages` has been merged into the current lineage. */
   onMerged(lineages: readonly string[]): void
   /** Starts an incarnation, from `restored` or with an empty log. */
   startIncarnation(id: string, restored: RestoredState | undefined): void
@@ -126,8 +136,8 @@ export interface DriverContext {
    */
   stopIncarnation(reason: CloseReason): Promise<void>
   /**
-   * Restarts this member as a new incarnation with an empty log, because entries that it acknowledged are lost or no
-   * longer count. `isSound` is true if its state still matches its log.
+   * Restarts this member as a new incarnation with an empty log. This is needed when entries that it acknowledged are
+   * lost or no longer valid. `isSound` is true if the member's state still matches its log.
    */
   rejoin(reason: CloseReason, isSound: boolean): void
   /** Stops this member with `error`. The node's other groups continue. */

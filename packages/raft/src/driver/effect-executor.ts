@@ -28,9 +28,10 @@ interface ExecutorContext extends DriverContext {
   readonly shutdown: GracefulShutdown
 }
 
-const STALLED = 'the store has not completed a write for %d ms; check the disk. A leader hands over if the other voters can continue'
+const STALLED =
+  'the store has not completed a write for %d ms; check the disk. If this member leads, it gives up leadership provided that the other voters can continue'
 const POSTPONED =
-  'the lineages %s and %s stay apart, since voters of an earlier version cannot merge them without losing writes; upgrade all members'
+  'lineages %s and %s are not merged, since some voters run an earlier release that would lose writes in the merge; upgrade all members'
 
 /** Executes the effects that a member's Raft core returns, by dispatching them to the driver's components. */
 export class EffectExecutor {
@@ -44,7 +45,10 @@ export class EffectExecutor {
     this.queue = new ApplyQueue(context.env.background, (error) => context.fail(error))
   }
 
-  /** Executes one effect of `incarnation`'s core. The most frequent effects come first. The runner handles `send` itself. */
+  /**
+   * Executes one effect that the incarnation's Raft core has returned. `send` effects never arrive here, since `Runner`
+   * handles them. The cases are ordered by frequency.
+   */
   execute(effect: Exclude<Effect, SendEffect>, incarnation: Incarnation): void {
     const context = this.#context
     const { env, view, calls, reads } = context
@@ -136,7 +140,10 @@ export class EffectExecutor {
     const { env, view } = this.#context
     env.metrics.count('raft.diverged')
     view.events.publish({ type: 'diverged', peerId, index })
-    this.#context.rejoin({ ...CloseReasons.ProtocolViolation, detail: `its log or state differs at ${index}` }, false)
+    this.#context.rejoin(
+      { ...CloseReasons.ProtocolViolation, detail: `the member's log or state differs from the majority's at index ${index}` },
+      false,
+    )
   }
 
   #apply(entries: readonly Span[]): Steps<void> | void {
@@ -156,7 +163,7 @@ export class EffectExecutor {
     const { applier } = this.#context
     if (entry.data.kind === 'piece' && applier.merger.mergesStates && !applier.merger.hasStamps) {
       this.queue.clear()
-      const detail = `it has no stamps for the merge at ${entry.index}`
+      const detail = `the member lacks the write ids (stamps) needed to apply the merge at index ${entry.index}`
       return this.#context.incarnation === undefined ? undefined : this.#context.rejoin({ ...CloseReasons.GracefulShutdown, detail }, false)
     }
     yield* applier.applyLong(entry)

@@ -24,24 +24,28 @@ import type { SnapshotManager } from './snapshot/manager.ts'
 
 const helloShape = struct<{ incarnation: string }>({ incarnation: incarnationShape })
 /**
- * Time between ticks of a quiescent group, in heartbeat intervals. The first value applies while all bonds are healthy,
- * the second otherwise. Both are slightly below a whole number because timers may fire early.
+ * Time between ticks of a quiescent (idle) group, in heartbeat intervals. `QUIESCENT_TICK_INTERVALS` applies while all
+ * bonds are healthy, and `IDLE_TICK_INTERVALS` otherwise. Both are slightly below a whole number because timers may
+ * fire early.
  */
 const QUIESCENT_TICK_INTERVALS = 15.9
 const IDLE_TICK_INTERVALS = 0.9
 /**
- * A bond counts as healthy if its last contact is within this many heartbeat intervals. A response may arrive only with
- * the second heartbeat after the request.
+ * A bond counts as healthy if the peer was last heard from within this many heartbeat intervals. The value exceeds 2
+ * because the response to a heartbeat may take two intervals to arrive.
  */
 const ON_TIME_INTERVALS = 2.5
 /**
- * Minimum time for which a node waits to learn of other nodes that join at the same time, before it bootstraps a
- * lineage early, ms.
+ * Minimum time that a node waits before it bootstraps a lineage ahead of `bootstrapDelay`, ms. The wait lets it
+ * discover other nodes that are starting at the same time.
  */
 const GATHER_MS = 200
-/** Interval at which a member checks whether it may bootstrap early, ms. Regular ticks are too far apart for this. */
+/**
+ * Interval at which a member checks whether it may bootstrap a lineage ahead of `bootstrapDelay`, ms. Regular ticks are
+ * too far apart for this.
+ */
 const BOOTSTRAP_POLL_MS = 10
-/** Frames up to this size may overtake bulk frames. */
+/** Frames larger than this many bytes are sent as bulk traffic, which smaller frames may overtake. */
 const SMALL_BYTES = 32 * 1024
 
 interface IncarnationContext extends DriverContext {
@@ -142,7 +146,10 @@ class RunningIncarnation implements Incarnation {
     if (before?.hasStamps !== holdings.hasStamps) this.#announce()
   }
 
-  /** Sends this member's status to its peers. An observer announces quorum 0, since its setting has no effect. */
+  /**
+   * Sends this member's status to its peers. An observer announces a `quorum` of 0, since an observer's `quorum` option
+   * has no effect.
+   */
   #announce(): void {
     const quorum = this.#isObserver ? 0 : this.#context.env.settings.quorum
     const [hasStamps, isHandingOver] = [this.#holdings?.hasStamps === true, this.#isHandingOver]
@@ -182,8 +189,8 @@ class RunningIncarnation implements Incarnation {
   }
 
   /**
-   * Whether this node still waits for a node that may know a lineage: a bootstrap node, or a member in the catalog that
-   * is not known to be unreachable.
+   * Whether this node is still waiting to reach a peer that may know an existing lineage. That peer is either a
+   * bootstrap node, or a member that is listed in the catalog and not known to be unreachable.
    */
   #isContactPending(): boolean {
     const { leader, absences } = this.core.state
@@ -207,21 +214,22 @@ class RunningIncarnation implements Incarnation {
   }
 
   /**
-   * Lets the core bootstrap a lineage before `bootstrapDelay` has passed. This is allowed if the node is bonded with
-   * every member that it knows of, and has known the network for that long. If `minMembers` says how many members start
-   * together, `GATHER_MS` is long enough.
+   * Lets the Raft core bootstrap a lineage before `bootstrapDelay` has passed. This requires that the node is bonded
+   * with every member that it knows of, and has been in contact with the network for at least `bootstrapDelay`. If
+   * `minMembers` is above 1, it states how many members start together, and contact for `GATHER_MS` is enough.
    */
   #bootstrapEarly(now: number): void {
     const { lineage, options, bootstrap } = this.core.state
     if (lineage !== undefined || options.preference === 'observer' || now < this.#gatherUntil || this.#context.env.isBootstrapping()) return
     if (!this.membership.isBondedWithAll(options.minMembers > 1 ? GATHER_MS : options.timing.bootstrapDelay)) return
-    if (bootstrap.isContactPending) this.#passNow() // the core learns only from a tick that the contact was made
+    if (bootstrap.isContactPending) this.#passNow() // only a tick lets the core see that the contact was made
     this.runner.submit({ type: 'all-met' })
   }
 
   /**
-   * Polls `#bootstrapEarly` for `left` ms after a new bond, which may have completed `minMembers`. Polling for
-   * `GATHER_MS` is enough, since that wait began with the first peer.
+   * Calls `#bootstrapEarly` repeatedly for the next `left` ms. Polling starts after each new bond, because that bond
+   * may have brought the group to `minMembers`. A duration of `GATHER_MS` is enough, since the wait of that length
+   * already began when the first peer appeared.
    */
   #pollBootstrap(left: number): void {
     const { clock } = this.#context.env
@@ -306,7 +314,10 @@ class RunningIncarnation implements Incarnation {
     if (incarnation !== undefined) view.update(incarnation)
   }
 
-  /** Makes the proposers retry, since proposals that were forwarded to the leader may not arrive. */
+  /**
+   * Makes this member propose its pending commands and merge data again, since proposals that it forwarded to the
+   * leader may have been lost.
+   */
   #onForwardLost(): void {
     this.#context.calls.markRetry()
     this.#context.contributor.lost()
@@ -345,8 +356,8 @@ class RunningIncarnation implements Incarnation {
 }
 
 /**
- * Whether two appends encode to the same frame. Comparing their ranges is enough, since a leader never changes entries
- * within its term.
+ * Whether two append messages encode to the same frame. Comparing their index ranges instead of their entries is
+ * enough, since a leader never changes entries within its term.
  */
 function isSameAppend(a: Message & AppendRequest, b: Message & AppendRequest): boolean {
   const [lastOfA, lastOfB] = [a.entries.at(-1), b.entries.at(-1)]

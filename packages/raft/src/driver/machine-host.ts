@@ -35,7 +35,7 @@ class KeptReply {
   readonly bytes: Uint8Array
 
   constructor(bytes: Uint8Array) {
-    this.bytes = new Uint8Array(bytes) // a copy: a view would keep the encoder's whole buffer alive with the session
+    this.bytes = new Uint8Array(bytes) // copied, since a view would keep the encoder's whole buffer alive
   }
 }
 
@@ -54,7 +54,10 @@ export class MachineHost {
   readonly merging: StateMerging<unknown, unknown> | undefined
   readonly #machine: AnyMachine
   readonly #commands: Codec<unknown>
-  /** Encodes a single command. The call copies the result at once, before the codec can run again. */
+  /**
+   * Codec for a call with a single command. It may return a view of a reused buffer, which is safe because the result
+   * is copied before the codec runs again.
+   */
   readonly #singleCommand: Codec<unknown>
   readonly #queries: Codec<unknown>
   readonly #replies: Codec<unknown>
@@ -90,7 +93,7 @@ export class MachineHost {
       const payload = codec.encode(commands[i])
       bytes += header + payload.byteLength
       if (bytes > MAX_COMMAND_BYTES) {
-        const what = length === 1 ? 'the command has' : `the commands, with ${header} bytes for each, together have`
+        const what = length === 1 ? 'the command has' : `the commands, counting a header of ${header} bytes each, together have`
         throw tooLarge(`${what} more than ${MAX_COMMAND_BYTES} encoded bytes`, commands)
       }
       payloads[i] = payload
@@ -111,7 +114,10 @@ export class MachineHost {
     }
   }
 
-  /** Like `apply`, for a machine that has stamps. */
+  /**
+   * Like `apply`, but also records the command's stamp (its `session` and `number`), which merges use to identify the
+   * write.
+   */
   applyStamped(payload: Uint8Array, context: ApplyContext, session: string, number: number, coverage: Coverage): unknown {
     try {
       return this.#keep(this.merging?.apply(this.#commands.decode(payload), context, session, number, coverage))
@@ -165,8 +171,8 @@ export class MachineHost {
   }
 
   /**
-   * Returns a receiver that builds a new state beside the current one. This method and the receiver throw
-   * `ERR_GROUP_FAILED`.
+   * Returns a receiver that builds a new state from snapshot items, without touching the current state until it
+   * commits. This method and the receiver throw `ERR_GROUP_FAILED`.
    */
   receiver(stamps?: readonly SnapshotItem[]): SnapshotReceiver {
     const machine = this.#machine
@@ -195,7 +201,8 @@ export class MachineHost {
         given++
         yield item
       }
-      if (from === undefined && given !== source.count) throw new Error(`its count is ${source.count}, but it returned ${given} items`)
+      if (from === undefined && given !== source.count)
+        throw new Error(`the snapshot source has a count of ${source.count}, but returned ${given} items`)
     } catch (cause) {
       throw this.#failure(LISTING_ITEMS, cause)
     }

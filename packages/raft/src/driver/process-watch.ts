@@ -3,7 +3,10 @@ import { isVoter, sameMember } from '../logic/configuration.ts'
 import type { State } from '../logic/state.ts'
 import type { MemberId } from '../logic/types.ts'
 
-/** A bonded member's process is checked once the member has been silent for this many heartbeat intervals. */
+/**
+ * Number of heartbeat intervals of silence after which this node checks whether a member's process on the same machine
+ * has exited.
+ */
 const LATE = 1.5
 
 interface Watched {
@@ -12,8 +15,8 @@ interface Watched {
 }
 
 /**
- * Results of one tick's checks, by process id. All groups of a node get the same `heard` map on a tick, so they share
- * one system call per process.
+ * Caches, for one tick, whether each process has exited. The key is the tick's `heard` map, which all groups of a node
+ * share, so each process costs only one system call per tick.
  */
 const checks = new WeakMap<object, Map<string, boolean>>()
 

@@ -5,21 +5,31 @@ import type { Event } from '../logic/events.ts'
 import type { Proposal } from '../logic/messages.ts'
 
 /**
- * Maximum entries and bytes proposed in one step. A larger proposal gets a step of its own. Both limits are far below
- * those of a frame and of a log write.
+ * Maximum number of entries and bytes that are proposed in one step of the Raft core. Further proposals go into the
+ * next step, and a proposal above the limits gets a step of its own. Both limits are far below those of a frame and of
+ * a log write.
  */
 const MAX_STEP_ENTRIES = 4_096
 const MAX_STEP_BYTES = 1024 * 1024
 /**
- * Once appends have taken this many ms, the next one waits for the next event-loop iteration. A member that is catching
- * up applies each append synchronously, and would otherwise block the event loop.
+ * Time budget for processing append messages in one event-loop iteration, ms. Further appends wait for the next
+ * iteration. A member that is catching up applies each append synchronously, and would otherwise block the event loop.
  */
 const APPEND_MS = 4
-/** A queue with more events than this is never postponed, so that it cannot keep growing. */
+/**
+ * Maximum number of queued events that may be postponed to the next event-loop iteration. A longer queue is processed
+ * at once, so that it cannot keep growing.
+ */
 const MAX_POSTPONED = 256
-/** A leader announces its commit index before it applies this many entries, so that its followers apply them meanwhile. */
+/**
+ * When a leader is about to apply at least this many entries, it first sends its commit index. Its followers can then
+ * apply the entries at the same time.
+ */
 const LONG_APPLY = 32
-/** Event-loop iterations for which a commit notification waits. A busy node proposes a caller's next call in the second. */
+/**
+ * Number of event-loop iterations for which a leader delays a heartbeat that only announces a new commit index. The
+ * delay must cover the caller's next call, which a busy node proposes in the second iteration.
+ */
 const NOTIFY_ITERATIONS = 3
 
 /** The part of a core that a runner needs. */
@@ -35,7 +45,10 @@ export interface RunnerInit {
   readonly afterSends: (task: () => void) => void
   /** Executes any effect other than a send. */
   readonly perform: (effect: Exclude<Effect, SendEffect>) => void
-  /** Called on the first activity since `takeActivity`. Activity is any event other than a tick without effects. */
+  /**
+   * Called when the core first becomes active after a call to `takeActivity`. Every event counts as activity, except a
+   * tick that has no effects.
+   */
   readonly onActivity?: () => void
   /** Called when a step or an effect throws, which fails the group on this node. */
   readonly onError: (error: unknown) => void
@@ -49,7 +62,7 @@ export interface RunnerInit {
 export class Runner {
   readonly #init: RunnerInit
   #events: Event[] = []
-  /** The events that are being processed now. `#withdrawn` holds those of them that must be skipped. */
+  /** The events that are being processed now. Those that are also in `#withdrawn` are skipped. */
   #stepping: readonly Event[] = []
   readonly #withdrawn = new Set<Event>()
   #scheduled = false
@@ -110,7 +123,7 @@ export class Runner {
     this.#events = this.#events.filter(({ type }) => type !== 'propose')
   }
 
-  /** Called when all writes up to this one are durable. */
+  /** Called when the write with this sequence number and all earlier writes are durable. */
   stored(write: number): void {
     this.#durable = write
     this.submit({ type: 'stored', write })
@@ -150,7 +163,10 @@ export class Runner {
     if (rest.length > 0) this.#events = [...rest.filter((event) => !this.#withdrawn.has(event)), ...this.#events]
   }
 
-  /** `deferred` has the effects that the first run of this event-loop iteration left. A second run defers none. */
+  /**
+   * Processes the queued events. If a run reaches an `apply` effect, it pauses until the pending messages are sent, and
+   * a second run continues with the remaining effects in `deferred`. The second run never pauses in this way.
+   */
   #run(deferred?: readonly Effect[]): void {
     let firstAppendAt: number | undefined
     this.#running = true
@@ -192,8 +208,9 @@ export class Runner {
   }
 
   /**
-   * Sends a step's messages now, and defers its first apply and all later effects and events until the links have
-   * written them. The peers then work at the same time as this member's state machine, instead of waiting for it.
+   * Sends the messages among `effects` now. The first `apply` effect, the other effects after it and the events in
+   * `rest` are deferred until the links have written those messages. The peers can then work while this member's state
+   * machine runs, instead of waiting for it.
    */
   #deferApply(effects: readonly Effect[], rest: readonly Event[]): void {
     const deferred: Effect[] = []
@@ -217,8 +234,8 @@ export class Runner {
   }
 
   #send(effect: SendEffect): void {
-    // Messages to one peer keep their order, so none overtakes a held one. A departure is the exception, since the
-    // member may stop right after sending it.
+    // Messages to one peer keep their order, so a message also waits if an earlier one to that peer is waiting for a
+    // write. A `departure` message never waits, since the member may stop right after sending it.
     if (effect.message.type === 'departure') this.#init.send(effect)
     else if (effect.after > this.#durable || this.#held.some(({ to }) => to === effect.to)) this.#held.push(effect)
     else this.#init.send(effect)
@@ -262,8 +279,8 @@ export class CommitNotifier {
   }
 
   /**
-   * Returns whether the notifier has taken the message to send it later. Every message must be passed in, since any
-   * append or heartbeat replaces the delayed heartbeat for that follower.
+   * Delays the message if it only announces a commit index, and returns whether it did. Every outgoing message must be
+   * passed in, since any later append or heartbeat to the same follower replaces the delayed one.
    */
   takes(effect: SendEffect): boolean {
     const { to, message } = effect

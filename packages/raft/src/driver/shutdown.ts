@@ -8,8 +8,8 @@ import type { LineageMigration } from './lineage/migration.ts'
 /** Default timeout of `close()`, ms. */
 const DEFAULT_TIMEOUT_MS = 5_000
 /**
- * Merges must stop early to leave time for handing over leadership and state: half of the timeout, but at most this
- * many ms.
+ * Maximum time at the end of the close timeout that is reserved for handing over leadership and state, ms. A short
+ * timeout reserves half of its length instead. The member stops waiting for merges when the reserved time begins.
  */
 const HANDOVER_MS = 2_000
 
@@ -64,7 +64,7 @@ export class GracefulShutdown {
       clock.after(ms, () => {
         this.#isLate = true
         this.#context.incarnation?.close(true)
-        clock.turn(() => this.end()) // after the core has announced its departure
+        clock.turn(() => this.end()) // lets the core announce its departure first
       }),
     ]
   }

@@ -12,8 +12,8 @@ import { count, incarnationShape, maybe, struct, type Shape, toCanonical, Unsupp
 const CLOSE_MS = 3_000
 
 /**
- * Opens and closes a member's store. A store that hangs does not keep the member from stopping, and a store that opens
- * after the member has stopped is closed then.
+ * Opens and closes a member's store. The member can stop even if the store hangs. If the store finishes opening only
+ * after the member has stopped, it is closed at that point.
  */
 export class StoreLease {
   readonly #store: LogStore
@@ -53,9 +53,9 @@ export class StoreLease {
 }
 
 /**
- * Returns the name under which a store records its group: the machine's name and a hint of the key. The group's id is
- * not used, because it changes with every consensus setting and with the machine's version, and a group that restarts
- * with another election timeout must keep its stores.
+ * Returns the name under which a store records its group: the state machine's name and a short hash of the group key.
+ * The group's id is not used, because it changes with every consensus setting and with the machine's version, and a
+ * group that restarts with another election timeout must keep its stores.
  */
 export function storeGroup(key: GroupKey, machine: string): string {
   return `${machine}#${Buffer.from(groupHint(key)).toString('hex')}`
@@ -66,11 +66,12 @@ export type StoredChunks = Pick<NewSnapshot, 'chunks' | 'annexChunks'>
 const EMPTY_LOG = { term: 0, index: 0 }
 
 /**
- * Empties the store of a member that restarts with no state. A store that archives ended lineages archives the current
- * log, and the result is the archive's directory.
+ * Empties the store of a member that restarts with no state. If the store supports archiving, it archives the current
+ * log first, and the function returns the archive's directory.
+ *
  *
  * @param name id of the lineage that the log belongs to
- * @param pending chunks of the state that the member has yet to contribute, which stay in the store
+ * @param pending encoded states that still have to be merged into another lineage; they stay in the store
  */
 export async function resetStore(
   store: LogStore,

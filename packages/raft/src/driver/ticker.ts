@@ -1,18 +1,24 @@
 import type { Clock, PeerId } from '@mosaik/core'
 
-/** A quiescent callback is called once in this many beats. A beat is one firing of an interval's timer. */
+/** An idle (quiescent) callback runs only once in this many beats. A beat is one firing of the shared timer. */
 const QUIESCENT_BEATS = 32
 /**
- * A peer is late if its last contact was this many beats ago. All callbacks run on every beat while any peer is late.
+ * A peer counts as late if it has been silent for this many beats (firings of the timer). While any peer is late, even
+ * idle callbacks run on every beat.
  */
 const LATE_BEATS = 5
-/** A beat with this many awake callbacks is crowded: together they take a noticeable share of the node's time. */
+/**
+ * Number of active callbacks from which a timer firing counts as crowded. Together, that many callbacks take a
+ * noticeable share of the node's time, so each is asked to do less.
+ */
 const CROWDED = 32
 
 /**
  * A periodic callback. `now` is the monotonic time, and `heard` maps each bonded peer to the ms since its last contact;
- * all callbacks share that map. A callback that returns true becomes quiescent: it runs only on every 32nd beat, until
- * it is woken or a peer is late. `isCrowded` says that many callbacks are awake, so that each should do less.
+ * all callbacks share that map. `isCrowded` is true when many callbacks are active, so that each should do less.
+ *
+ * A callback returns true when it is idle. It then becomes quiescent: it runs only on every 32nd firing of the timer,
+ * until `wake` is called or a peer has been silent for too long.
  */
 export type TickCallback = (now: number, heard: ReadonlyMap<PeerId, number>, isCrowded: boolean) => boolean | void
 
@@ -24,7 +30,7 @@ export interface TickerInit {
 }
 
 export interface TickHandle {
-  /** Makes a quiescent callback run on every beat again. */
+  /** Makes a callback that has gone idle run at its full rate again. */
   wake(): void
   cancel(): void
 }
@@ -37,7 +43,10 @@ interface Entry {
 
 interface Interval {
   readonly awake: Set<Entry>
-  /** Quiescent entries, grouped by the beat on which they run. */
+  /**
+   * The idle callbacks, in one set for each of the timer's `QUIESCENT_BEATS` phases. Each firing of the timer runs one
+   * set.
+   */
   readonly quiescent: readonly Set<Entry>[]
   beats: number
   cancel: () => void
@@ -47,7 +56,7 @@ interface Interval {
 export class Ticker {
   readonly #init: TickerInit
   readonly #intervals = new Map<number, Interval>()
-  /** Counter that spreads quiescent entries evenly over the beats. */
+  /** Counter that spreads idle callbacks evenly over the timer's firings. */
   #spread = 0
 
   constructor(init: TickerInit) {
@@ -102,7 +111,8 @@ export class Ticker {
     const isAnyLate = heard.values().some((ago) => ago >= LATE_BEATS * ms)
     const isCrowded = awake.size >= CROWDED
     for (const entry of awake) {
-      // Choose any beat but the current one, whose quiescent entries are still to run below.
+      // Choose the set that this callback joins if it becomes idle. Avoid the current beat's set, which the loop below
+      // is about to run.
       const next = (beat + 1 + (this.#spread++ % (QUIESCENT_BEATS - 1))) % QUIESCENT_BEATS
       if (this.#call(entry, now, heard, isCrowded) && entry.set === awake) move(entry, quiescent[next])
     }

@@ -43,5 +43,7 @@ function tooLate(to: PeerId | undefined, context: DriverContext): MosaikError {
 }
 
 function observes(peer: PeerId): MosaikError {
-  return new MosaikError('ERR_INVALID_OPTION', `peer is ${peer}, which observes this group and never leads; name a voter`, { value: peer })
+  return new MosaikError('ERR_INVALID_OPTION', `peer is ${peer}, which is an observer of this group and cannot lead; name a voter`, {
+    value: peer,
+  })
 }

@@ -1,5 +1,5 @@
 /**
- * Groups in a simulated world, and conformance suites for your own log stores and state machines.
+ * Groups on a simulated network in virtual time, and conformance suites for your own log stores and state machines.
  *
  * ```ts
  * import { memoryLog } from '@mosaik/raft'

@@ -5,7 +5,7 @@ import type { SimGroup, SimGroupOptions, SimMachine } from './sim-group/types.ts
 const MAX_COUNT = 1_000
 
 /**
- * Starts a group in a simulated world, in which a minute of faults takes a few seconds. Each member runs on its own
+ * Starts a group on a simulated network, on which a minute of virtual time takes seconds. Each member runs on its own
  * simulated machine. Resolves when the group has settled. Rejects with `ERR_INVALID_OPTION`, or with `ERR_TIMEOUT` if
  * the group does not settle.
  *

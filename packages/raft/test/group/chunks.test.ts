@@ -204,7 +204,9 @@ describe('sessions as items', () => {
 
   it('refuse malformed items', () => {
     const receiver = new SessionReceiver(replies)
-    expect(() => receiver.add([[Buffer.of(1, 97, 0, 0, 0, 0, 0, 0, 0, 1), Buffer.of(0x82, 0, 0x80)]])).toThrowError(/without a session/)
+    expect(() => receiver.add([[Buffer.of(1, 97, 0, 0, 0, 0, 0, 0, 0, 1), Buffer.of(0x82, 0, 0x80)]])).toThrowError(
+      /a command result does not follow its client session/,
+    )
     expect(() => receiver.add([[Buffer.of(1, 97), Buffer.of(0x80)]])).toThrowError(/malformed session/)
   })
 })

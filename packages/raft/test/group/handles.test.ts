@@ -120,7 +120,7 @@ describe('handing over leadership', () => {
     const observer = await world.node({ preference: 'observer' })
     await world.run(a.group.members.until((members) => members.length === 5))
     const before = world.sim.now
-    await expect(a.group.transferLeadership(observer.id)).rejects.toThrow(refuses('ERR_INVALID_OPTION', /observes this group/))
+    await expect(a.group.transferLeadership(observer.id)).rejects.toThrow(refuses('ERR_INVALID_OPTION', /is an observer of this group/))
     expect(world.sim.now).toBe(before)
     const stranger = (await world.sim.endpoint('groups')).id
     const fails = async (node: Node, to: typeof stranger): Promise<string> =>

@@ -99,7 +99,7 @@ it('an abandoned fetch resumes when the same snapshot is offered again', SLOW, a
     throw new Error('not now')
   }
   for (const { shelf } of others) shelf.onItem = fails
-  await world.until(() => warnings.some((text) => text.includes('was not fetched')), 'it has given up')
+  await world.until(() => warnings.some((text) => text.includes('could not be fetched')), 'it has given up')
   expect(node.shelf.size).toBe(0)
   for (const { shelf } of others) shelf.onItem = () => {}
   await world.until(() => node.shelf.size > 0, 'it has come')

@@ -33,7 +33,7 @@ describe('the explanation of an unavailable group', () => {
     const other = first.groups.join({ key: groupKey('other') })
     expect(other.status()).toEqual({ members: [], missing: 'the group has not started on this node' })
     await world.run(world.pass(100))
-    expect(missing(first)).toBe('waiting for 2 more members (minMembers: 3); do all use the same key?')
+    expect(missing(first)).toBe('waiting for 2 more members (minMembers: 3); do all members use the same group key?')
     const alone = await world.node()
     await world.run(world.pass(100))
     expect(missing(alone)).toMatch(
@@ -44,9 +44,9 @@ describe('the explanation of an unavailable group', () => {
     const second = await world.node({ consensus: { preset: 'fast', minMembers: 3 } })
     await world.run(second.group.bonds.until((bonds) => bonds.length === 1))
     await world.run(world.pass(2_000))
-    expect(missing(first)).toBe('waiting for 1 more member (minMembers: 3); do all use the same key?')
+    expect(missing(first)).toBe('waiting for 1 more member (minMembers: 3); do all members use the same group key?')
     const error = await world.run(second.group.execute('x', { timeout: 500 }).catch((cause: Error) => cause.message))
-    expect(error).toBe('nothing was sent: waiting for 1 more member (minMembers: 3); do all use the same key?')
+    expect(error).toBe('nothing was sent: waiting for 1 more member (minMembers: 3); do all members use the same group key?')
   })
 
   it('of a lone observer says that it waits for a member that can bootstrap', async () => {

@@ -168,7 +168,7 @@ const PLANTED: readonly (readonly [what: string, rule: string, says: RegExp, cre
       return { get count() { return 0 }, items: (from) => super.source().items(from) } // prettier-ignore
     }
   })()], // prettier-ignore
-  ['writes its state in the order of arrival', 'the same state is the same bytes', /began with a snapshot/, () => new (class extends Register {
+  ['writes its state in the order of arrival', 'the same state is the same bytes', /that installed a snapshot differs/, () => new (class extends Register {
     override snapshot(): State {
       return [...this.values]
     }

@@ -2,30 +2,33 @@ import type { Clock } from '@mosaik/core'
 import { YoungMap } from '../../logic/young-map.ts'
 
 /**
- * Maximum number of new signals per period that get a listener immediately. Further signals are polled at first,
- * because adding a listener costs Node about as much as a whole call.
+ * Maximum number of new abort signals per `PERIOD_MS` that get an event listener immediately. Further signals are
+ * polled at first, because in Node adding a listener costs about as much as a whole call to the group.
  */
 const MAX_LISTENERS = 500
 const PERIOD_MS = 100
 const POLL_MS = 1
-/** A signal that still has waiters after this many polls gets a listener. */
+/**
+ * Maximum number of times that an abort signal is polled. If calls are still waiting on it after that, it gets an event
+ * listener.
+ */
 const MAX_POLLS = 50
 
 /**
- * A call that can be aborted. The waiters of one signal form a linked list, so that a finished waiter leaves no
- * reference behind. Only `AbortTracker` sets these fields.
+ * A pending call that can be aborted. The calls that share an abort signal form a linked list, so that a finished call
+ * leaves no reference behind. Only `AbortTracker` sets these fields.
  */
 export interface Waiter<T> {
   earlier: T | undefined
   later: T | undefined
 }
 
-/** The waiters of one signal. */
+/** The list of pending calls that share one abort signal, with their common event listener. */
 class Listener<T extends Waiter<T>> {
   readonly signal: AbortSignal
   first: T | undefined
   last: T | undefined
-  /** Remaining polls of the signal. 0 once this listener has been added to the signal. */
+  /** Number of times that the signal will still be polled. 0 once `handle` is registered as its event listener. */
   pollsLeft = 0
   readonly #onAbort: (waiter: T, reason: unknown) => void
 
@@ -41,9 +44,10 @@ class Listener<T extends Waiter<T>> {
 }
 
 /**
- * Reports the waiters whose `AbortSignal` has aborted. All waiters of a signal share one listener, because Node scans
- * all listeners to add or remove one. When new signals arrive at a high rate, an abort may be reported one poll late,
- * so the owner must check a waiter's signal before it settles the waiter.
+ * Calls `onAbort` for each pending call (a *waiter*) whose `AbortSignal` has aborted. All waiters of a signal share one
+ * listener, because Node scans all listeners to add or remove one. When new signals arrive at a high rate, they are
+ * polled instead, and an abort may be reported slightly late. The user of this class must therefore check a waiter's
+ * signal before it settles the waiter.
  */
 export class AbortTracker<T extends Waiter<T>> {
   readonly #clock: Clock

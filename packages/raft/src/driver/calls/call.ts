@@ -22,8 +22,9 @@ export interface CallLimits {
 }
 
 /**
- * A call whose outcome is not known yet. This is a class because V8 may allocate object literals directly in its old
- * generation once they tend to survive a few collections.
+ * A call whose outcome is not known yet. This is a class and not an object literal for the sake of garbage collection:
+ * if the objects from one literal tend to survive a few collections, V8 may allocate them directly in its old
+ * generation.
  */
 export class PendingCall<Result> {
   readonly method: CallMethod<Result>

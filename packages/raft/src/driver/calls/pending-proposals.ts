@@ -12,9 +12,9 @@ import { type CallLimits, type CallMethod, type CallOutcome, PendingCall } from 
 /** Maximum number of pending calls on one member. Further calls are refused. */
 export const MAX_CALLS = 65_536
 /**
- * Maximum bytes of calls that have been proposed but not yet appended by the leader. A larger call is sent alone. The
- * limit is well below the size of a peer's send queue, which would drop the excess and so cause endless retries on a
- * slow link.
+ * Maximum total size, in bytes, of the calls that have been proposed but not yet appended by the leader. Further calls
+ * wait, and a call above the limit is sent alone. The limit is well below the size of a peer's send queue, because a
+ * full queue drops messages, which would cause endless retries on a slow link.
  */
 const WINDOW_BYTES = 8 * 1024 * 1024
 /** Approximate framing overhead of one proposal, in bytes. */
@@ -87,7 +87,7 @@ export class PendingProposals {
     if (signal !== undefined) this.#aborts.add(signal, call)
     if (this.#calls.size === 0) this.#context.wake()
     this.#calls.set(number, call)
-    // Otherwise the call is sent later, with all other waiting calls.
+    // If there is no leader or a retry is due, the call is sent later, together with all other waiting calls.
     if (this.#hasLeader && !this.#mustRetry) this.#enqueue(call)
     return call.promise
   }
@@ -119,8 +119,8 @@ export class PendingProposals {
   }
 
   /**
-   * Returns the lowest pending command number, or `next` if there is none. It counts upwards because finding the first
-   * key of a map with many deleted entries is slow.
+   * Returns the lowest pending command number, or `next` if there is none. It searches upwards from the previous
+   * result, because finding the first key of a map with many deleted entries is slow.
    */
   #lowest(next: number): number {
     while (this.#low < next && !this.#calls.has(this.#low)) this.#low++
@@ -159,8 +159,8 @@ export class PendingProposals {
       this.#calls.delete(number)
       this.#resolve(call, { index, replies: [] })
     }
-    // Calls that the machine makes inside `apply` wait for the next event-loop iteration. Otherwise a single-member
-    // group would never return to the event loop.
+    // If a flush is already scheduled, leave the waiting calls to it. Calls that the state machine makes inside `apply`
+    // must wait for the next event-loop iteration, or a single-member group would never return to the event loop.
     if (!this.#mustRetry && !this.#isFlushDue) this.#proposeNext()
   }
 
@@ -174,8 +174,8 @@ export class PendingProposals {
   }
 
   /**
-   * Called after a snapshot has replaced the state. `opened` and `applied` have already reported what the snapshot says
-   * about this member's session.
+   * Called after a snapshot has replaced the state. By then, `opened` and `applied` have been called for the client
+   * sessions and outcomes in that snapshot.
    */
   restored(): void {
     const { state } = this.#context
@@ -234,11 +234,12 @@ export class PendingProposals {
   }
 
   /**
-   * Called when this member has left its lineage. Calls that the old lineage certainly lacks continue in the new one,
-   * and the others fail with `error`. `mayHave` returns whether the old lineage may have a call that was sent.
+   * Called when this member has left its lineage. Calls that certainly never reached the old lineage continue in the
+   * new one, and all other calls fail with `error`. For a call that was sent, `mayHave` returns whether the old lineage
+   * may contain it.
    *
-   * With `keepsStamps` the session keeps its name, so that a call takes effect once even if a deposed leader later
-   * contributes a copy of it.
+   * With `keepsStamps`, the client session keeps its name, so each call keeps its id (session and number). The call
+   * then takes effect only once, even if a deposed leader later brings a copy of it into a merge.
    */
   supersede(error: Error, mayHave: (session: string, number: number) => boolean, keepsStamps = false): void {
     for (const call of this.#calls.values()) call.sent &&= mayHave(call.data.session, call.data.number)
@@ -246,7 +247,8 @@ export class PendingProposals {
   }
 
   /**
-   * Continues the session in another lineage with the calls that were never sent. Removes and returns the sent ones.
+   * Continues the client session, under the same name, in another lineage. Calls that were never sent stay pending.
+   * Calls that were already sent are removed and returned.
    */
   #reopenSession(): readonly AnyCall[] {
     const sent = [...this.#calls.values()].filter((call) => call.sent)
@@ -299,12 +301,12 @@ export class PendingProposals {
   }
 
   /**
-   * Proposes waiting calls in order until the window is full. `again` marks a retry: a leader that has refused earlier
-   * proposals accepts this session's proposals again from this one on.
+   * Proposes waiting calls in order, until `WINDOW_BYTES` are in flight. `again` marks the first proposal as a retry. A
+   * leader that has refused earlier proposals of this session resumes accepting them at that mark.
    */
   #proposeNext(again = false): void {
     if (this.#waiting.length === 0 || !this.#isAdmitted()) return
-    let calls: AnyCall[] | undefined // usually one call, and an array literal then allocates only one slot
+    let calls: AnyCall[] | undefined // usually one call; `[call]` allocates less than `[]` and `push`
     for (let call = this.#waiting.first; call !== undefined; call = this.#waiting.first) {
       const isDue = !call.accepted && !call.isOver
       if (isDue && this.#inFlightBytes > 0 && this.#inFlightBytes + bytesOf(call) > WINDOW_BYTES) break
@@ -317,7 +319,10 @@ export class PendingProposals {
     if (calls !== undefined) this.#propose(calls, again)
   }
 
-  /** Returns whether the client session allows sending now. A session that never will is replaced. */
+  /**
+   * Returns whether commands may be sent in the client session now. If the session can never be used again, it is
+   * replaced by a new one.
+   */
   #isAdmitted(): boolean {
     const state = this.#context.isHandingOver ? undefined : this.#context.state
     const admission = state === undefined ? 'later' : this.#session.admits(applyPositionOf(state))
@@ -377,11 +382,14 @@ class ClientSession {
   readonly name: string
   #isOpen = false
   /**
-   * The latest term in which `session-open` was proposed, and the index that the log had reached at the first such
-   * proposal.
+   * Set once `session-open` has been proposed. `term` is the latest term in which it was proposed, and `reached` is the
+   * log's last index at the first proposal of that term.
    */
   #asked: { readonly term: Term; readonly reached: Index } | undefined
-  /** Whether a snapshot has replaced entries that may have opened this session. */
+  /**
+   * Whether this member has skipped log entries by installing a snapshot, and so cannot tell whether they opened this
+   * session.
+   */
   #isDoubtful = false
 
   constructor(name: string) {

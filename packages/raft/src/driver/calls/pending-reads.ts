@@ -16,7 +16,10 @@ interface Read extends Waiter<Read> {
   isOver: boolean
 }
 
-/** The reads of one event-loop iteration. They share one ReadIndex request, which starts after the last of them. */
+/**
+ * The strong queries that were made in one event-loop iteration. They share one ReadIndex request, which is sent after
+ * the last of them was made.
+ */
 interface Batch {
   readonly id: number
   reads: Read[]
@@ -113,7 +116,8 @@ export class PendingReads {
     this.#batches.delete(id)
     this.#context.env.metrics.reads.completed(id)
     if (batch.waiting > 1) this.#context.env.metrics.count('raft.reads.gathered', batch.waiting)
-    // A discarded hash table of the map may still refer to the batch. Emptying the batch lets the reads be collected.
+    // `splice` empties the batch so that its reads can be garbage-collected. The batch itself may stay reachable from
+    // an old internal hash table of `#batches`.
     for (const read of batch.reads.splice(0)) {
       if (!read.isOver && read.signal?.aborted === true) this.#fail(read, read.signal.reason)
       if (read.isOver) continue

@@ -5,17 +5,28 @@ import type { DriverContext } from '../context.ts'
 import { type SnapshotFetchOptions, SnapshotFetcher } from '../snapshot/fetcher.ts'
 import { SnapshotInstaller } from '../snapshot/installer.ts'
 
-/** Maximum number of members that are asked for one annex. */
+/**
+ * Maximum number of members that are asked, one after another, for a snapshot's annex (the extra data that merges
+ * need).
+ */
 const MAX_SOURCES = 8
-/** Delay before the sources are listed again if a peer has not announced its version yet, ms. */
+/**
+ * Delay before the fetcher tries again to choose a member to ask, if a peer has not announced its protocol version yet,
+ * ms.
+ */
 const ANNOUNCEMENT_MS = 50
 
 export interface AnnexRequest extends Pick<SnapshotFetchOptions, 'meta' | 'onVerified'> {
   /** Returns the members that may have the snapshot. */
   readonly peers: () => readonly PeerId[]
-  /** Called with the annex, or with undefined if the snapshot is available only without one. */
+  /**
+   * Called with the snapshot's annex (the extra data that merges need), or with undefined if the snapshot is available
+   * only without an annex.
+   */
   readonly onDone: (annex: ReceivedAnnex | undefined) => void
-  /** Called if no member has delivered the annex, although the snapshot may have one. */
+  /**
+   * Called if no member has delivered the snapshot's annex (the extra data that merges need), although one may exist.
+   */
   readonly onGivenUp: () => void
 }
 
@@ -27,7 +38,7 @@ export class AnnexFetcher {
   readonly #context: DriverContext
   readonly #request: AnnexRequest
   readonly #tried = new Set<PeerId>()
-  /** Whether some member has the snapshot but no annex that this member can read. */
+  /** Whether some member has the snapshot, but its annex (the extra data that merges need) is missing or unreadable. */
   #isAbsent = false
   #fetch: SnapshotFetcher | undefined
   #cancel: () => void
@@ -69,7 +80,7 @@ export class AnnexFetcher {
     this.#tried.add(peer)
     const receiver = new AnnexReceiver()
     const fail = (why: unknown, isAbsent: boolean): void => {
-      logger.debug('the annex of the snapshot at %d was not fetched from %s: %s', meta.index, peer, why)
+      logger.debug('the merge data (annex) of the snapshot at index %d could not be fetched from %s: %s', meta.index, peer, why)
       this.#isAbsent ||= isAbsent
       this.#cancel = clock.after(0, () => this.#tryNext())
     }

@@ -9,23 +9,32 @@ import type { Applier } from '../applier.ts'
 import type { DriverContext } from '../context.ts'
 import type { StateMerger } from './state-merger.ts'
 
-/** Maximum bytes of pieces that are proposed but not yet applied. A larger piece is sent alone. */
+/**
+ * Maximum total size, in bytes, of the `piece` entries (parts of a state that is being merged) that are proposed but
+ * not yet applied. Further pieces wait, and a piece above the limit is sent alone.
+ */
 const WINDOW_BYTES = 1024 * 1024
 /**
- * Time without progress before a piece is sent again, in multiples of `forwardTimeout`: for a piece that is known to be
- * lost, and for one that got no response.
+ * Time without progress before a `piece` entry is proposed again, in multiples of `forwardTimeout`. `LOST_AFTER`
+ * applies if the piece is known to be lost, and `SILENT_AFTER` if there was merely no response.
  */
 const [LOST_AFTER, SILENT_AFTER] = [0.125, 5]
-/** Slowest assumed link, in bytes per ms. A piece's timeout is extended by its transfer time on such a link. */
+/**
+ * Lowest bandwidth that a link is assumed to have, in bytes per ms. The timeout of a proposed `piece` entry is extended
+ * by its transfer time at this rate.
+ */
 const NARROW_LINK = 10
 /**
- * Time without progress after which the leader drops the pieces of a contribution, ms: if it has no bond with the
- * sender, and if it has one.
+ * Time without progress after which the leader discards a partly received state of another lineage, ms. `ABANDONED_MS`
+ * applies if the leader has no bond with the sender, and `STALLED_MS` if it has one.
  */
 const [ABANDONED_MS, STALLED_MS] = [60_000, 3_600_000]
 const NO_RECORD = new Uint8Array()
 
-/** The next pieces that the lineage lacks. The first `sent` of them have been proposed. */
+/**
+ * The next `piece` entries to send, each a part of the state that is being merged. The first `sent` of them have
+ * already been proposed.
+ */
 interface Window {
   readonly pieces: PieceData[]
   sent: number
@@ -48,22 +57,34 @@ export class Contributor {
   #pending: readonly Contribution[] = []
   #running = new AbortController()
   #wakeUp = Promise.withResolvers<void>()
-  /** Whether pieces in flight may have been lost. */
+  /** Whether `piece` entries that were proposed but not yet applied may have been lost. */
   #isLost = false
-  /** Term in which the pieces in flight were sent. */
+  /** Term in which the outstanding `piece` entries were proposed. */
   #term = 0
-  /** The last sender of each partly received contribution, by contribution id. */
+  /**
+   * For each state of another lineage that has partly arrived, by its contribution id: the member that sent the latest
+   * piece.
+   */
   readonly #senders = new Map<string, PeerId>()
   /**
-   * Whether only one piece may be in flight, as at the start and after a loss. Resending a whole window would fill a
-   * slow link, and every member's log, with duplicates.
+   * Whether only one `piece` entry may be outstanding at a time. This is the case at the start and after a loss, since
+   * resending many pieces at once would fill a slow link, and every member's log, with duplicates.
    */
   #isProbing = true
-  /** Monotonic time at which a piece of the current contribution was last accepted or sent as a probe. */
+  /**
+   * Monotonic time of the last progress in sending the state: a `piece` entry was applied, or sending began or
+   * restarted.
+   */
   #progressAt = 0
-  /** The sender of the latest accepted piece, if that is another member. */
+  /**
+   * The member that sent the most recently applied piece of the state that this member is also trying to send.
+   * Undefined if this member sent it.
+   */
   #otherSender: PeerId | undefined
-  /** On the leader: the number of pieces of each partly received contribution, and when that number last changed. */
+  /**
+   * Used on the leader to detect stalled merges. For each state of another lineage that has partly arrived, it holds
+   * the number of pieces so far, and when that number last changed.
+   */
   #waiting = new Map<string, { readonly pieces: number; readonly since: number }>()
 
   constructor(context: ContributorContext) {
@@ -71,19 +92,24 @@ export class Contributor {
     this.#merger = context.applier.merger
   }
 
-  /** The contributions that are not merged yet, in the order in which they are proposed. */
+  /**
+   * This member's states from other lineages that have not been merged yet, in the order in which they are proposed.
+   */
   get pending(): readonly Contribution[] {
     return this.#pending
   }
 
-  /** Stops proposing. `contributions` become the pending ones, and are sent after the next `start`. */
+  /**
+   * Stops proposing, and replaces the list of states that wait to be merged with `contributions`. They are sent after
+   * the next `start`.
+   */
   hold(contributions: readonly Contribution[] = this.#pending): void {
     this.#running.abort()
     this.#pending = contributions
     this.wake()
   }
 
-  /** Begins to propose the first pending contribution, if there is one. */
+  /** Begins to propose the first of the states that wait to be merged, if there is one. */
   start(): void {
     this.hold()
     const [contribution] = this.#pending
@@ -100,12 +126,17 @@ export class Contributor {
     this.#wakeUp.resolve()
   }
 
-  /** Records that proposals were refused or lost, so that the first unapplied piece is sent again soon. */
+  /**
+   * Records that proposals were refused or lost, so that the first `piece` entry that has not been applied is sent
+   * again soon.
+   */
   lost(): void {
     this.#isLost = true
   }
 
-  /** Called when a piece from any member has been applied. */
+  /**
+   * Called when a `piece` entry (a part of a state that is being merged) has been applied, whichever member sent it.
+   */
   accepted({ session, sender }: PieceData): void {
     this.#senders.set(session, sender)
     if (session !== this.#pending[0]?.id) return
@@ -130,7 +161,10 @@ export class Contributor {
     const isDone = (): boolean => merger.isMerged(contribution.id)
     await this.#catchUp(signal)
     if (!isDone() && !this.#isInLog(contribution) && (await env.background.run(merger.isChangedBy(contribution), signal))) {
-      env.logger.info('this member contributes the state of lineage %s', contribution.lineages.join(', '))
+      env.logger.info(
+        'this member is sending its state from lineage %s to be merged into the current lineage',
+        contribution.lineages.join(', '),
+      )
       while (!isDone()) await this.#send(contribution, signal)
     }
     const merged = this.#context.state?.applying ?? 0
@@ -141,8 +175,9 @@ export class Contributor {
   }
 
   /**
-   * Whether the current lineage has applied the log that produced the contribution. Unlike a check of the coverage,
-   * this works even after the stamps have been forgotten.
+   * Whether the current lineage has already applied the last write of the contributed state, which makes a merge
+   * unnecessary. This checks the log and not the set of known write ids, so it works even after those ids have been
+   * forgotten.
    */
   #isInLog({ lastWrite }: Contribution): boolean {
     const state = this.#context.state
@@ -151,8 +186,8 @@ export class Contributor {
   }
 
   /**
-   * Waits until this member has stamps and has applied all entries that the lineage had when it joined. Those entries
-   * may already include the whole contribution.
+   * Waits until this member's state has stamps (the write ids that merges need), and the member has applied all entries
+   * that the lineage had when it joined. Those entries may already include everything that it would contribute.
    */
   async #catchUp(signal: AbortSignal): Promise<void> {
     let target = Number.POSITIVE_INFINITY
@@ -165,8 +200,8 @@ export class Contributor {
   }
 
   /**
-   * Sends the pieces that the lineage lacks. Returns when the contribution is merged, or when the lineage has dropped
-   * its earlier pieces.
+   * Sends a state from another lineage in numbered pieces, skipping those that have already been applied. Returns when
+   * the state is merged, or when the group has discarded the earlier pieces, so that sending must start over.
    */
   async #send(contribution: Contribution, signal: AbortSignal): Promise<void> {
     const { env } = this.#context
@@ -192,8 +227,8 @@ export class Contributor {
   }
 
   /**
-   * Whether there is a leader and no other member is sending the same contribution. This member takes over from a
-   * stalled sender, and sooner if it has no bond with that sender.
+   * Whether this member may send pieces of its state now: there is a leader, and no other member is sending the same
+   * state. If another sender stalls, this member takes over after a timeout, which is shorter if the two have no bond.
    */
   #maySend(): boolean {
     const state = this.#context.state
@@ -204,7 +239,10 @@ export class Contributor {
     )
   }
 
-  /** Proposes the pieces of the window that are due, starting over with a probe after a timeout. */
+  /**
+   * Proposes the pieces in `window` that have not been sent yet. After a timeout it starts over, and sends only the
+   * first piece until that one is applied.
+   */
   #flush(window: Window): void {
     const { forwardTimeout } = this.#context.env.settings
     const term = this.#context.state?.term ?? 0
@@ -248,7 +286,10 @@ export class Contributor {
       if (known?.pieces !== pieces) this.#waiting.set(id, { pieces, since: this.#now })
       else if (this.#now - known.since < timeout) this.#waiting.set(id, known)
       else {
-        env.logger.warn('dropping %d pieces of an unfinished merge, since no member is sending the rest', pieces)
+        env.logger.warn(
+          'abandoning a merge: %d pieces of the state of another lineage have arrived, but no member is sending the rest',
+          pieces,
+        )
         this.#context.incarnation?.runner.propose([
           { id: 0, data: { kind: 'piece', session: id, number: pieces, part: 'drop', record: NO_RECORD, sender: env.me }, again: true },
         ])

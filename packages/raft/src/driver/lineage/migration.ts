@@ -27,11 +27,15 @@ import type { Resubmission } from './resubmission.ts'
 
 /** Number of entries decoded per event-loop iteration. */
 const DECODE_BATCH = 4_096
-/** Maximum number of ended lineages that wait to be handed over. A store keeps no more than this either. */
+/**
+ * Maximum number of ended lineages whose writes wait to be brought into the current one. Beyond it, the oldest is
+ * discarded. A store has the same limit.
+ */
 const MAX_NAMED = 16
 /**
- * Maximum number of pending contributions. Beyond it, the member merges the new state with the latest pending one
- * locally, so only this member reports the entries that this merge displaces.
+ * Maximum number of states from other lineages that wait to be merged into the current one. Beyond it, the member
+ * merges the new state with the latest waiting one locally. Values that this local merge displaces are reported only on
+ * this member.
  */
 const MAX_PENDING = 3
 
@@ -52,8 +56,9 @@ interface FormerLineage {
   readonly entries: readonly Entry[]
   readonly coverage: readonly StampRange[]
   /**
-   * The former state, with stamps derived from its content, if it can be merged and had no stamps. `pending` if the
-   * contributor already holds that state.
+   * The member's former state, prepared for merging. It is set if the state can be merged but had no stamps (write
+   * ids), so that stamps were derived from its content. The value is `pending` if the `Contributor` already holds the
+   * state.
    */
   readonly contribution: Contribution | 'pending' | undefined
   /** Data for the `superseded` event. Undefined if the event has already been emitted. */
@@ -72,7 +77,10 @@ export class LineageMigration {
   #mustResume = true
   /** Whether the store has ended lineages whose commands `#resume` has yet to propose. */
   #hasStoredLineages = false
-  /** Ended lineages that were handed over before `#resume`. The store lists them until their marks are durable. */
+  /**
+   * Names of the ended lineages whose writes were handed over before `#resume` ran. `#resume` must skip them, because
+   * the store still lists them until it has durably recorded the handover.
+   */
   readonly #handedOver: string[] = []
   #isMoving = false
   /**
@@ -80,22 +88,28 @@ export class LineageMigration {
    * remembered because their bonds close briefly while they join.
    */
   readonly #expected = new Map<PeerId, number>()
-  /** The lineages that wait to be handed over, oldest first. */
+  /** The lineages that this member has left and whose writes it has yet to bring into the current one, oldest first. */
   readonly #formerLineages: FormerLineage[] = []
-  /** Index that the current incarnation must have applied before it hands over a former lineage. */
+  /** Index that the current incarnation must have applied before it brings in the writes of a former lineage. */
   #caughtUpAt: { readonly incarnation: Incarnation; readonly index: number } | undefined
 
   constructor(context: MigrationContext) {
     this.#context = context
   }
 
-  /** See `DriverContext.isHandingOver`. */
+  /**
+   * Whether this member holds writes from another lineage that its current lineage may lack; see
+   * `DriverContext.isHandingOver`.
+   */
   get isHandingOver(): boolean {
     const { resubmission, contributor } = this.#context
     return this.#hasStoredLineages || this.#formerLineages.length > 0 || resubmission.isBusy || contributor.pending.length > 0
   }
 
-  /** Checks whether a restart has interrupted a handover. Must be awaited before the first incarnation starts. */
+  /**
+   * Checks whether the store holds ended lineages whose commands were not all resubmitted before a restart. Must be
+   * awaited before the first incarnation starts.
+   */
   async open(): Promise<void> {
     const { store, settings } = this.#context.env
     this.#hasStoredLineages = settings.resubmit && ((await store.ended?.()) ?? []).length > 0
@@ -111,9 +125,9 @@ export class LineageMigration {
       .values()
       .some((peer) => isOfLiveLineage(state, peer) && !state.merge.postponed.has(peer.introduction?.lineage as LineageId))
     const isUnderWay = this.#isMoving || this.#formerLineages.length > 0 || (isForked === true && state?.lineage !== undefined)
-    if (isUnderWay) return "this member's lineage has not merged with another one"
+    if (isUnderWay) return "the merge of this member's lineage with another lineage has not finished"
     this.#noteExpected()
-    return this.#expected.size > 0 ? 'members of another lineage have not fetched the state of this one' : undefined
+    return this.#expected.size > 0 ? "members of another lineage have not fetched this lineage's state yet" : undefined
   }
 
   #noteExpected(): void {
@@ -150,8 +164,8 @@ export class LineageMigration {
   }
 
   /**
-   * Keeps the writes of an ended incarnation for the handover to the next lineage. `isSound` is true if the
-   * incarnation's state has not diverged.
+   * Saves the writes of an incarnation that has ended, so that they can be brought into the next lineage that this
+   * member joins. `isSound` is true if the incarnation's state has not diverged.
    */
   async remember({ core: { state } }: Incarnation, isSound: boolean): Promise<void> {
     const { env, applier } = this.#context
@@ -171,8 +185,8 @@ export class LineageMigration {
   }
 
   /**
-   * Hands over the oldest former lineage once this member has applied all entries that the current lineage had when it
-   * joined. Only then can it determine which writes are missing.
+   * Brings the writes of the oldest former lineage into the current one. This waits until the member has applied all
+   * entries that the current lineage had when it joined, since only then can it determine which writes are missing.
    */
   tick(): void {
     this.#noteExpected()
@@ -192,7 +206,7 @@ export class LineageMigration {
     if (this.#formerLineages.length === 0) this.#caughtUpAt = undefined
   }
 
-  /** Marks ended lineages in the store as handed over. */
+  /** Records in the store that the writes of these ended lineages have been brought into the current lineage. */
   handedOver(names: readonly string[]): void {
     if (this.#mustResume) this.#handedOver.push(...names)
     const mark = async (): Promise<void> => {
@@ -221,8 +235,8 @@ export class LineageMigration {
     const [lineage, heir] = [line.at(-1)?.id, by.line.at(-1)?.id]
     if (lineage === undefined || heir === undefined) return
     const all = unmergedCommandsOf(line, by, entries)
-    // If the lineage already has stamps for commands of this log, contributing the state would duplicate them: the same
-    // entries would look new under stamps derived from their content.
+    // Look for a command of the former log that the current state already includes. If there is one, merging the former
+    // state would duplicate it, because that state's write ids were derived from its content and would look new.
     const isCovered = ({ data }: Entry): boolean => data.kind === 'commands' && applier.merger.covers(data)
     const covered = typeof contribution === 'object' ? entries.findLast(isCovered) : undefined
     const legacy = this.#uncovered(all, covered?.index)
@@ -239,7 +253,10 @@ export class LineageMigration {
     view.events.publish(event)
   }
 
-  /** Resubmits the commands of ended lineages in the store whose handover was interrupted by a restart. */
+  /**
+   * Resubmits the commands of the ended lineages that the store still holds, because a restart interrupted their
+   * resubmission.
+   */
   async #resume(by: LogOutline): Promise<void> {
     const { env, resubmission, contributor } = this.#context
     const incarnation = this.#context.incarnation
@@ -251,12 +268,13 @@ export class LineageMigration {
           .then((stored) => this.#decode(stored))
           .catch((cause: unknown) => this.#context.fail(unreadable(`ended lineage in ${directory}`, cause)))
         if (left === undefined) return
-        // The member has moved to another lineage meanwhile, which `by` does not describe. Start over.
+        // The member has moved to yet another lineage during the read, so `by` is outdated. Start over on a later tick.
         if (this.#context.incarnation !== incarnation) return void (this.#mustResume = true)
         const founded = left.flatMap(({ data }) => (data.kind === 'founding' ? [{ ...data, id: data.lineage }] : []))
         const own = founded.length > 0 ? founded : [{ id: name as Lineage['id'] }]
         const { proposals, isComplete } = this.#uncovered(unmergedCommandsOf(own, by, left))
-        // The coverage of the ended lineage is gone, so all earlier numbers of each session count as applied there.
+        // The record of which commands the ended lineage had applied is gone. If its log is incomplete, assume that it
+        // had applied all earlier commands of each client session.
         const sessions = new Set(isComplete ? [] : proposals.map((batch) => (batch.caller ?? batch).session))
         const earlier = [...sessions].map((session) => ({ session, from: 1, to: Number.MAX_SAFE_INTEGER, usedAt: 0 }))
         resubmission.enqueue(containmentTestOf(by), proposals, () => this.#done(handedOver()), earlier)
@@ -275,7 +293,7 @@ export class LineageMigration {
       return incarnation.runner.submit({ type: 'successor-failed' })
     this.#isMoving = true
     const mergesStates = applier.merger.mergesStates && !hasOlderVoter(state, by.id)
-    await this.#context.stopIncarnation({ ...CloseReasons.GracefulShutdown, detail: `it joins the lineage ${by.id}` })
+    await this.#context.stopIncarnation({ ...CloseReasons.GracefulShutdown, detail: `the member is moving to lineage ${by.id}` })
     const held = await this.#held(state, state.ended?.last ?? state.log.lastIndex)
     const { line } = state.log.binding
     const all = unmergedCommandsOf(line, descent, held)
@@ -316,9 +334,12 @@ export class LineageMigration {
   }
 
   /**
-   * Turns this member's state into a contribution, after applying the uncommitted rest of the log, which may hold
-   * acknowledged writes. A state with stamps becomes the first pending contribution, since it may include the earlier
-   * ones. A state without stamps derives them from its content and is returned.
+   * Prepares this member's state for being merged into another lineage. It first applies the uncommitted rest of the
+   * log, which may hold acknowledged writes.
+   *
+   * If the state has stamps (write ids), it is queued in the `Contributor`, ahead of earlier states since it may
+   * include them, and the result is `pending`. Otherwise stamps are derived from the state's content, and the state is
+   * returned.
    */
   async #capture({ log, commit, ended }: State, lineage: LineageId, lastWrite: BatchName | undefined): Promise<Contribution | 'pending'> {
     const { env, applier, contributor } = this.#context
@@ -338,8 +359,8 @@ export class LineageMigration {
   }
 
   /**
-   * Removes the commands up to index `after`, and those that the current state covers. The ancestry of the lineages
-   * alone does not always reveal these.
+   * Filters out the commands that need no resubmission: those up to index `after`, and those that the current state
+   * already includes. Comparing the ancestry of the two lineages does not always reveal such commands.
    */
   #uncovered({ entries, proposals, isComplete }: UnmergedCommands, after = 0): UnmergedCommands {
     const { merger } = this.#context.applier
@@ -369,7 +390,7 @@ export class LineageMigration {
   #done(work: Promise<void>): void {
     work.catch((error: unknown) => {
       if (this.#context.ended === undefined)
-        this.#context.env.logger.warn('the writes of an ended lineage could not be handed over: %o', error)
+        this.#context.env.logger.warn('the writes of an ended lineage could not be carried over to the current lineage: %o', error)
     })
   }
 }

@@ -8,11 +8,14 @@ import { MERGE_VERSION, noVoterLacks } from '../../logic/versions.ts'
 import type { Applier } from '../applier.ts'
 import type { DriverContext } from '../context.ts'
 
-/** Maximum bytes proposed at a time. To preserve order, the next batches wait until these are applied. */
+/**
+ * Maximum total size, in bytes, of the command batches that are resubmitted at a time. To preserve order, further
+ * batches wait until these are applied.
+ */
 const CHUNK_BYTES = 1024 * 1024
 /**
- * How long a member waits for other members to resubmit earlier commands, in multiples of `forwardTimeout` since the
- * last such command arrived.
+ * Maximum time that a member waits for other members to resubmit earlier commands, in multiples of `forwardTimeout`.
+ * The wait restarts whenever such a command arrives.
  */
 const EARLIER_TRIES = 5
 
@@ -29,16 +32,16 @@ interface ResubmissionContext extends DriverContext {
 export class Resubmission {
   readonly #context: ResubmissionContext
   #batches: CommandsData[] = []
-  /** Batches that have been proposed and not yet seen applied. They precede `#batches`. */
+  /** Batches that have been proposed but are not yet known to be applied. They come before those in `#batches`. */
   readonly #awaited = new Map<string, CommandsData>()
   #triedAt: number | undefined
   /** Monotonic time at which the current leader became known. Undefined without a leader. */
   #leaderSince: number | undefined
   #onDone: (() => void)[] = []
   /**
-   * Earlier commands that this member has applied but no longer has in its log, so that other members must resubmit
-   * them. `missing` counts those that have not arrived, `since` is the time of the last progress, and `lookedAt` the
-   * time of the last check.
+   * Commands of the ended lineage that this member had applied but no longer has in its log. Other members must
+   * resubmit them first. `missing` counts the commands that have not arrived, `since` is the time of the last progress,
+   * and `lookedAt` is the time of the last check.
    */
   #earlier: { readonly ranges: readonly StampRange[]; missing: number; since: number; lookedAt: number } | undefined
 
@@ -57,11 +60,12 @@ export class Resubmission {
   }
 
   /**
-   * Queues `proposals` after this member has moved to another lineage.
+   * Queues `proposals` for resubmission after this member has moved to another lineage.
+   *
    *
    * @param isNative returns whether the new lineage already contains a batch; such batches leave the queue
    * @param onDone called when all `proposals` have been applied or dropped
-   * @param covered the ended lineage's coverage, if `proposals` may lack that lineage's first commands
+   * @param covered the commands that the ended lineage had applied; given if `proposals` may lack the earliest of them
    */
   enqueue(
     isNative: (data: CommandsData) => boolean,
@@ -70,8 +74,8 @@ export class Resubmission {
     covered: readonly StampRange[] = [],
   ): void {
     const queued = [...this.#awaited.values(), ...this.#batches].filter((data) => !isNative(data))
-    // An older lineage may be read from the store after a newer one was queued that holds only the later commands. The
-    // older commands must go first.
+    // If `proposals` include the earlier commands that the queue is waiting for, they must go first. This happens when
+    // an older lineage is read from the store after a newer one was queued.
     const isOlder = this.#earlier !== undefined && fills(this.#earlier.ranges, proposals)
     this.#batches = isOlder ? proposals.concat(queued) : queued.concat(proposals)
     this.#awaited.clear()
@@ -127,27 +131,32 @@ export class Resubmission {
     const now = env.clock.monotonic()
     if (this.#awaitsEarlier(now)) return
     if (this.size === 0) return this.#finish()
-    // Voters announce their version with their first heartbeat, so give them time to do that.
+    // The format of the proposals depends on the voters' protocol version. Voters announce it with their first
+    // heartbeat, so give them time to do that.
     if (now - this.#leaderSince < env.settings.forwardTimeout && !this.#votersKnowCallers()) return
     if (this.#triedAt !== undefined && now - this.#triedAt < env.settings.forwardTimeout) return
     if (this.#awaited.size === 0) this.#proposeNext()
     else this.#propose([...this.#awaited.values()])
   }
 
-  /** Whether to wait for members whose logs reach further back, so that the commands of each session arrive in order. */
+  /**
+   * Whether to keep waiting for other members to resubmit older commands that this member's log no longer has. Waiting
+   * keeps the commands of each client session in order.
+   */
   #awaitsEarlier(now: number): boolean {
     const earlier = this.#earlier
     if (earlier === undefined) return false
     const { settings, logger } = this.#context.env
     const missing = this.#context.applier.merger.coverage.countMissing(earlier.ranges)
-    // No member can propose without a leader, so a period without one counts as one `forwardTimeout` at most.
+    // Extend the wait after a period without a leader, in which no member could propose. At most one `forwardTimeout`
+    // of that period counts as waiting time.
     earlier.since += Math.max(0, now - earlier.lookedAt - settings.forwardTimeout)
     earlier.lookedAt = now
     if (missing < earlier.missing) Object.assign(earlier, { missing, since: now })
     if (missing > 0 && now - earlier.since < EARLIER_TRIES * settings.forwardTimeout) return true
     if (missing > 0)
       logger.warn(
-        'up to %d commands of an ended lineage are in no log any more, and are not proposed again; see the event superseded',
+        'up to %d commands of an ended lineage cannot be resubmitted, since no log holds them any more; see the "superseded" event',
         missing,
       )
     this.#earlier = undefined
@@ -200,13 +209,16 @@ function keyOf(session: string, number: number): string {
   return `${session} ${number}`
 }
 
-/** Whether one of `batches` lies in `ranges`. */
+/** Whether `batches` supply any of the commands in `ranges`, which are ranges of command numbers per client session. */
 function fills(ranges: readonly StampRange[], batches: readonly CommandsData[]): boolean {
   const sizeOfAll = (all: readonly StampRange[]): number => all.reduce((sum, { from, to }) => sum + to - from + 1, 0)
   return sizeOfAll(before(ranges, batches)) < sizeOfAll(ranges)
 }
 
-/** Returns the parts of `ranges` that come before the first batch of their session among `batches`. */
+/**
+ * Shortens each range of command numbers so that it ends before the first command that `batches` have for the same
+ * client session. Ranges that become empty are dropped.
+ */
 function before(ranges: readonly StampRange[], batches: readonly CommandsData[]): StampRange[] {
   if (ranges.length === 0) return []
   const first = new Map<string, number>()

@@ -10,9 +10,9 @@ interface StampRepairContext extends DriverContext {
 }
 
 /**
- * Obtains stamps (the ids of writes, which merges need) for a member whose snapshot has none because an earlier version
- * stored or served it. The member fetches that snapshot's annex, rebuilds the state with it, and applies the later
- * entries again. The state's content and position do not change.
+ * Obtains stamps (the write ids that merges need) for a member whose snapshot lacks them, because an earlier release
+ * stored or served it. The member fetches the snapshot's stamps from a peer, rebuilds the state with them, and applies
+ * the later entries again. The state's content and log position do not change.
  */
 export class StampRepair {
   readonly #context: StampRepairContext
@@ -40,12 +40,12 @@ export class StampRepair {
     const { index } = rebuilt.meta
     if (state.snapshot?.index !== index || state.installing !== undefined || state.applied !== state.applying) return
     const entries = state.log.slice(index + 1, state.applied)
-    // A later snapshot was taken without stamps and would replace this one. The next attempt repairs the later
-    // snapshot.
+    // Give up if a newer snapshot has been taken meanwhile. It also lacks stamps (write ids) and would replace the
+    // repaired one, so the next attempt repairs the newer snapshot.
     if (entries.some(({ data }) => data.kind === 'snapshot-mark')) return
     const saved = snapshots.adopt(rebuilt)
     applier.apply(entries, { isQuiet: true })
-    env.logger.info('this member has fetched the stamps of its snapshot at %d', index)
+    env.logger.info('this member has fetched the write ids that merges need for its snapshot at index %d', index)
     this.#context.incarnation?.writer.saving(saved)
     this.#context.reportHoldings()
   }

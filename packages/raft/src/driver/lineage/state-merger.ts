@@ -6,10 +6,14 @@ import { decodeCoverage, encodeCoverage } from '../../wire/annex.ts'
 import type { AnnexView, ReceivedAnnex, Records } from '../../wire/annex.ts'
 
 /**
- * Maximum number of partly received contributions. The first piece of a further one is ignored, and its sender retries.
+ * Maximum number of states from other lineages that can be partly received at the same time. The first piece of a
+ * further state is ignored, and its sender retries.
  */
 const MAX_STAGED = 16
-/** Number of merged contributions whose ids are remembered. An older one would be merged again, which is harmless. */
+/**
+ * Maximum number of completed merges whose ids are remembered. If a state with a forgotten id is sent again, it is
+ * merged again, which is harmless.
+ */
 const MAX_MERGED = 64
 
 interface Pieces {
@@ -18,14 +22,14 @@ interface Pieces {
 }
 
 /**
- * The part of a member's replicated state that merges need: the coverage (the set of writes that the state includes)
- * and, if the machine merges states, the pieces of partly received contributions. All members with stamps hold the same
- * data at the same index.
+ * The part of a member's replicated state that merges need. It holds the *coverage*, which is the set of writes that
+ * the state includes. If the machine merges states, it also holds the pieces of other lineages' states that have
+ * arrived so far. This data is identical, at a given log index, on all members that track stamps (write ids).
  */
 export class StateMerger {
   /**
-   * The writes that the state includes. Empty while a machine that merges states has no stamps. For any other machine,
-   * older commands may be missing.
+   * The set of writes that the state includes. For a machine that merges states, the set stays empty until the state
+   * has stamps (write ids). For any other machine, older commands may be missing from it.
    */
   coverage: CoverageSet = new CoverageSet()
   readonly #merging: StateMerging<unknown, unknown> | undefined
@@ -45,12 +49,15 @@ export class StateMerger {
     return this.#hasStamps
   }
 
-  /** Whether the state holds merged writes, which are in no log entry. */
+  /**
+   * Whether another lineage's state has been merged into this one. The state then holds writes that appear in no log
+   * entry.
+   */
   get hasMerged(): boolean {
     return this.#merged.length > 0
   }
 
-  /** Ids of the partly received contributions. */
+  /** Ids of the states from other lineages that have partly arrived. */
   get stagedIds(): Iterable<string> {
     return this.#staged.keys()
   }
@@ -59,40 +66,52 @@ export class StateMerger {
     return this.#merged.includes(id)
   }
 
-  /** Returns how many pieces of a contribution have arrived. */
+  /** Returns how many pieces have arrived of the incoming state with this id. */
   piecesOf(id: string): number {
     const pieces = this.#staged.get(id)
     return pieces === undefined ? 0 : pieces.coverage.length + pieces.entries.length
   }
 
   /**
-   * Whether a command must be skipped because a merge has already brought its effect. Nothing is skipped before the
-   * first merge, so that members of all versions apply the same commands.
+   * Whether a command must be skipped because a merge has already added its write to the state. Nothing is skipped
+   * before the first merge, so that members of all releases apply the same commands.
    */
   skips(session: string, number: number): boolean {
     return this.#merged.length > 0 && this.coverage.has(session, number)
   }
 
-  /** Whether this state includes a batch, by applying or by merging it. */
+  /**
+   * Whether this state already includes a batch of commands, either because it was applied or because a merge added its
+   * writes.
+   */
   covers(data: CommandsData): boolean {
     const { session, number } = data.caller ?? data
     return this.coverage.has(session, number)
   }
 
-  /** Derives stamps for all entries from their content, and clears the coverage and all contributions. */
+  /**
+   * Starts tracking stamps (the write ids that merges need). Gives each existing entry a stamp that is derived from its
+   * content, and clears all other merge data.
+   */
   *beginStamps(): Steps<void> {
     if (this.#merging === undefined) return
     yield* this.#merging.restamp()
     this.restore({ coverage: [], stamps: [], staged: [], merged: [] })
   }
 
-  /** Whether `piece` is the next piece of its contribution. Any other piece is a duplicate, or follows a lost one. */
+  /**
+   * Whether `piece` is the next expected part of the incoming state that it belongs to. A piece with any other number
+   * is a duplicate, or follows a lost one.
+   */
   expects({ session: id, number }: PieceData): boolean {
     if (this.isMerged(id) || number !== this.piecesOf(id)) return false
     return number > 0 || this.#staged.size < MAX_STAGED
   }
 
-  /** Stores an expected piece. A `drop` or `end` piece discards the contribution's stored pieces. */
+  /**
+   * Stores the next piece of an incoming state. A `drop` or `end` piece instead discards the pieces that were stored
+   * for that state.
+   */
   stage({ session: id, part, record }: PieceData): void {
     if (part === 'drop' || part === 'end') return void this.#staged.delete(id)
     const pieces = this.#staged.get(id) ?? { coverage: [], entries: [] }
@@ -100,13 +119,15 @@ export class StateMerger {
     this.#staged.set(id, pieces)
   }
 
-  /** Merges the pieces of a contribution. The state changes in the last step. */
+  /**
+   * Merges an incoming state whose pieces have all arrived. The local state changes only in the generator's last step.
+   */
   *mergeStaged(id: string): Steps<void> {
     yield* this.merge(id, this.#staged.get(id) ?? { coverage: [], entries: [] })
     this.#staged.delete(id)
   }
 
-  /** Merges another state into this one. The state changes in the last step. */
+  /** Merges another state into this one. This state changes only in the generator's last step. */
   *merge(id: string, records: Records): Steps<void> {
     const { prepared, merged } = yield* this.#prepare(records)
     prepared.commit()
@@ -114,13 +135,13 @@ export class StateMerger {
     this.#merged = [...this.#merged, id].slice(-MAX_MERGED)
   }
 
-  /** Returns whether merging another state would change this one, or its coverage. */
+  /** Returns whether merging another state would change this state, or add to the set of writes that it includes. */
   *isChangedBy(records: Records): Steps<boolean> {
     if (this.coverage.countMissing(yield* rangesOf(records)) > 0) return true
     return (yield* this.#prepare(records)).prepared.isChanged
   }
 
-  /** Returns an immutable view of the current state, in the form of a contribution. */
+  /** Returns an immutable view of the current state, encoded as the records that another lineage needs to merge it. */
   records(): Records {
     return { coverage: encodeCoverage(this.coverage.ranges()), entries: this.#machine.records() }
   }
@@ -129,7 +150,10 @@ export class StateMerger {
     return this.#machine.abridge(record)
   }
 
-  /** Returns an immutable view for a snapshot's annex, or undefined if the annex would be empty. */
+  /**
+   * Returns an immutable view of the merge data, which is saved with a snapshot as its annex. Returns undefined if
+   * there is no such data.
+   */
   view(): AnnexView | undefined {
     const coverage = this.coverage.ranges()
     if (!this.#hasStamps && coverage.length === 0) return undefined
@@ -145,7 +169,10 @@ export class StateMerger {
     this.#merged = merged
   }
 
-  /** The machine's merge methods. Only members with stamps use this, and their machines have them. */
+  /**
+   * The state machine's merge methods. The cast is safe: this is only used when the state has stamps (write ids), which
+   * requires a machine with these methods.
+   */
   get #machine(): StateMerging<unknown, unknown> {
     return this.#merging as StateMerging<unknown, unknown>
   }
@@ -154,15 +181,18 @@ export class StateMerger {
     const incoming = yield* rangesOf(records)
     const theirs = new CoverageSet(incoming)
     yield
-    // A dry run continues while later commands are applied, so the machine gets a copy of the coverage that matches its
-    // copy of the state.
+    // Give the machine a copy of the coverage (the set of included writes), taken at the same moment as its copy of the
+    // state. A trial merge by `isChangedBy` keeps running while later commands change the originals.
     const own = this.coverage.ranges()
     const [ours, merged] = [new CoverageSet(own), new CoverageSet([...own, ...incoming])]
     return { prepared: yield* this.#machine.merge(records.entries, { ours, theirs, merged }), merged }
   }
 }
 
-/** Decodes the coverage of a contribution. A malformed record is skipped, in the same way on every member. */
+/**
+ * Decodes the set of writes that an incoming state includes. A malformed record is skipped, in the same way on every
+ * member.
+ */
 function* rangesOf({ coverage }: Records): Steps<StampRange[]> {
   const ranges: StampRange[] = []
   for (const record of coverage) {

@@ -28,7 +28,7 @@ export class ChunkedState {
 
   constructor({ hashes, ...init }: ChunkedStateInit) {
     this.#init = init
-    this.hashes = new Uint8Array(hashes) // a copy, so as not to retain the shared buffer pool
+    this.hashes = new Uint8Array(hashes) // copied, since a view would keep Node's shared buffer pool alive
     this.root = rootOf(hashes)
   }
 

@@ -7,13 +7,13 @@ import { rootOf } from './chunked-state.ts'
 import type { SnapshotInstaller } from './installer.ts'
 
 /**
- * Maximum number of outstanding part requests, across all sources. The window halves after a timeout, and grows by one
- * after a whole window has arrived in time.
+ * Maximum number of outstanding requests for snapshot parts, across all peers. The limit in use halves after a timeout,
+ * and grows by one again each time that many parts have arrived in time.
  */
 const WINDOW = 8
 /** Maximum number of parts that are fetched ahead of the last installed one. */
 const MAX_AHEAD = 16
-/** Delay before the fetcher looks for a source again if there is none, ms. */
+/** Delay before the fetcher tries again when there is no member to fetch the snapshot from, ms. */
 const NO_SOURCE_RETRY_MS = 200
 
 /** The progress of a fetch. A later fetch of the same snapshot can resume from it. */
@@ -26,10 +26,13 @@ export interface FetchProgress {
 export interface SnapshotFetchOptions {
   /** Returns the members that may have the snapshot. */
   readonly peers: () => readonly PeerId[]
-  /** Whether to give up as soon as `peers` is empty, instead of waiting for a source. */
+  /** Whether to give up as soon as `peers` returns no member, instead of waiting for one to appear. */
   readonly needsSource: boolean
   readonly meta: SnapshotMeta
-  /** Fetches the snapshot's annex, whose list of hashes cannot be verified against a root. Default false. */
+  /**
+   * Whether to fetch the snapshot's annex (the extra data that merges need) instead of its state. An annex has no
+   * agreed root hash, so its list of chunk hashes is not verified. Default false.
+   */
   readonly isAnnex?: boolean
   readonly progress: FetchProgress
   readonly onVerified: (bytes: number) => void
@@ -57,7 +60,7 @@ export class SnapshotFetcher {
   readonly #logger: Logger
   readonly #sources: SnapshotSources
   readonly #asked = new Map<number, Asked>()
-  /** For each part, the peers whose request timed out and who may still respond. */
+  /** For each snapshot part, the peers that did not deliver it in time. A late response from them is still accepted. */
   readonly #late = new Map<number, Set<PeerId>>()
   /** Verified chunks that wait for earlier chunks to be installed. */
   readonly #ready = new Map<number, Uint8Array>()
@@ -199,9 +202,9 @@ export class SnapshotFetcher {
   }
 
   /**
-   * Starts the timeout of a request. The timeout restarts while bytes from the peer keep arriving, since a second
-   * request would only add a copy to the same slow link. A slow peer is still replaced once other peers are a whole
-   * window ahead of it.
+   * Starts the timeout for a request to `peer`. The timeout restarts as long as bytes from that peer keep arriving,
+   * since a repeated request would only put a second copy on the same slow link. A slow peer is still replaced once
+   * other peers have delivered `WINDOW` later chunks.
    */
   #expect(part: number, peer: PeerId): void {
     const { clock, settings } = this.#context.env
@@ -221,7 +224,8 @@ export class SnapshotFetcher {
   }
 
   /**
-   * Returns the first part that is neither received nor requested, or undefined if there is none or the window is full.
+   * Returns the first snapshot part that has been neither received nor requested. Returns undefined if there is none,
+   * or if too many requests are outstanding.
    */
   #nextPart(): number | undefined {
     const { hashes, installer } = this.#request.progress
@@ -232,7 +236,10 @@ export class SnapshotFetcher {
     return undefined
   }
 
-  /** Waits for a source when all of them are backing off or there is none. */
+  /**
+   * Schedules another attempt when no member can be asked right now, because all are backing off after failures or none
+   * is connected.
+   */
   #wait(): void {
     const { clock } = this.#context.env
     const { needsSource, peers } = this.#request
@@ -244,7 +251,7 @@ export class SnapshotFetcher {
   #failed(peer: PeerId, part: number, why: string, isGone: boolean): void {
     const { clock } = this.#context.env
     const { meta } = this.#request
-    this.#logger.debug('part %d of the snapshot at %d: %s %s', part, meta.index, peer, why)
+    this.#logger.debug('fetching part %d of the snapshot at index %d failed: peer %s %s', part, meta.index, peer, why)
     this.#sources.failed(peer, clock.monotonic(), isGone)
     if (this.#sources.areAllGone) return this.#giveUp('none of the members has it')
     this.#ask()
@@ -263,7 +270,7 @@ export class SnapshotFetcher {
   #giveUp(why: string): void {
     const { meta, progress, onGivenUp } = this.#request
     this.stop()
-    this.#logger.warn('the snapshot at %d was not fetched (%d chunks received): %s', meta.index, progress.installer.count, why)
+    this.#logger.warn('the snapshot at index %d could not be fetched (%d chunks received): %s', meta.index, progress.installer.count, why)
     onGivenUp()
   }
 }

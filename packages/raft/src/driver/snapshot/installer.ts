@@ -2,10 +2,16 @@ import type { SnapshotItem, SnapshotSource } from '../../types.ts'
 import { hashOf, Unchunker } from '../../wire/chunks.ts'
 import { ChunkedState, rootOf } from './chunked-state.ts'
 
-/** Builds a whole state, both client sessions and machine, beside the current one. */
+/**
+ * Builds a complete replicated state (client sessions and state machine) from snapshot items, without touching the
+ * current state.
+ */
 export interface StateReceiver {
   add(section: number, items: readonly SnapshotItem[]): void
-  /** Makes the received state the current one, and returns views of its sections. */
+  /**
+   * Replaces the current state with the received one. Returns a view of each of its sections: client sessions and state
+   * machine.
+   */
   commit(): readonly SnapshotSource[]
 }
 

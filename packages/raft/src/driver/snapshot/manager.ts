@@ -19,8 +19,8 @@ import { SnapshotInstaller } from './installer.ts'
 import { SnapshotSender } from './sender.ts'
 
 /**
- * Maximum number of local snapshots that wait for a majority to confirm their root, and also of those that wait to be
- * hashed.
+ * Maximum length of two queues of local snapshots. If this many wait to be hashed, a new snapshot is skipped. If more
+ * than this many wait for a majority to confirm their root hash, the oldest is dropped.
  */
 const MAX_HELD = 4
 const NO_INCARNATION = '0000000000000000'
@@ -30,13 +30,13 @@ interface SnapshotContext extends DriverContext {
   readonly contributor: Contributor
 }
 
-/** The state at a `snapshot-mark` entry. */
+/** A snapshot: the state as of a `snapshot-mark` log entry, and its annex (the extra data that merges need). */
 interface Snapshot {
   readonly state: ChunkedState
   readonly annex: AnnexView | undefined
 }
 
-/** A state that has been rebuilt from the newest snapshot, with stamps added. */
+/** A state that has been rebuilt from the newest snapshot, with stamps added (the write ids that merges need). */
 export interface RebuiltState {
   readonly meta: SnapshotMeta
   readonly installer: SnapshotInstaller
@@ -63,7 +63,7 @@ export interface FetchCallbacks {
   onError(error: Error): void
 }
 
-/** The data, besides the snapshot, with which a member starts in another lineage. */
+/** The data that a member stores, along with the snapshot, when it moves to another lineage. */
 interface NextIncarnation {
   readonly incarnation: string
   readonly hardState: Uint8Array
@@ -87,14 +87,15 @@ export class SnapshotManager {
   readonly #context: SnapshotContext
   readonly #sender: SnapshotSender
   readonly #held = new Map<Index, Snapshot>()
-  /** The newest snapshot that is served. */
+  /** The newest snapshot that this member offers to other members. */
   #newest: { readonly meta: SnapshotMeta; readonly state: ChunkedState } | undefined
   #aborter = new AbortController()
   #fetch: SnapshotFetcher | undefined
   #annexFetch: { readonly root: string; readonly fetcher: AnnexFetcher; readonly onStopped: () => void } | undefined
   /**
-   * The latest fetch request. The core tracks fetches within its lineage separately from fetches from another lineage,
-   * so it must be notified when one kind replaces the other.
+   * The latest request to fetch a snapshot. A new request cancels the previous one. The Raft core tracks fetches from
+   * its own lineage and from another lineage separately, so it must be notified when a fetch of one kind cancels a
+   * fetch of the other.
    */
   #requested: { readonly listener: FetchCallbacks; readonly isOtherLineage: boolean } | undefined
   /** Progress of an unfinished fetch, from which a later fetch of the same snapshot resumes. */
@@ -120,9 +121,9 @@ export class SnapshotManager {
   }
 
   /**
-   * Takes a snapshot from the views of the state's sections. Snapshots are hashed one after another, and kept until a
-   * majority confirms their root. Resolves with undefined if the incarnation ends first or too many snapshots are
-   * waiting. Throws `ERR_GROUP_FAILED`.
+   * Takes a snapshot of the given views of the state. Snapshots are hashed one after another, and kept until a majority
+   * confirms their root hash. Resolves with undefined if the incarnation ends first or too many snapshots are waiting.
+   * Throws `ERR_GROUP_FAILED`.
    */
   take({ index }: SnapshotMeta, sections: readonly SnapshotSource[]): Promise<TakenSnapshot | undefined> {
     if (this.#waiting >= MAX_HELD) {
@@ -137,7 +138,7 @@ export class SnapshotManager {
     return work
   }
 
-  /** Serves and stores a local snapshot, after a majority has confirmed its root. */
+  /** Stores a local snapshot and offers it to other members. Called once a majority has confirmed its root hash. */
   async settle(meta: SnapshotMeta): Promise<void> {
     const snapshot = this.#held.get(meta.index)
     if (snapshot === undefined) return
@@ -148,8 +149,9 @@ export class SnapshotManager {
   }
 
   /**
-   * Installs the store's snapshot, one chunk per event-loop iteration, and returns the contributions that were stored
-   * with it. Throws `ERR_STORAGE` if the snapshot is corrupt.
+   * Installs the snapshot from the store, one chunk per event-loop iteration. Returns the contributions (states from
+   * other lineages that still have to be merged) that were stored with it. Throws `ERR_STORAGE` if the snapshot is
+   * corrupt.
    */
   async installStored(meta: SnapshotMeta): Promise<Contribution[]> {
     const { store, background } = this.#context.env
@@ -174,7 +176,7 @@ export class SnapshotManager {
     }
   }
 
-  /** Fetches and installs a snapshot whose root a majority has confirmed. Cancels any fetch in progress. */
+  /** Fetches and installs a snapshot whose root hash a majority has confirmed. Cancels any fetch in progress. */
   fetch(meta: SnapshotMeta, listener: FetchListener): void {
     const onFetched = (installer: SnapshotInstaller): Promise<void> => this.#install(meta, installer, listener)
     this.#begin(meta, { ...listener, peers: this.#peers, onFetched }, false)
@@ -186,8 +188,9 @@ export class SnapshotManager {
   }
 
   /**
-   * Starts the member in another lineage with this state: serves the state, and stores it in place of the store's whole
-   * content. Resolves with the directory in which the store has archived the ended lineage, if it keeps archives.
+   * Switches to the snapshot of another lineage: offers it to other members, and replaces the store's whole content
+   * with it. Resolves with the directory in which the store has archived the ended lineage, if the store keeps
+   * archives.
    */
   async succeed(meta: SnapshotMeta, state: ChunkedState, { incarnation, ...next }: NextIncarnation): Promise<string | undefined> {
     const { store } = this.#context.env
@@ -200,12 +203,18 @@ export class SnapshotManager {
     return undefined
   }
 
-  /** Returns the chunks of an empty snapshot that holds only this member's pending contributions. */
+  /**
+   * Returns the chunks of a snapshot that has no state. It holds only this member's contributions: its states from
+   * other lineages that still have to be merged.
+   */
   contributionChunks(): Promise<StoredChunks> {
     return this.#chunksOf(undefined)
   }
 
-  /** Returns the contributions in a stored empty snapshot (see `contributionChunks`). Throws `ERR_STORAGE`. */
+  /**
+   * Reads the contributions (states from other lineages that still have to be merged) that `contributionChunks`
+   * produced back from the store. Throws `ERR_STORAGE`.
+   */
   async storedContributions(): Promise<Contribution[]> {
     const [annex, unchunker] = [new AnnexReceiver(), new Unchunker()]
     try {
@@ -220,8 +229,8 @@ export class SnapshotManager {
   }
 
   /**
-   * Rebuilds the state of the newest snapshot with stamps from another member. Returns undefined if no member can
-   * provide them now.
+   * Fetches the stamps (the write ids that merges need) of the newest snapshot from another member, and rebuilds that
+   * snapshot's state with them. Returns undefined if no member can provide the stamps now.
    */
   async rebuildWithAnnex(): Promise<RebuiltState | undefined> {
     const { background } = this.#context.env
@@ -238,7 +247,10 @@ export class SnapshotManager {
     return { meta, installer }
   }
 
-  /** Makes a rebuilt state the machine's state synchronously. Resolves when it is stored. */
+  /**
+   * Replaces the machine's state with the rebuilt one, synchronously. The returned promise resolves when the new state
+   * has been stored.
+   */
   adopt({ meta, installer }: RebuiltState): Promise<void> {
     const snapshot = { state: installer.commit(), annex: this.#context.applier.merger.view() }
     this.#offer(meta, snapshot)
@@ -246,8 +258,8 @@ export class SnapshotManager {
   }
 
   /**
-   * Starts a fetch. The annex comes first, so that a fetched state has its stamps even if the source stops right
-   * afterwards.
+   * Starts to fetch a snapshot. Its annex (the extra data that merges need) is fetched before its state. The state thus
+   * never ends up without its annex, even if the sending member stops right after the transfer.
    */
   #begin(meta: SnapshotMeta, listener: FetchCallbacks, isOtherLineage: boolean): void {
     const replaced = this.#fetch === undefined && this.#annexFetch === undefined ? undefined : this.#requested
@@ -308,7 +320,7 @@ export class SnapshotManager {
       onRefused: (peer) => {
         this.counts.partsRefused++
         this.#context.env.logger.warn(
-          'a part of the snapshot at %d from %s does not match its hash, and is requested again',
+          'a part of the snapshot at index %d from %s does not match its hash, and is requested again',
           meta.index,
           peer,
         )
@@ -397,7 +409,10 @@ export class SnapshotManager {
     )
   }
 
-  /** Returns the chunks to store: the annex, then the state. A store that is not durable gets no chunks. */
+  /**
+   * Returns the chunks to write to the store: first the annex (the extra data that merges need), then the state.
+   * Returns no chunks if the store is not durable.
+   */
   async #chunksOf(snapshot: Snapshot | undefined, signal?: AbortSignal): Promise<StoredChunks> {
     const { store, background, settings } = this.#context.env
     if (!store.durable) return { chunks: [] }

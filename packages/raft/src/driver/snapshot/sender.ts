@@ -5,7 +5,7 @@ import type { DriverContext } from '../context.ts'
 import type { SnapshotCounts } from '../status/metrics.ts'
 import type { ChunkedState } from './chunked-state.ts'
 
-/** Number of recently encoded chunks that are cached for other peers. */
+/** Number of recently encoded chunks that are cached, in case another peer requests the same ones. */
 const CACHED = 16
 /**
  * Maximum number of queued requests, in total and per peer. A further request is refused, so its sender tries another
@@ -16,7 +16,7 @@ const MAX_WAITING_OF_PEER = 32
 /** Maximum number of older snapshots that are kept. Beyond it, the least recently requested one is dropped. */
 const MAX_OLDER = 3
 
-/** Returns the annex of a snapshot, encoding it on the first call. */
+/** Returns the annex of a snapshot (the extra data that merges need). The annex is encoded on the first call. */
 export type LazyAnnex = () => Promise<ChunkedState>
 
 interface Offered {
@@ -32,7 +32,7 @@ interface PartRequest extends PartName {
   readonly peer: PeerId
 }
 
-/** Serves the parts of confirmed snapshots to other members, one part per event-loop iteration. */
+/** Serves snapshots whose root hash a majority has confirmed to other members, one part per event-loop iteration. */
 export class SnapshotSender {
   readonly #context: DriverContext
   readonly #counts: SnapshotCounts
@@ -82,7 +82,7 @@ export class SnapshotSender {
         if (request.annexOf === undefined) this.#answer(request, this.#part(request.index, request.part))
         else this.#answer(request, await this.#annexPart(request))
       } catch (error) {
-        this.#context.env.logger.error('part %d of the snapshot at %d could not be encoded: %o', request.part, request.index, error)
+        this.#context.env.logger.error('part %d of the snapshot at index %d could not be encoded: %o', request.part, request.index, error)
         this.#refuse(request)
       }
     }
@@ -134,7 +134,7 @@ export class SnapshotSender {
     offered.cancel = this.#context.env.clock.after(this.#context.env.settings.sync.snapshotTtl, () => this.#drop(index))
   }
 
-  /** Returns the index of the least recently requested snapshot, the oldest among equals. */
+  /** Returns the log index of the least recently requested snapshot. In a tie, the oldest snapshot is chosen. */
   #leastWanted(): Index {
     const [first, ...others] = [...this.#offered]
     return others.reduce((least, each) => (each[1].askedAt < least[1].askedAt ? each : least), first as [Index, Offered])[0]

@@ -70,7 +70,10 @@ export class GroupMetrics implements TrafficCounter {
   readonly #messagesReceived: Counter
   readonly #bytesReceived: Counter
   readonly #counters = new Map<string, Counter>()
-  /** The last reported value of each total that is counted elsewhere, by metric name. */
+  /**
+   * For running totals that other components keep: the value of each at the last update, by metric name. Only the
+   * increase is added to the counter.
+   */
   readonly #reported = new Map<string, number>()
   #leader: PeerId | undefined
   #state: Readonly<State> | undefined
@@ -139,8 +142,8 @@ export class GroupMetrics implements TrafficCounter {
   }
 
   /**
-   * Updates the gauges from `sample`. If the registry has a hook that runs before it is read, later updates happen only
-   * in that hook, however often this is called.
+   * Updates the gauges from `sample`. If the metrics registry offers a `beforeText` hook, further updates are deferred
+   * until the registry is next read, however often this method is called.
    */
   watch(sample: () => MetricsSample | undefined): void {
     const look = (): void => {
@@ -184,7 +187,7 @@ export class GroupMetrics implements TrafficCounter {
       'queries.waiting': reads,
     }
     for (const [name, gauge] of this.#gauges) gauge.set(values[name])
-    // Each incarnation counts ignored messages from 0.
+    // A new incarnation restarts its count of ignored messages at 0, so report the old incarnation's final count first.
     if (state !== this.#state) {
       this.#addDelta('raft.ignored', this.#state?.ignored ?? 0)
       this.#reported.delete('raft.ignored')

@@ -10,13 +10,13 @@ import type { Incarnation } from '../context.ts'
 /** Tracks whether a member has caught up with its lineage since it last had no leader. */
 export class Readiness {
   /**
-   * The index that this member must apply to be ready: the lineage's last index when it learned of a leader. Only a
-   * handover from another lineage raises it.
+   * The index that this member must apply to be ready: the lineage's last index at the time when the member learned of
+   * a leader. It is raised only while writes from another lineage are being brought in.
    */
   #target: { readonly incarnation: Incarnation; index: Index; isReached: boolean } | undefined
   /**
-   * The incarnation that has been ready once. After an election it only has to catch up, so that a slow merge does not
-   * take replicas out of service.
+   * The incarnation that has already been ready at least once. After an election it only has to catch up with the log,
+   * and does not wait for merges, so that a slow merge does not take replicas out of service.
    */
   #established: Incarnation | undefined
   /**
@@ -25,13 +25,14 @@ export class Readiness {
    */
   readonly #awaited = new Map<PeerId, number>()
   /**
-   * The incarnation that has bootstrapped the lineage, or has waited for its leader's handover. If it leads before it
-   * is ready, it takes over the founder's duty to wait for other members.
+   * Set to the current incarnation if it has bootstrapped the lineage, or has seen its leader wait for the writes of
+   * other members. If this incarnation becomes leader before it is ready, it must wait for the other members as the
+   * bootstrapping leader would.
    */
   #heir: Incarnation | undefined
   /**
-   * The latest term with a leader, and the deadline for that leader to announce that it has taken over the founder's
-   * duty.
+   * The latest term with a leader, and the time until which this member waits for that leader's announcement. A new
+   * leader announces whether it continues its predecessor's wait for members that may hold other writes.
    */
   #succession: { readonly term: Term; readonly until: number } | undefined
 
@@ -43,19 +44,21 @@ export class Readiness {
   check(incarnation: Incarnation, now: number, unfinishedMerge: () => string | undefined): string | undefined {
     const { state } = incarnation.core
     const { isCurrent, reached } = applyPositionOf(state)
-    // Restart the timeouts: a new leader needs time to announce that it is also waiting for these members.
+    // After a change of leader, restart the timeout of each awaited member. The new leader needs time to announce that
+    // it is also waiting for them.
     if (this.#target === undefined) for (const peerId of this.#awaited.keys()) this.#awaited.set(peerId, now)
     if (this.#target?.incarnation !== incarnation || this.#target.index > reached)
       this.#target = { incarnation, index: reached, isReached: false }
     const target = this.#target
     if (target.isReached) return undefined
     const isNew = this.#established !== incarnation
-    if (this.#awaited.size > 0) target.index = reached // their writes will land after the first target
+    if (this.#awaited.size > 0) target.index = reached // the awaited members' writes will extend the log
     if (isNew) this.#noteAwaited(incarnation, now)
     if (!isCurrent || state.applied < target.index) return `this member has applied ${state.applied} of ${reached} entries`
     const unmet = isNew ? unmetMembers(incarnation, this.#isFounder(incarnation)) : []
     if (unmet.length > 0) return `this member is waiting to connect or merge with ${unmet.join(', ')}`
-    if (this.#awaited.size > 0) return `${[...this.#awaited.keys()].join(', ')} may hold or know of writes that this lineage lacks`
+    if (this.#awaited.size > 0)
+      return `waiting for ${[...this.#awaited.keys()].join(', ')}, which may hold or know of writes that this lineage lacks`
     const merge = isNew ? unfinishedMerge() : undefined
     if (merge !== undefined) return merge
     target.isReached = true
@@ -64,8 +67,8 @@ export class Readiness {
   }
 
   /**
-   * Whether this member has bootstrapped a lineage, or may do so, while it has not yet connected to all members and
-   * merged their writes. Its peers are not ready in that case either.
+   * Whether this member has bootstrapped a lineage, or may still do so, but has not yet connected to all other members
+   * and merged their writes. While this is true, its peers do not count as ready either.
    */
   bootstrapsBesideOthers(incarnation: Incarnation): boolean {
     const { lineage } = incarnation.core.state
@@ -86,7 +89,8 @@ export class Readiness {
       this.#succession = { term: state.term, until: now + state.options.timing.electionTimeout }
     const successor = now < this.#succession.until ? state.leader : undefined
     if (this.#isFounder(incarnation) || (state.leader !== undefined && incarnation.handingOver.has(state.leader))) this.#heir = incarnation
-    // Keep waiting for these members after they bond, since a new bond does not reveal its peer's lineage at once.
+    // The leader that bootstrapped the lineage waits for all members without a bond. It remembers them even after they
+    // bond, since a new bond does not reveal the peer's lineage at once.
     if (this.#isFounder(incarnation)) for (const peerId of unbondedMembers(incarnation)) this.#awaited.set(peerId, now)
     for (const [peerId, peer] of state.peers) {
       const isPostponed = state.merge.postponed.has(peer.introduction?.lineage as LineageId)
@@ -106,8 +110,9 @@ export class Readiness {
 }
 
 /**
- * Returns the members that this one must still connect to. For a founder, or a member that is alone in its lineage,
- * they may be in another lineage that holds the real state.
+ * Returns the members that this member must still connect to before it is ready. This matters only if it has
+ * bootstrapped its lineage (`isFounder`) or is alone in it, since the other members may then be in another lineage that
+ * holds the group's existing data.
  */
 function unmetMembers(incarnation: Incarnation, isFounder: boolean): readonly PeerId[] {
   const { peers, lineage } = incarnation.core.state

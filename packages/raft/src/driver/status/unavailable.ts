@@ -32,10 +32,10 @@ function explainBootstrap(s: State): string {
     ({ introduction }) => introduction !== undefined && introduction.preference !== 'observer',
   )
   const here = 1 + candidates.length
-  const option = quorum === minMembers ? 'quorum' : 'minMembers' // the core's minMembers is the greater of the two
+  const option = quorum === minMembers ? 'quorum' : 'minMembers' // the core's `minMembers` is max(minMembers, quorum)
   const absent = minMembers - here
   if (absent > 0)
-    return `waiting for ${absent} more ${absent === 1 ? 'member' : 'members'} (${option}: ${minMembers}); do all use the same key?`
+    return `waiting for ${absent} more ${absent === 1 ? 'member' : 'members'} (${option}: ${minMembers}); do all members use the same group key?`
   const left = s.bootstrap.startedAt + timing.bootstrapDelay - s.now
   const when = left > 0 ? `starts in ${seconds(left)} at the earliest` : 'is starting now'
   return `no existing group was found, so a new one ${when}; ${connected(s)}`
@@ -57,7 +57,10 @@ function reach(s: State): string {
   return `${count - missing.length} of ${count} voters reachable (${majorityOf(configuration)} needed)${waiting}${shortfall(s)}`
 }
 
-/** Describes how far this member is from `quorum`. Returns an empty string if it reaches enough members. */
+/**
+ * Describes how many members are reachable, compared with the `quorum` option. Returns an empty string if enough
+ * members are reachable.
+ */
 function shortfall(s: State): string {
   if (s.options.quorum === 1 || reachesEnoughMembers(s)) return ''
   const others = [...s.peers.values()].filter((peer) => peer.mayVote && !isOfOtherLineage(s, peer)).length

@@ -87,8 +87,9 @@ function sameBonds(a: readonly Bond[], b: readonly Bond[]): boolean {
 }
 
 /**
- * Time without a bond before a node is reported, ms. It allows for bonding, and for a running node to renew its catalog
- * entry, which a stopped node does not do.
+ * Time for which a node must have had no bond with the leader before the `apart` event reports it, ms. This is long
+ * enough to establish a bond. It is also long enough for a running node to renew its catalog entry, which tells it
+ * apart from a stopped node.
  */
 const GRACE_MS = 30_000
 

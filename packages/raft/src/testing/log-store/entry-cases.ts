@@ -6,7 +6,7 @@ import type { LogStoreCase } from './types.ts'
 
 const COUNT = 5
 
-/** Cases for appending, truncating and pruning, at every boundary. */
+/** Test cases for appending, truncating and pruning log entries, including every boundary position. */
 export const entryCases: readonly LogStoreCase[] = [
   {
     name: 'a fresh store is empty',

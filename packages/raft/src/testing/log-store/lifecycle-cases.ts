@@ -4,7 +4,7 @@ import { makeEntry, PlainLog } from './plain-log.ts'
 import { assertCode, collect } from './rig.ts'
 import type { LogStoreCase } from './types.ts'
 
-/** Cases for opening, closing, ownership and crashes. */
+/** Test cases for opening and closing a store, for its owner check, and for crashes. */
 export const lifecycleCases: readonly LogStoreCase[] = [
   {
     name: 'a store cannot be opened twice',

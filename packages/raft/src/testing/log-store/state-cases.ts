@@ -6,7 +6,7 @@ import type { LogStoreCase } from './types.ts'
 
 const text = (value: string): Uint8Array => new TextEncoder().encode(value)
 
-/** Cases for the hard state, for snapshots, and for writes that combine them. */
+/** Test cases for the hard state, for snapshots, and for writes that combine them. */
 export const stateCases: readonly LogStoreCase[] = [
   {
     name: 'hard state is replaced, alone or with entries',

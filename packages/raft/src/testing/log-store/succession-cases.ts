@@ -30,7 +30,10 @@ async function assertEnded(ended: EndedLog, plain: PlainLog): Promise<void> {
   )
 }
 
-/** Cases for lineages that succeed each other in one store. */
+/**
+ * Test cases for a store that archives an ended lineage and continues with the next one (the methods `succeed` and
+ * `ended`).
+ */
 export const successionCases: readonly LogStoreCase[] = [
   {
     name: 'a lineage ends, and the next one begins with its snapshot; the old one can be read until it is handed over',

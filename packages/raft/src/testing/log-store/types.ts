@@ -1,7 +1,7 @@
 import type { LogStore } from '../../storage/types.ts'
 import type { PlainLog } from './plain-log.ts'
 
-/** Creates the stores of one case. If the builder is disposable, the suite disposes of it after the case. */
+/** Creates the stores for one test case. If the builder is disposable, the suite disposes of it after the test case. */
 export interface LogStoreBuilder extends Partial<AsyncDisposable> {
   /** Returns a store that is not open yet. Durable stores that are created with the same `place` share their data. */
   create(place: string): LogStore
@@ -12,7 +12,7 @@ export interface LogStoreBuilder extends Partial<AsyncDisposable> {
   crash?(store: LogStore): void | Promise<void>
 }
 
-/** Helpers that a case uses to open and check stores. */
+/** Helpers that a test case uses to open and check stores. */
 export interface LogRig {
   /** Opens a new, empty store. The suite closes it. */
   open(): Promise<LogStore>
@@ -21,8 +21,8 @@ export interface LogRig {
   /** Crashes a store, and returns a new one opened on the same data. Only for cases with `needs: 'crash'`. */
   crash(store: LogStore): Promise<LogStore>
   /**
-   * Asserts that the store has the same content as `plain`, before and after `reopen`. Returns the store to continue
-   * with.
+   * Asserts that the store has the same content as the reference model `plain`, before and after `reopen`. Returns the
+   * reopened store, which the test must use from then on.
    */
   check(store: LogStore, plain: PlainLog): Promise<LogStore>
   /** Returns a second, unopened store on the same data. */

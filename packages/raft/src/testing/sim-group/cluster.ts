@@ -155,7 +155,7 @@ export class SimulatedGroup<M extends SimMachine> implements SimGroup<M> {
       }
       return find(places())
     }
-    return this.#poll(look, () => `${places().length} members settled, but ${unsettledReasons(places(), voters).join('; ')}`, within)
+    return this.#poll(look, () => `${places().length} members to settle, but ${unsettledReasons(places(), voters).join('; ')}`, within)
   }
 
   async #poll<T>(look: () => T | undefined, what: () => string, within: Duration): Promise<T> {
@@ -163,7 +163,7 @@ export class SimulatedGroup<M extends SimMachine> implements SimGroup<M> {
     for (;;) {
       const found = look()
       if (found !== undefined) return found
-      if (this.now >= deadline) throw new MosaikError('ERR_TIMEOUT', `waited ${within} for this: ${what()}`)
+      if (this.now >= deadline) throw new MosaikError('ERR_TIMEOUT', `timed out after ${within} waiting for: ${what()}`)
       await this.pass(POLL_MS)
     }
   }

@@ -13,7 +13,7 @@ import type { SimHandle, SimMachine, SimMember, SimMemberOptions, SimPlace, SimS
 
 const KEY = groupKey('simulated group')
 
-/** One run of a member's process. */
+/** The objects of a simulated member that last from one start of its process until it stops. */
 interface Run<M> {
   readonly endpoint: Endpoint
   readonly discovery: Discovery
@@ -25,7 +25,10 @@ interface Run<M> {
   readonly isDurable: boolean
 }
 
-/** A member of a simulated group. It keeps its identity and disk across restarts, and exposes its current run. */
+/**
+ * A member of a simulated group. It keeps its identity and disk across restarts. Its other properties refer to the
+ * process that was started last.
+ */
 export class ClusterMember<M extends SimMachine> implements SimMember<M> {
   readonly name: string
   readonly id: PeerId

@@ -6,13 +6,18 @@ import type { SimMachine } from './types.ts'
 
 const DEFAULT_MAX_VOTERS = 5
 
-/** Returns the one of these members that all of them follow, if there is one. */
+/**
+ * Returns the member that all of `members` regard as their leader, or undefined if there is no such member among them.
+ */
 export function commonLeader<M extends SimMachine>(members: readonly ClusterMember<M>[]): ClusterMember<M> | undefined {
   const leader = members.find(({ group }) => group.isLeader)
   return leader !== undefined && members.every(({ group }) => group.leader === leader.id) ? leader : undefined
 }
 
-/** Describes why these members are not settled. Returns an empty list if they are. */
+/**
+ * Lists the reasons why these members have not settled, which means having one leader, the expected voters and all
+ * committed entries applied. Returns an empty list if they have.
+ */
 export function unsettledReasons<M extends SimMachine>(members: readonly ClusterMember<M>[], voters?: number): string[] {
   if (members.length === 0) return ['no member is running']
   const leader = commonLeader(members)
@@ -22,18 +27,18 @@ export function unsettledReasons<M extends SimMachine>(members: readonly Cluster
   const lacks: string[] = []
   const votes = [...standings.values()].filter((standing) => standing === 'voter').length
   const electorate = selectVoters(members.flatMap(claimOf), maxVotersOf(members))
-  if (votes !== (voters ?? electorate.length)) lacks.push(`${votes} have a vote instead of ${voters ?? electorate.length}`)
+  if (votes !== (voters ?? electorate.length)) lacks.push(`the group has ${votes} voters instead of ${voters ?? electorate.length}`)
   if (voters === undefined && electorate.every(({ durable }) => durable)) {
     for (const { id, name, isDurable } of members) {
-      if (!isDurable && standings.get(id) === 'voter') lacks.push(`${name} has a vote, and only members with a disk should`)
+      if (!isDurable && standings.get(id) === 'voter') lacks.push(`${name} is a voter, but only members with a durable store should be`)
     }
   }
   // Until the leader has applied an entry of its own term, its log may hold earlier entries that are not committed yet.
-  if (group.position.value.term !== group.term) lacks.push(`${leader.name} has applied nothing of its term ${group.term}`)
+  if (group.position.value.term !== group.term) lacks.push(`${leader.name} has not yet applied an entry of its term ${group.term}`)
   for (const member of members) {
     const { lineage, position, committed } = member.group
     if (lineage !== group.lineage) lacks.push(`${member.name} is in another lineage than its leader ${leader.name}`)
-    else if (!standings.has(member.id)) lacks.push(`${member.name} is not a member for its leader ${leader.name}`)
+    else if (!standings.has(member.id)) lacks.push(`${member.name} is missing from the member list of its leader ${leader.name}`)
     const [has, all] = [position.value.index, Math.max(group.committed.value, committed.value)]
     if (has !== all) lacks.push(`${member.name} has applied ${has} of ${all}`)
   }

@@ -14,14 +14,14 @@ export type SimHandle<M> =
 
 /**
  * A member's kind of store. `memory` is lost with the process. `durable` is a `fileLog` on the member's simulated disk.
- * A function creates your own store, and is called at each start of the member.
+ * To use your own store, pass a function that creates it; the function is called at each start of the member.
  */
 export type SimStorage = 'memory' | 'durable' | ((place: SimPlace) => LogStore)
 
 /** The simulated resources from which a member's store can be built. */
 export interface SimPlace {
   readonly name: string
-  /** The member's endpoint. Mount the disk with its clock. */
+  /** The member's endpoint. Pass its `clock` to `disk.mount`. */
   readonly endpoint: Endpoint
   /** The member's disk, which survives restarts. */
   readonly disk: SimDisk
@@ -35,7 +35,9 @@ export interface SimMemberOptions<M extends SimMachine> extends Omit<Partial<Joi
   readonly storage?: SimStorage
   /** Discovery options. By default a member bootstraps from all running members, and announces itself every 2 s. */
   readonly discovery?: DiscoveryOptions
-  /** The member's simulated machine: clock skew, address, key and so on. Used only at the member's first start. */
+  /**
+   * Options of the member's simulated host: clock skew, address, key and so on. Used only at the member's first start.
+   */
   readonly endpoint?: SimEndpointOptions
 }
 
@@ -49,8 +51,8 @@ export interface SimGroupOptions<M extends SimMachine> extends SimWorldOptions, 
 }
 
 /**
- * A member of a simulated group. Its properties refer to its latest run; handles from an earlier run stop working at a
- * restart.
+ * A member of a simulated group. Its properties refer to the process that was started last. Handles that were obtained
+ * before a restart stop working.
  */
 export interface SimMember<M extends SimMachine> {
   /** The member's name in the trace: `n1`, `n2` and so on. */
@@ -73,7 +75,8 @@ export type SimMembers<M extends SimMachine> = SimMember<M> | readonly SimMember
 
 export interface SettledOptions {
   /**
-   * Expected number of voters. Default: as many as are eligible, up to `maxVoters`, and an odd number from three on.
+   * Expected number of voters. Default: the number of members that may vote, limited to `maxVoters`. From three
+   * upwards, it is rounded down to an odd number.
    */
   readonly voters?: number
   /** Timeout in virtual time. Default 60 s. */
@@ -97,7 +100,10 @@ export interface SimGroup<M extends SimMachine> extends AsyncDisposable {
    * latest messages.
    */
   readonly trace: Trace
-  /** The simulated world, for further faults: slow and lossy paths, broken connections and clock changes. */
+  /**
+   * The underlying network simulator. Use it to inject further faults: slow and lossy paths, broken connections and
+   * clock changes.
+   */
   readonly world: SimWorld
 
   /**
@@ -113,9 +119,9 @@ export interface SimGroup<M extends SimMachine> extends AsyncDisposable {
   /** Advances time until all `members` (default: all running ones) follow the same leader, and returns that leader. */
   leader(members?: readonly SimMember<M>[]): Promise<SimMember<M>>
   /**
-   * Advances time until `members` (default: all running ones) are settled, and returns their leader. They are settled
-   * when they follow one of them in the same lineage, the expected number of them are voters, and all have applied
-   * every committed entry, including one of the leader's term.
+   * Advances time until `members` (default: all running ones) are settled, and returns their leader. Settled means that
+   * they are in one lineage and agree on a leader among them, that the expected number of them are voters, and that all
+   * have applied every committed entry, including one from the leader's term.
    *
    * Rejects with an `ERR_TIMEOUT` that says what is missing, or at once if the group has failed on a member.
    */

@@ -6,7 +6,7 @@ const MAX_BATCH = 8
 /** Number of earlier replies and results that are checked again after each command. */
 const KEPT = 8
 
-/** Cases for commands and queries: a machine's behaviour must depend only on its inputs. */
+/** Test cases for commands and queries: a machine's behaviour must depend only on its inputs. */
 export const applyCases: readonly StateMachineCase[] = [
   {
     name: 'it has a name, and if it has a version, a whole number',
@@ -92,7 +92,10 @@ export const applyCases: readonly StateMachineCase[] = [
   },
 ]
 
-/** Exercises every method of the machine. `TestedMachine` itself performs the checks that these rules need. */
+/**
+ * Calls every method of the state machine. No assertions are needed here, since `TestedMachine` checks that each call
+ * is synchronous, does not throw, and uses no clock, randomness or timer.
+ */
 function playAll(history: History): void {
   const replica = history.replica()
   replica.install(replica.state(0), 0)

@@ -23,7 +23,7 @@ export interface StateMachineBuilder<M extends SimMachine> {
    * conflict.
    */
   command(prng: Prng): CommandOf<M>
-  /** Returns a random query. Without this method the rules for queries are skipped. */
+  /** Returns a random query. Without this method, the test cases for queries are skipped. */
   query?(prng: Prng): QueryOf<M>
   /**
    * Whether the machine reads its `ApplyContext`. If so, the suite allows commands to behave differently in different
@@ -33,7 +33,7 @@ export interface StateMachineBuilder<M extends SimMachine> {
 }
 
 export interface StateMachineSuiteOptions {
-  /** Number of random command sequences that are run for each rule. Default 10. */
+  /** Number of random command sequences that are run for each test case. Default 10. */
   readonly histories?: number
   /** Number of commands in each sequence. Default 100. */
   readonly commands?: number
@@ -45,7 +45,7 @@ export interface StateMachineSuiteOptions {
 }
 
 export interface StateMachineCase {
-  /** The rule, as a sentence. */
+  /** The rule that this test case checks, as a sentence. */
   readonly name: string
   readonly needs?: 'queries' | 'items' | 'no context'
   /** Checks the rule. Throws an error that names the rule, the command and the seed if it is broken. */
@@ -60,7 +60,7 @@ export type Codecs = Readonly<Record<'command' | 'query' | 'result' | 'reply' | 
 export class History {
   readonly rule: string
   readonly seed: number
-  /** Randomness for a rule's own choices. */
+  /** Random number generator for the choices that a test case makes itself, such as when to take a snapshot. */
   readonly prng: Prng
   /** The generated commands, before any encoding. */
   readonly commands: readonly unknown[]
@@ -142,7 +142,10 @@ export class History {
     this.fail(after, `${what} has the ${kind} ${shown(found)} instead of ${shown(expected)}`)
   }
 
-  /** Throws an error that reports a rule as broken after `after` commands. */
+  /**
+   * Throws the error that fails the test case. It names the broken rule, the seed, and the number of commands applied
+   * so far (`after`).
+   */
   fail(after: number, what: string, rule: string = this.rule, cause?: unknown): never {
     const where = after === 0 ? 'before the first command' : `at command ${after} of ${this.commands.length}`
     throw new Error(`broken rule: ${rule}: ${what} (${where}, seed ${this.seed})`, { cause })
@@ -186,7 +189,10 @@ export class TestedMachine {
     return this.view(at)()
   }
 
-  /** Replaces the state. For a keyed machine, `pause` is called just before the commit. */
+  /**
+   * Installs `items` as the machine's state. For a keyed machine, `pause` is called after all items have been added and
+   * before they are committed.
+   */
   install(items: readonly SnapshotItem[], at: number, pause: () => void = () => {}): void {
     const { machine } = this
     const doing = 'installing the snapshot'

@@ -6,7 +6,7 @@ import type { History, TestedMachine, StateMachineCase } from './harness.ts'
 
 const MAX_PACKED_BYTES = 256
 
-/** Cases for machines whose state consists of keyed items. */
+/** Test cases for state machines whose state consists of keyed items. */
 export const itemCases: readonly StateMachineCase[] = [
   {
     name: 'items come in the order of their keys, as many as are counted',
@@ -94,5 +94,5 @@ function everywhere(history: History, look: (replica: TestedMachine, after: numb
 
 function sourceOf({ machine }: TestedMachine): SnapshotSource {
   if (isKeyed(machine)) return machine.source()
-  throw new TypeError(`${machine.name} offers no items`)
+  throw new TypeError(`${machine.name} is not a keyed state machine: it lacks source() or receiver()`)
 }

@@ -51,7 +51,7 @@ export function sealed<T>(work: () => T): { readonly touched: string | undefined
     const value = work()
     return { touched, value }
   } catch (error) {
-    return { touched, error: error ?? new Error('nothing was thrown') }
+    return { touched, error: error ?? new Error('null or undefined was thrown') }
   } finally {
     for (const [i, { owner, name }] of OVERRIDES.entries()) {
       const own = before[i]

@@ -5,7 +5,7 @@ import type { History, TestedMachine, StateMachineCase } from './harness.ts'
 /** Number of earlier snapshots that are checked again after each command. */
 const KEPT = 4
 
-/** Cases for snapshots: a member must reach the same state whether it replays the log or installs a snapshot. */
+/** Test cases for snapshots: a member must reach the same state whether it replays the log or installs a snapshot. */
 export const snapshotCases: readonly StateMachineCase[] = [
   {
     name: 'a snapshot does not change when the machine continues',
@@ -51,15 +51,15 @@ export const snapshotCases: readonly StateMachineCase[] = [
         other.apply(i)
         const difference = differenceOf(other.state(i + 1), replayed.state(i + 1))
         if (difference !== undefined)
-          history.fail(i + 1, `a machine that began with a snapshot has another state than one that replayed: ${difference}`)
+          history.fail(i + 1, `a machine that installed a snapshot differs from one that applied every command: ${difference}`)
       }
     },
   },
 ]
 
 /**
- * Installs the state after `at` commands in `target`, then applies the remaining commands to it and to the original,
- * comparing both.
+ * Takes a snapshot of a new machine after `at` commands, and installs it in `target`. Then applies the remaining
+ * commands to both machines, and checks that they behave the same.
  */
 function compareInstalled(history: History, at: number, target: TestedMachine, into: string): void {
   const original = history.replica(at)
