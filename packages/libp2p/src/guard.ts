@@ -1,7 +1,8 @@
 import { type Clock, createMetrics, type Logger, type Metrics, noMetrics, silentLogger } from '@mosaik/core'
 import { systemLogger } from '@mosaik/core/system'
 
-// No caller can catch an exception in a timer, an event listener or a background task, so it would end the process.
+// Helpers that log the exceptions of timers, event listeners and background tasks. No caller can catch such an
+// exception, so it would otherwise end the process.
 
 /** Returns a handler for the rejection of a background task. `what` names the task in the log. */
 export const logFailure =
@@ -20,7 +21,10 @@ export function guarded<Args extends unknown[]>(logger: Logger, what: string, ha
   }
 }
 
-/** Returns a clock that logs the exceptions of its tasks. A periodic task must schedule its next run first. */
+/**
+ * Returns a clock that catches and logs the exceptions of its tasks. A periodic task must schedule its next run before
+ * its work, so that an exception does not stop it.
+ */
 export function guardedClock(clock: Clock, logger: Logger): Clock {
   return {
     now: () => clock.now(),
@@ -76,7 +80,10 @@ function guardedLogger(logger: Logger, attempt: Attempt): Logger {
 
 const OURS: unknown = Object.getPrototypeOf(createMetrics())
 
-/** Returns a registry whose series never throw. `undefined` selects a registry that records nothing. */
+/**
+ * Wraps a metrics registry so that recording a value never throws. For `undefined`, returns a registry that records
+ * nothing.
+ */
 export function metricsOf(given: Metrics | undefined): Metrics {
   if (given === undefined || given === noMetrics || Object.getPrototypeOf(given) === OURS) return given ?? noMetrics
   return guardedMetrics(given, attempts('the metrics'))

@@ -66,8 +66,8 @@ export interface ServiceHost {
    */
   onLost(listener: (peer: PeerId) => void): () => void
   /**
-   * Calls `listener` synchronously when a verified connection ends without a goodbye from either side. The listener
-   * must not throw. Returns a function that removes it.
+   * Calls `listener` synchronously when a verified connection ends abruptly, that is, without a goodbye frame from
+   * either side. The listener must not throw. Returns a function that removes it.
    */
   onBroken(listener: (peer: PeerId, connection: Connection) => void): () => void
 

@@ -9,7 +9,10 @@ export interface NetworkMetrics {
   readonly ingress: Counter
   readonly suspects: Counter
   readonly dialFailures: Counter
-  /** Dials that were started, did not fail, and did not become the connection to their peer. */
+  /**
+   * Counts the dials that did not fail but were abandoned, because they were cancelled or another connection to the
+   * peer was used instead.
+   */
   dialsAbandoned(reason: 'cancelled' | 'crossed' | 'superseded'): Counter
   /** Connections that were closed without being verified, by reason. */
   refused(reason: string): Counter
@@ -35,7 +38,10 @@ export function networkMetrics(metrics: Metrics, labels: Labels): NetworkMetrics
   }
 }
 
-/** Exposes the network's name until `closing` aborts. A name that is an id was chosen to be unguessable, so only its first digits are shown. */
+/**
+ * Publishes the network's name as a metric until `closing` aborts. If the name is itself a network id, it is meant to
+ * be unguessable, so only its first digits are published.
+ */
 export function publishNetworkName(metrics: Metrics, name: string, id: NetworkId, closing: AbortSignal): void {
   const scope = metricsScope(metrics)
   const network = shortId(id)

@@ -192,7 +192,7 @@ function listenAddress(name: string, value: unknown): string {
     const address = multiaddr(String(value))
     if (isTlsAddress(address) || [QUIC_V1, TCP, Unix, Memory].some((format) => format.exactMatch(address))) return text
   } catch {
-    // The error is thrown below.
+    // An unparsable address falls through to the error below.
   }
   const quic = text.endsWith('/quic-v1') ? text : '/ip4/0.0.0.0/udp/0/quic-v1'
   throw new MosaikError(

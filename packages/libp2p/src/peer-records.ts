@@ -7,7 +7,10 @@ import { logFailure } from './guard.ts'
 import type { Datastore } from './rendezvous/kad/record-store.ts'
 import { RECORD_VALIDITY } from './rendezvous/kad/config.ts'
 
-/** Time for which a record outlives the last connection, ms. libp2p still reads the record when it reports the disconnect. */
+/**
+ * Time for which a peer's record stays in libp2p's peer store after its last connection has closed, ms. libp2p still
+ * reads the record when it reports the disconnect.
+ */
 const GRACE_MS = 1000
 
 /** Returns true for a peer in the routing table of a DHT. */
@@ -39,23 +42,27 @@ export class PeerRecords {
     const put = datastore.put.bind(datastore)
     datastore.put = (key, value, options) => put(key, new Uint8Array(value), options)
 
-    // For every handler and every stream, libp2p rewrites a record to add the protocol, and ignores the result. These
-    // writes are skipped until `recordProtocols` is called.
+    // libp2p rewrites a peer record for every new handler and stream, only to add the protocol name, and ignores the
+    // result. Skip these writes until `recordProtocols` is called.
     const { peerStore } = libp2p
     const merge = peerStore.merge.bind(peerStore)
     peerStore.merge = (peer, data, options) =>
       !this.#recordsProtocols && Object.keys(data).join() === 'protocols' ? Promise.resolve({} as Peer) : merge(peer, data, options)
   }
 
-  /** Stores protocols from now on, starting with those that this node serves. Only identify and a DHT read them. */
+  /**
+   * Starts recording protocol names in the peer store, beginning with the protocols that this node serves. Only
+   * identify and the DHT read them.
+   */
   async recordProtocols(): Promise<void> {
     this.#recordsProtocols = true
     await this.#libp2p.peerStore.merge(this.#libp2p.peerId, { protocols: this.#libp2p.getProtocols() })
   }
 
   /**
-   * Retains records for a DHT, which reads addresses from the peer store. Each record is kept for as long as a provider
-   * record is valid, and longer while `isRouted` returns true for its peer. Returns a function that ends the retention.
+   * Keeps the records of disconnected peers for a DHT, which reads their addresses from the peer store. Each record is
+   * kept for the lifetime of a DHT provider record, and longer while `isRouted` returns true for its peer. Returns a
+   * function that ends the retention.
    */
   retain(isRouted: IsRouted): () => void {
     this.#tables.add(isRouted)

@@ -36,7 +36,10 @@ export function interfaceAddresses(): readonly InterfaceAddress[] {
   return known
 }
 
-/** Returns the latest error of `interfaceAddresses` in this process. Each endpoint polls and logs it. */
+/**
+ * Returns the most recent error with which listing the network interfaces failed in this process. Each endpoint polls
+ * for this error and logs it.
+ */
 export const interfacesFailure = (): Error | undefined => failure
 
 /** Returns true if the system has listed an IPv6 address. */

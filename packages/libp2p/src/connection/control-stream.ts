@@ -21,16 +21,20 @@ export const INCARNATION_BYTES = 16
 const ATTEMPT_BYTES = 8
 const ATTEMPT_AT = 2 + PROOF_BYTES + INCARNATION_BYTES
 /**
- * Size of a hello's body: type, version, proof, incarnation, attempt and flags. An ack is the same without the flags.
+ * Size of the body of a hello frame: type, version, proof, incarnation, attempt and flags. The body of an ack frame has
+ * the same fields, except for the flags.
  */
 const HELLO_BYTES = 2 + PROOF_BYTES + INCARNATION_BYTES + ATTEMPT_BYTES + 1
 const ACK_BYTES = HELLO_BYTES - 1
 const FLAG_UPGRADE = 1
-/** Flag of a hello: the flags are followed by the number of secret proofs, and then by the proofs. */
+/**
+ * Bit in the flags of a hello frame. If it is set, the frame continues with the number of network-secret proofs and
+ * then with the proofs.
+ */
 const FLAG_SECRETS = 2
 /**
- * Maximum number of secret proofs that are read from a hello. It also limits the guesses that an attacker can make per
- * hello.
+ * Maximum number of network-secret proofs that are read from one hello frame. This also limits how many secrets an
+ * attacker can guess per connection.
  */
 const MAX_SECRET_PROOFS = 2
 const MAX_DETAIL_BYTES = 256
@@ -41,23 +45,26 @@ export interface Hello {
   readonly type: 'hello'
   readonly version: number
   readonly proof: UniqueId
-  /** Id of the sender's incarnation: 16 random bytes in hex, drawn each time an endpoint starts. */
+  /** Random id (16 bytes, in hex) that changes whenever the sender restarts. */
   readonly incarnation: string
-  /** Sequence number of this hello, higher than that of any earlier hello of the same incarnation. */
+  /** Sequence number of this hello frame. It increases with every hello that the sender has sent since it started. */
   readonly attempt: number
   /** True if the dialer has a working connection to the acceptor and wants to replace it with this one. */
   readonly upgrade: boolean
-  /** One proof for each network secret of the dialer. Missing if it has none. */
+  /** One proof of possession for each network secret of the dialer. Absent if the dialer has no secret. */
   readonly secretProofs?: readonly UniqueId[]
 }
 
-/** The frame with which the acceptor accepts a hello. */
+/** The frame that the accepting side of a connection sends to accept the dialer's hello. */
 export interface Ack {
   readonly type: 'ack'
   readonly version: number
   readonly proof: UniqueId
   readonly incarnation: string
-  /** Sequence number of the acceptor's latest hello. Its hellos up to this number are obsolete. */
+  /**
+   * Sequence number of the last hello that the acceptor itself has sent. If both nodes dialled at once, the receiver
+   * treats the acceptor's hellos up to this number as obsolete.
+   */
   readonly crossing: number
 }
 
@@ -208,7 +215,7 @@ export function openControl(duplex: Duplex, events: ControlEvents): ControlChann
       carry = carry.byteLength === 0 ? chunk : Buffer.concat([carry, chunk])
       try {
         parse()
-        carry = new Uint8Array(carry) // Copy, because even an empty view keeps the whole chunk alive.
+        carry = new Uint8Array(carry) // Copy the leftover bytes, because even an empty view would keep the whole received chunk in memory.
       } catch (error) {
         duplex.reset(error as Error)
       }

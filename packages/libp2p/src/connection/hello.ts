@@ -16,7 +16,7 @@ import {
 } from '@mosaik/core'
 import { type Ack, CONTROL_VERSION, type Hello } from './control-stream.ts'
 
-/** Why a hello is refused. */
+/** The reason why this node refuses a hello, the first frame that a dialer sends on a connection. */
 export interface HelloRefusal {
   readonly reason: CloseReason
   /** Value of the label `reason` in the metric of refused connections. */
@@ -26,14 +26,17 @@ export interface HelloRefusal {
 
 export type AckFields = Pick<Ack, 'version' | 'proof' | 'incarnation'>
 
-/** Builds this node's hellos and acks, and checks those of its peers. */
+/** Builds and checks the frames of the connection handshake: the dialer's hello and the acceptor's ack. */
 export interface HelloExchange {
   hello(peer: PeerId): Pick<Hello, 'version' | 'proof' | 'incarnation' | 'secretProofs'>
-  /** Returns the fields of the ack, or why the hello is refused. Warns if the secrets do not match. */
+  /**
+   * Checks a peer's hello. Returns the fields of the ack to send, or the reason for refusing the peer. Logs a warning
+   * if the network secrets do not match.
+   */
   checkHello(peer: PeerId, hello: Hello): AckFields | HelloRefusal
   /** Returns the error for an invalid ack, or undefined for a valid one. */
   checkAck(peer: PeerId, ack: Ack): MosaikError | undefined
-  /** Returns the error for a refusal that the peer has sent. Warns if the secrets do not match. */
+  /** Converts a refusal that the peer has sent into an error. Logs a warning if the network secrets do not match. */
   refusedBy(peer: PeerId, code: number, detail: string): MosaikError
 }
 
@@ -46,8 +49,8 @@ export interface HelloExchangeInit {
 }
 
 /**
- * Maps each detail text of a refusal with code 101 to its meaning for the acceptor that sends it and for the dialer
- * that receives it.
+ * The ways in which network secrets can mismatch, keyed by the detail text of the refusal (code 101). Each value
+ * describes the mismatch from both sides: the acceptor that refuses, and the dialer that is refused.
  */
 const MISMATCHES = {
   SecretRequired: { acceptor: 'missing-on-peer', dialer: 'missing-on-this-node' },
@@ -58,8 +61,8 @@ const MISMATCHES = {
 const OTHER_NETWORK: HelloRefusal = { reason: CloseReasons.DifferentNetwork, label: 'network', detail: CloseReasons.DifferentNetwork.name }
 
 export function createHelloExchange({ id, networkId, secrets, keys }: HelloExchangeInit, incarnation: string): HelloExchange {
-  // A node that requires a secret proves the network name with a derived id, so that nodes of earlier releases refuse
-  // its hello.
+  // A node that requires a secret computes its proof of the network name from this derived id. Releases without support
+  // for secrets cannot verify that proof, so they refuse the connection.
   const closedId = deriveId(networkId, 'closed')
   const fields = (proof: UniqueId): AckFields => ({ version: CONTROL_VERSION, proof, incarnation })
   const provesName = (network: UniqueId, peer: PeerId, proof: UniqueId): boolean =>
@@ -99,7 +102,7 @@ export function createHelloExchange({ id, networkId, secrets, keys }: HelloExcha
   }
 }
 
-/** Returns the error for a network proof that does not match. */
+/** Returns the error for a peer that failed to prove that it uses the same network name. */
 export function differentNetwork(peer: PeerId, more = ''): MosaikError {
   return new MosaikError(
     'ERR_DIFFERENT_NETWORK',
@@ -110,13 +113,15 @@ export function differentNetwork(peer: PeerId, more = ''): MosaikError {
 const isEqual = (a: UniqueId, b: UniqueId): boolean => timingSafeEqual(toBytes(a), toBytes(b))
 
 export const CLOSING: HelloRefusal = { reason: CloseReasons.GracefulShutdown, label: 'closing', detail: CloseReasons.GracefulShutdown.name }
-/** Close reason that a peer sends to both nodes when it detects that two nodes use the same secret key. */
+/**
+ * Close reason for two running nodes that share a secret key. A peer that detects the duplicate sends it to both nodes.
+ */
 export const DUPLICATE_KEY: CloseReason = { code: 409, name: 'SecretKeyInUse' }
 export const DUPLICATE_KEY_REFUSAL: HelloRefusal = { reason: DUPLICATE_KEY, label: 'twin', detail: 'another node uses the same secret key' }
 
 /**
- * Parameters of the key derivation, which are part of the protocol. Each derivation takes 16 MiB of memory, both for a
- * starting node and for an attacker who tests a guess.
+ * Parameters of scrypt, which derives a key from the network secret. They are part of the protocol. Each derivation
+ * takes 16 MiB of memory, both for a starting node and for an attacker who tests a guess.
  */
 const SCRYPT = { N: 2 ** 14, r: 8, p: 1 } as const
 const KEY_BYTES = 32
@@ -131,7 +136,10 @@ export function deriveKeys(secrets: NetworkSecrets, networkId: NetworkId): Promi
   return Promise.all(secrets.values().map(derive))
 }
 
-/** Proves that `sender` has the key. The proof is valid only in this type of frame, from this sender to this receiver. */
+/**
+ * Returns an HMAC which proves that `sender` has the key. It is valid only for the given frame type, sender and
+ * receiver.
+ */
 export function secretProof(key: KeyObject, frame: 'hello' | 'ack', sender: PeerId, receiver: PeerId): UniqueId {
   return idFromBytes(createHmac('sha256', key).update(`${frame} ${sender} ${receiver}`).digest())
 }

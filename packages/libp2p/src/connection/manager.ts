@@ -55,12 +55,20 @@ import type { TransportSelector } from './transport-selector.ts'
 export const HELLO_MS = 10_000
 /** Maximum number of inbound streams per connection that are held until the connection is verified. */
 export const MAX_HELD = 64
-/** Maximum number of inbound connections that have not sent a hello. Another one closes the oldest of them. */
+/**
+ * Maximum number of inbound connections that have not sent their hello frame yet. Beyond it, the oldest one is closed.
+ */
 const MAX_UNVERIFIED = 512
-/** Time limit of a goodbye, ms. Within it, the data already sent must arrive and the peer must close the connection. */
+/**
+ * Time limit for closing a connection gracefully with a goodbye frame, ms. Within it, the data already sent must arrive
+ * and the peer must close the connection.
+ */
 export const GOODBYE_MS = 1500
 
-/** Time for which the incarnations of a disconnected peer are kept to detect duplicate secret keys, ms. */
+/**
+ * Time for which the incarnation ids (one per restart) of a disconnected peer are remembered, ms. They are used to
+ * detect two nodes with the same secret key.
+ */
 const INCARNATION_RETENTION_MS = 60_000
 
 export interface ConnectionManagerInit extends HelloExchangeInit {
@@ -91,7 +99,8 @@ export class ConnectionManager {
   #attempts = 0
   readonly #conns = new Map<string, PeerConnection>()
   /**
-   * Lookup by libp2p connection. It includes closed connections, because their dialer may still ask for the outcome.
+   * Maps each libp2p connection to Mosaik's state for it. Closed connections stay in the map, because the code that
+   * dialled one may still ask whether its handshake succeeded.
    */
   readonly #byConnection = new WeakMap<Connection, PeerConnection>()
   readonly #tieBreaks = new Map<PeerId, TieBreakState>()
@@ -129,12 +138,12 @@ export class ConnectionManager {
   }
 
   /**
-   * Resolves when the peer of a new connection is verified, on that connection or on another one. Rejects with the
-   * reason if verification fails.
+   * Resolves when the peer of a new connection has passed the handshake, either on this connection or on another one to
+   * the same peer. Rejects with the cause if the handshake fails.
    */
   async settled(connection: Connection, signal: AbortSignal): Promise<PeerConnection> {
     const conn = this.#byConnection.get(connection)
-    if (conn === undefined) throw new MosaikError('ERR_UNREACHABLE', 'the endpoint does not know this connection')
+    if (conn === undefined) throw new MosaikError('ERR_UNREACHABLE', 'cannot verify a connection that the endpoint is not tracking')
     await conn.outcome.promise
     if (conn.successor !== undefined) return this.settled(conn.successor, signal)
     return this.whenVerified(conn.peer, signal)
@@ -184,8 +193,8 @@ export class ConnectionManager {
   }
 
   /**
-   * Counts an abandoned dial. The label depends on the direction of the connection to the peer that won instead, if
-   * there is one.
+   * Counts an abandoned dial in the metrics. The label is `crossed` if the peer is now connected inbound, `superseded`
+   * if another outbound dial succeeded, and `cancelled` if the peer is not connected.
    */
   countAbandoned(peer: PeerId | undefined): void {
     const winner = peer === undefined ? undefined : this.current(peer)?.connection.direction
@@ -196,7 +205,7 @@ export class ConnectionManager {
   onControlStream(stream: Stream, connection: Connection): void {
     const conn = this.#conns.get(connection.id)
     if (conn === undefined || conn.control !== undefined || connection.direction !== 'inbound') {
-      stream.abort(new Error('a connection has one control stream, opened by its dialer'))
+      stream.abort(new Error('unexpected control stream: only the dialer of a connection may open one, and only once'))
       return
     }
     const control = this.#attachControl(conn, stream)
@@ -215,12 +224,12 @@ export class ConnectionManager {
       return
     }
     this.#init.metrics.streamRefused('unverified').add()
-    stream.abort(new Error('the connection is not verified'))
+    stream.abort(new Error('the stream was refused: the connection has not passed its handshake, or has too many streams waiting for it'))
   }
 
   /**
-   * Closes a retired or leaving connection once its streams are done. Called when a stream has closed or its reader has
-   * reached the end.
+   * Closes a connection that has been replaced (`retired`) or whose peer has said goodbye (`leaving`), once its streams
+   * have finished. Called whenever a stream closes or its reader reaches the end.
    */
   onStreamProgress(conn: PeerConnection): void {
     if (conn.state === 'retired' && conn.streams.size === 0) this.#hangUp(conn)
@@ -228,8 +237,8 @@ export class ConnectionManager {
   }
 
   /**
-   * Closes the connection to a peer gracefully, provided that this node dialled it, it has no open streams, and no
-   * service tolerates the peer for its own use.
+   * Closes the connection to a peer gracefully if it is unused: this node dialled it, it has no open streams, and no
+   * service (such as the relay client or a DHT) needs the peer.
    */
   release(peer: PeerId): void {
     const conn = this.current(peer)
@@ -237,7 +246,10 @@ export class ConnectionManager {
     void this.goodbye(conn, CloseReasons.Success)
   }
 
-  /** Sends a goodbye and waits up to `GOODBYE_MS` for the peer to close the connection. */
+  /**
+   * Sends a goodbye frame, which announces a graceful close, and waits up to `GOODBYE_MS` for the peer to close the
+   * connection.
+   */
   async goodbye(conn: PeerConnection, reason: CloseReason): Promise<void> {
     const error = new MosaikError('ERR_CLOSED', `this node closed the connection: ${reason.name}`)
     if (conn.control === undefined || !conn.isProven) return conn.abort(error)
@@ -278,7 +290,7 @@ export class ConnectionManager {
       case 'drop':
         if (conn.connection.direction === 'outbound') this.countAbandoned(peer)
         conn.outcome.resolve()
-        return conn.abort(new Error('there is a better connection to this peer'))
+        return conn.abort(new Error('closed as redundant: another connection to this peer is used instead'))
       case 'replace':
         this.#init.metrics.lost('replaced').add()
         if (this.#duplicateKeys.hasDuplicate(peer)) return void this.goodbye(conn, DUPLICATE_KEY)
@@ -292,7 +304,8 @@ export class ConnectionManager {
   }
 
   /**
-   * Opens the control stream of an outbound connection and sends the hello, unless a TLS connection takes over first.
+   * Opens the control stream of an outbound connection and sends the hello frame. If the peer offers TLS ports and
+   * dialling them succeeds, the TLS connection replaces this one and no hello is sent here.
    */
   async #sendHello(conn: PeerConnection, { attempt, upgrade }: Dialled): Promise<void> {
     const { selector } = this.#init
@@ -323,7 +336,7 @@ export class ConnectionManager {
       onFrame: (frame) => this.#onFrame(conn, frame),
       onClosed: (error) => {
         if (conn.state !== 'closed' && conn.state !== 'foreign')
-          conn.abort(new MosaikError('ERR_CLOSED', `the control stream ended: ${error?.message ?? 'by the peer'}`))
+          conn.abort(new MosaikError('ERR_CLOSED', `the control stream ended: ${error?.message ?? 'the peer closed it'}`))
       },
     })
     conn.control = control
@@ -366,7 +379,7 @@ export class ConnectionManager {
     this.#step(peer, { type: 'acked', key, incarnation: ack.incarnation, crossing: ack.crossing })
   }
 
-  /** Warns once if `code` reports that the peer knows another node with this node's secret key. */
+  /** Logs a warning, once, if the close code means that the peer has seen another node with this node's secret key. */
   #warnIfDuplicateKey(peer: PeerId, code: number): void {
     if (code !== DUPLICATE_KEY.code || this.#hasWarnedOfDuplicateKey) return
     this.#hasWarnedOfDuplicateKey = true
@@ -401,7 +414,10 @@ export class ConnectionManager {
     conn.cancelDeadline = this.#init.clock.after(GOODBYE_MS, () => conn.abort(new Error(`refused: ${detail}`)))
   }
 
-  /** Closes a connection that failed verification, unless a service tolerates its peer. */
+  /**
+   * Closes a connection that failed the handshake, unless a service needs its peer, such as a relay or DHT server
+   * outside this network.
+   */
   #refuse(conn: PeerConnection, label: string, error: MosaikError): void {
     if (this.#keepForeign(conn, error)) return
     this.#init.metrics.refused(label).add()
@@ -409,8 +425,9 @@ export class ConnectionManager {
   }
 
   /**
-   * Keeps an unverified connection open, without Mosaik's streams, if a service tolerates its peer. At most one is kept
-   * per peer. Returns true if the connection is kept.
+   * Keeps a connection open although it failed the handshake, if a service needs its peer (a relay or DHT server
+   * outside this network). Such a connection carries none of Mosaik's streams, and at most one is kept per peer.
+   * Returns true if the connection is kept.
    */
   #keepForeign(conn: PeerConnection, error: MosaikError): boolean {
     if (!this.#isTolerated(conn)) return false

@@ -10,10 +10,11 @@ const POLL_MS = 500
 /** Time within which a working connection responds to a probe, ms. */
 const PROBE_MS = 1500
 /**
- * The machine is assumed to have slept if the wall clock gains this much on the monotonic clock between two checks, ms.
+ * Threshold for detecting system sleep, ms. The machine is assumed to have slept if, between two checks, the wall clock
+ * advances this much more than the monotonic clock.
  */
 const SLEPT_MS = 2000
-/** No node serves this protocol. The refusal shows that the connection works. */
+/** Protocol that no node serves, used as a probe: if the peer refuses it, the connection works. */
 const PROBE_PROTOCOL = '/mosaik/probe/1.0'
 
 /**
@@ -32,7 +33,8 @@ export function watchNetworkChanges(
   let probingUntil = Number.NEGATIVE_INFINITY
   const endIfMoved = async (conn: PeerConnection): Promise<void> => {
     const [was, is] = await Promise.all([conn.source, routeTo(String(conn.connection.remoteAddr))])
-    // If there is no other route, the address may come back, for example after a cable was unplugged briefly.
+    // Keep the connection if there is no new route to the peer. The lost address may come back, for example after a
+    // cable was unplugged briefly.
     if (was === undefined || is === undefined || is === was || hosts.has(was) || !conn.usable) return
     metrics.lost('silent').add()
     conn.abort(new MosaikError('ERR_CLOSED', `this machine's address has changed from ${was} to ${is}`))
@@ -43,9 +45,9 @@ export function watchNetworkChanges(
     const stopTimer = clock.after(PROBE_MS, () => controller.abort())
     try {
       const stream = await conn.connection.newStream(PROBE_PROTOCOL, { signal, runOnLimitedConnection: true })
-      stream.abort(new Error('this was a probe'))
+      stream.abort(new Error('the stream was opened only to test the connection'))
     } catch {
-      if (!signal.aborted || !conn.usable) return // refused as expected, or already closed
+      if (!signal.aborted || !conn.usable) return // The peer refused the probe, as expected, or the connection has closed.
       metrics.lost('silent').add()
       conn.abort(new MosaikError('ERR_TIMEOUT', `${conn.peer} did not answer within ${PROBE_MS} ms after this machine's network changed`))
     } finally {
@@ -63,14 +65,17 @@ export function watchNetworkChanges(
       for (const conn of usable) void probe(conn)
       probingUntil = clock.monotonic() + PROBE_MS
     }
-    // The new address and its route may appear shortly after the old address has gone.
+    // Keep checking the routes for a while, because a new address may appear only shortly after the old one has gone.
     if (clock.monotonic() < probingUntil) for (const conn of conns()) endIfMoved(conn).catch(logFailure(logger, 'a route check'))
   }
   cancel = clock.after(toNextTick(clock.monotonic(), POLL_MS), poll)
   return () => cancel()
 }
 
-/** Cached interface addresses. A read costs 0.1 ms, and all endpoints of a process poll at the same moments. */
+/**
+ * Cache of this machine's IP addresses. Listing them costs 0.1 ms, and all endpoints of a process poll at the same
+ * time.
+ */
 let latest: { readonly at: number; readonly hosts: ReadonlySet<string> } = { at: Number.NEGATIVE_INFINITY, hosts: new Set() }
 
 /** Returns this machine's IP addresses, except loopback and link-local ones. */

@@ -37,20 +37,23 @@ export class PeerConnection {
   control: ControlChannel | undefined
   /** True once the peer has sent its hello. */
   hasHello = false
-  /** The ack for an accepted hello, which may have to wait for this node's own hello. */
+  /**
+   * The ack frame with which this node will accept the peer's hello. Sending it may be delayed until this node's own
+   * hello to the same peer gets a reply.
+   */
   ack: AckFields | undefined
   /** The TLS ports that the peer has offered. Empty if the connection ended before the offer. */
   readonly tlsPorts: PromiseWithResolvers<readonly number[]> = Promise.withResolvers<readonly number[]>()
-  /** The TLS connection that replaced this one before the hello. */
+  /** The TLS connection that replaced this connection before its handshake began. */
   successor: Connection | undefined
   held: HeldStream[] = []
   inbound = 0
-  /** True once this node has sent a goodbye. */
+  /** True once this node has sent a goodbye frame, which announces a graceful close. */
   hasSentBye = false
   liveness: Liveness
   /** Time of this node's last reply to a heartbeat of the dialer. */
   answeredAt: number = Number.NEGATIVE_INFINITY
-  /** Cancels the current timeout, such as that of the hello. */
+  /** Cancels the timeout that is currently running for this connection, such as the handshake timeout. */
   cancelDeadline: () => void = () => undefined
   readonly #closing: (() => void)[] = []
 

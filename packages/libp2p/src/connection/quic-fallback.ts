@@ -11,11 +11,11 @@ import { quicOf } from '../nat/observed-address.ts'
 import type { PeerConnection } from './peer-connection.ts'
 import type { TransportSelector } from './transport-selector.ts'
 
-/** Time limit for the peer's process to respond over QUIC, and then again over TCP, ms. */
+/** Timeout of each of the two probes of a silent peer, first over QUIC and then over TCP, ms. */
 const ANSWER_MS = 1000
 /** Maximum number of the peer's QUIC addresses that are probed. */
 const MAX_PROBES = 4
-/** No node serves this protocol. The refusal shows that the connection works. */
+/** Protocol that no node serves, used as a probe: if the peer refuses it, the connection works. */
 const PROBE_PROTOCOL = '/mosaik/probe'
 /** The first line of libp2p's protocol negotiation, which the other side repeats. */
 const NEGOTIATION_HEADER = Buffer.from('\x13/multistream/1.0.0\n')
@@ -35,8 +35,9 @@ export interface QuicFallbackInit {
 }
 
 /**
- * Replaces a silent TCP connection by QUIC if the peer's process answers there and still not over TCP. That happens on a path that loses
- * large packets, where new TCP connections succeed until they carry data. A busy peer answers on neither, and keeps its connection.
+ * Replaces a silent TCP connection with a QUIC connection if the peer responds over QUIC but still not over TCP. This
+ * happens on a path that drops large packets, where TCP connects but then carries no data. A peer that is merely busy
+ * responds over neither, so its connection is kept.
  */
 export async function fallBackToQuic(conn: PeerConnection, init: QuicFallbackInit): Promise<void> {
   const { clock, logger, signal } = init
@@ -73,17 +74,17 @@ async function answeringQuicAddress(peer: PeerId, { book, libp2p, signal: closin
 }
 
 /**
- * Resolves when the peer's event loop has responded. A completed QUIC handshake would not prove that, because it runs
- * on another thread.
+ * Probes a peer over QUIC, and resolves when its event loop has responded on a stream. A completed QUIC handshake would
+ * not prove that the peer is responsive, because handshakes run on another thread.
  */
 async function probe(quic: OwnQuic, address: string, peer: PeerId, signal: AbortSignal): Promise<void> {
   const [place] = await udpAddresses(multiaddr(address), signal)
   const connection = await quic.connectTo(place, signal)
   const ask = async (): Promise<void> => {
-    if (!connection.remoteMultiaddr().endsWith(`/p2p/${peer}`)) throw new Error('a different peer answered')
+    if (!connection.remoteMultiaddr().endsWith(`/p2p/${peer}`)) throw new Error('a different peer answered the QUIC probe')
     const stream = await connection.outboundStream()
     await stream.write(NEGOTIATION_HEADER)
-    if ((await stream.read(NEGOTIATION_HEADER.length)) === null) throw new Error('the stream ended without an answer')
+    if ((await stream.read(NEGOTIATION_HEADER.length)) === null) throw new Error('the peer ended the QUIC probe stream without responding')
   }
   await raceSignal(ask(), signal).finally(() => connection.abort())
 }

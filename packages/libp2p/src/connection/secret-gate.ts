@@ -1,5 +1,6 @@
-// libp2p's own services (identify, ping, the DHT, the relay) serve every connection and know nothing of the hello. On a
-// node with a network secret, the gate checks every stream of every protocol, so that no handler can forget the check.
+// Enforces the network secret on every stream of every protocol, so that no handler can forget the check. This gate is
+// needed because libp2p's own services (identify, ping, the DHT, the relay) serve every connection, whether or not it
+// has passed Mosaik's handshake.
 import { abortable, MosaikError } from '@mosaik/core'
 import type { PeerId } from '@mosaik/core'
 import type { Connection, Stream, StreamMuxer } from '@libp2p/interface'
@@ -28,10 +29,13 @@ export interface GateInit {
   readonly isOpen: boolean
 }
 
-/** Puts a new connection behind the gate. It must be called before any service of libp2p learns of the connection. */
+/**
+ * Restricts the streams of a new connection until the peer has proven the network secret. Must be called before any
+ * libp2p service learns of the connection.
+ */
 export function gateConnection(connection: Connection, init: GateInit): void {
-  // A node that still admits peers without a secret only delays its outbound streams until after the hello, because an
-  // acceptor that requires a secret would refuse them earlier.
+  // A node that also admits peers without a secret restricts nothing. It only delays the streams that it opens as the
+  // dialer until the handshake ends, because a peer that requires a secret would refuse them before that.
   if (init.isOpen && connection.direction === 'inbound') return
   gateOutboundStreams(connection, init)
   if (init.isOpen) return
@@ -41,7 +45,7 @@ export function gateConnection(connection: Connection, init: GateInit): void {
 
 /** Resolves when the handshake on this connection has succeeded or failed. */
 async function handshakeEnd(connection: Connection, connections: ConnectionManager): Promise<void> {
-  await Promise.resolve() // The `PeerConnection` is created later in the same event.
+  await Promise.resolve() // Wait until a later listener of the same event has created the `PeerConnection`.
   await connections.peerConnectionOf(connection)?.outcome.promise.catch(() => undefined)
 }
 
@@ -57,11 +61,15 @@ function gateOutboundStreams(connection: Connection, { connections, isOpen }: Ga
   }
 }
 
-/** Gives the connection its own view of the registrar. A peer that has not proven the secret cannot even list the other protocols. */
+/**
+ * Hides all protocols except the handshake from a peer that has not proven the secret, so that it can neither open nor
+ * list them. To do so, it gives the connection a filtered view of libp2p's registrar.
+ */
 function restrictProtocols(connection: Connection, { connections }: GateInit): void {
   const isServed = (protocol: string): boolean => {
     if (connections.peerConnectionOf(connection)?.isProven === true) return true
-    // A verified peer asks for its observed address on a second connection, without a hello.
+    // Exception: a peer that is verified on one connection may open a second one, without a handshake, to ask which
+    // address this node sees it at.
     if (protocol === OBSERVED_ADDRESS_PROTOCOL) return connections.current(connection.remotePeer.toString() as PeerId) !== undefined
     return HANDSHAKE.includes(protocol)
   }
@@ -80,8 +88,8 @@ function restrictProtocols(connection: Connection, { connections }: GateInit): v
 }
 
 /**
- * Holds inbound streams until the handshake has ended. The acceptor may open streams right after its ack, and they may
- * arrive before it.
+ * Holds inbound streams until the handshake has ended. The accepting side may open streams right after it sends its ack
+ * frame, and those streams can overtake the ack.
  */
 function holdInboundStreams(connection: Connection, { connections, metrics }: GateInit): void {
   const { muxer, onIncomingStream } = connection as unknown as ConnectionInternals
@@ -89,7 +97,7 @@ function holdInboundStreams(connection: Connection, { connections, metrics }: Ga
   const hold = (event: CustomEvent<Stream>): void => {
     if (held.length < MAX_HELD) return void held.push(event)
     metrics.streamRefused('unverified').add()
-    event.detail.abort(new Error('the connection is not verified'))
+    event.detail.abort(new Error('too many streams were opened before the network-secret handshake finished'))
   }
   muxer.removeEventListener('stream', onIncomingStream)
   muxer.addEventListener('stream', hold)

@@ -56,8 +56,9 @@ export class OpenStreams {
     const accept = this.#handlers.get(protocol)
     if (accept === undefined) return this.#refuse(stream, 'unhandled', `this node does not serve ${protocol}`)
     if (conn.inbound >= MAX_INBOUND_PER_PEER)
-      return this.#refuse(stream, 'peer-limit', `${conn.peer} has ${MAX_INBOUND_PER_PEER} streams open`)
-    if (this.#inbound >= MAX_INBOUND) return this.#refuse(stream, 'limit', `${MAX_INBOUND} streams are open`)
+      return this.#refuse(stream, 'peer-limit', `${conn.peer} has reached the limit of ${MAX_INBOUND_PER_PEER} open streams`)
+    if (this.#inbound >= MAX_INBOUND)
+      return this.#refuse(stream, 'limit', `this node has reached its limit of ${MAX_INBOUND} open inbound streams`)
     const opened = this.#track(conn, protocol, stream, 'inbound')
     try {
       accept(opened)

@@ -11,11 +11,14 @@ import { socketAddressOf } from '../transport/tls/address.ts'
 import type { TlsConnection } from '../transport/tls/connection.ts'
 import { NEAR_MS } from '../transport/tls/transport.ts'
 
-/** Longest time by which dialling the offered TLS ports delays the hello, ms. */
+/**
+ * Timeout for dialling the TLS ports that a peer has offered, ms. The handshake on the original connection waits this
+ * long at most.
+ */
 const TLS_DIAL_MS = 1000
 /** Time for which a TLS address is skipped after it has failed, ms. */
 const FAILED_ADDRESS_MS = 60_000
-/** Time for which TCP is not used with a peer to which it carried no data, ms. */
+/** Time for which TCP is avoided for a peer after a TCP connection to that peer stopped carrying data, ms. */
 const AVOID_TCP_MS = 3_600_000
 const MAX_REMEMBERED = 1024
 
@@ -27,14 +30,14 @@ export interface TransportSelectorInit {
 }
 
 /**
- * Chooses between QUIC and TLS. It switches a new connection between nearby machines to TLS before the hello, and back
- * to QUIC when TCP fails.
+ * Chooses between QUIC and TLS over TCP. A new connection within a machine or a private network is switched to TLS
+ * before Mosaik's handshake, and back to QUIC if TCP fails.
  */
 export class TransportSelector {
   readonly #init: TransportSelectorInit
   /** Addresses that have failed, each with the time until which it is skipped; oldest first. */
   readonly #failed = new Map<string, number>()
-  /** Peers to which TCP carried no data, with the time until which it is avoided; oldest first. */
+  /** Peers whose TCP connection stopped carrying data, each with the time until which TCP is avoided; oldest first. */
   readonly #withoutTcp = new Map<string, number>()
 
   constructor(init: TransportSelectorInit) {

@@ -27,8 +27,8 @@ export interface DialerInit {
   readonly book: DialAddressBook
   readonly metrics: NetworkMetrics
   /**
-   * Descriptions of the enabled discovery sources, for error messages. If there are any, a dial waits briefly for them
-   * to find the peer.
+   * Descriptions of the enabled discovery sources (such as mDNS), for error messages. If the list is not empty, a dial
+   * to a peer without a known address waits briefly for discovery to find the peer.
    */
   readonly searchedPlaces: readonly string[]
   /** Dials one address with the transport that supports it. */
@@ -50,7 +50,7 @@ interface SharedDial {
   waiting: number
 }
 
-/** A dial that is meant to replace a connection. */
+/** A dial whose connection is meant to replace an existing connection to the same peer. */
 interface Upgrade {
   readonly peer: PeerId
   /** True if the dialled address must not be added to the address book. */
@@ -91,7 +91,7 @@ export class Dialer {
       return await this.#reach(peerId, known, signal)
     } catch (error) {
       if (this.#init.seek === undefined || !MosaikError.is(error, 'ERR_UNREACHABLE')) throw error
-      await abortable(this.#init.seek(peerId), signal) // The peer's addresses may have changed.
+      await abortable(this.#init.seek(peerId), signal) // Look the peer up again, because its addresses may have changed.
       const latest = this.#init.book.get(peerId)
       if (latest.join() === known.join()) throw error
       return this.#reach(peerId, latest, signal)
@@ -168,7 +168,7 @@ export class Dialer {
       const controller = new AbortController()
       const started: SharedDial = { race: this.#race(addresses, peer, controller.signal), controller, waiting: 0 }
       const forget = (): void => void (this.#shared.get(key) === started && this.#shared.delete(key))
-      started.race.result.then(forget, forget) // The waiting callers receive any error.
+      started.race.result.then(forget, forget) // Errors need no handling here, because the waiting callers receive them.
       this.#shared.set(key, started)
       shared = started
     }
@@ -193,7 +193,8 @@ export class Dialer {
       { clock, peer, attempt, signal, ...(mayArrive && { arrival }) },
       selector.withoutRecentFailures(addresses, peer),
     )
-    // If no address works, allow TCP again: even TCP that loses large packets is better than no connection.
+    // If every address fails, stop avoiding TCP for this peer: even a TCP path that drops large packets is better than
+    // no connection.
     if (peer !== undefined) race.result.catch(() => selector.allowTcp(peer))
     return race
   }
@@ -212,24 +213,25 @@ export class Dialer {
       if (isPeerId(found) && upgrade?.isEphemeral !== true) book.learn(found, [splitAddress(address).address])
       return conn
     } catch (error) {
-      // An upgrade is not abandoned: the peer may already have switched to it and closed the old connection, and its
-      // ack is about to arrive.
+      // A cancelled dial closes its connection, unless it was meant to replace an existing one (an upgrade). In that
+      // case the peer may already have switched to the new connection and closed the old one, and its ack is about to
+      // arrive.
       const isUnwanted = upgrade === undefined && connections.current(found as PeerId)?.connection !== connection
-      const isAwaited = isSharedHandshake(target) && isTimeout(signal.reason) // The next caller joins this pending hello.
+      const isAwaited = isSharedHandshake(target) && isTimeout(signal.reason) // Kept open for the next caller to reuse.
       if (signal.aborted && isUnwanted && !isAwaited) connections.abandon(connection, error as Error)
       throw error
     }
   }
 
   /**
-   * Waits for a dial slot and dials one address. The dial gets its own signal, because libp2p's transports keep
-   * listening to the signal after the dial has succeeded.
+   * Dials one address, after waiting until fewer than `MAX_PARALLEL_DIALS` dials are running. The dial gets its own
+   * abort signal, because libp2p's transports keep listening to the signal after the dial has succeeded.
    */
   async #dial(address: string, signal: AbortSignal): Promise<Connection> {
     const { clock } = this.#init
     const released = this.#handshakes.released(address)
     const busy = (): MosaikError =>
-      new MosaikError('ERR_TIMEOUT', 'not tried: the host accepts TCP, and a TLS handshake is still under way')
+      new MosaikError('ERR_TIMEOUT', 'this address was not tried, because a TLS handshake with the same host is still in progress')
     if (released !== undefined) await deadline(clock, ADDRESS_MS, () => released, busy, { signal })
     await this.#acquireSlot(signal)
     const controller = new AbortController()

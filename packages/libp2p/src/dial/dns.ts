@@ -62,7 +62,10 @@ export async function lookUp(address: string, signal: AbortSignal): Promise<read
   }
   const found = await follow(address, textsOf, MAX_DEPTH)
   if (found.length > 0) return found.slice(0, MAX_ADDRESSES)
-  throw resolveError(address, failures[0] ?? new Error(`no TXT record of _dnsaddr.${nameOf(address)} reads ${PREFIX}/ip4/… for this peer`))
+  throw resolveError(
+    address,
+    failures[0] ?? new Error(`_dnsaddr.${nameOf(address)} has no TXT record of the form ${PREFIX}/ip4/… for this peer`),
+  )
 }
 
 async function follow(address: string, textsOf: (name: string) => Promise<string[]>, depth: number): Promise<string[]> {
@@ -108,13 +111,17 @@ export async function dnsAnswers(address: Multiaddr, signal?: AbortSignal): Prom
     await askDns((resolver) => resolver.resolve4(name), signal)
   } catch (error) {
     signal?.throwIfAborted()
-    // An unknown name is not an error here, because the system's resolver may know it from another source.
+    // Only a timeout is an error. If the DNS server does not know the name, the system's resolver may still find it in
+    // another source.
     if ((error as NodeJS.ErrnoException).code === 'ETIMEOUT')
       throw new Error(`no DNS server answers: ${(error as Error).message}`, { cause: error })
   }
 }
 
-/** Returns `ERR_TIMEOUT` if the resolver failed, so that the name may exist, and `ERR_UNREACHABLE` if it reported no address. */
+/**
+ * Returns the error for a name that did not resolve: `ERR_TIMEOUT` if the lookup itself failed (the name may still
+ * exist), or `ERR_UNREACHABLE` if the resolver reported that the name has no address.
+ */
 function resolveError(address: string, cause: Error): MosaikError {
   const { code = '' } = (cause.cause ?? cause) as NodeJS.ErrnoException
   const isTemporary = ['EAI_AGAIN', 'ETIMEOUT', 'ESERVFAIL', 'ECONNREFUSED'].includes(code)

@@ -9,7 +9,7 @@ export interface HappyEyeballsInit {
   readonly peer: PeerId | undefined
   /** Dials one address. */
   readonly attempt: (address: string, signal: AbortSignal) => Promise<PeerConnection>
-  /** Resolves when the peer has connected to this node instead. */
+  /** Resolves if the peer connects to this node while the dial is still running. */
   readonly arrival?: (signal: AbortSignal) => Promise<PeerConnection>
   readonly signal: AbortSignal
 }
@@ -33,7 +33,9 @@ export class HappyEyeballs {
   constructor(init: HappyEyeballsInit, addresses: readonly string[]) {
     this.#init = init
     this.#signal = AbortSignal.any([init.signal, this.#over.signal])
-    this.result = abortable(this.#end.promise, init.signal).finally(() => this.#over.abort(new Error('another address was faster')))
+    this.result = abortable(this.#end.promise, init.signal).finally(() =>
+      this.#over.abort(new Error('the attempt was cancelled because the dial has finished')),
+    )
     init.arrival?.(this.#signal).then(this.#end.resolve, () => undefined)
     this.add(addresses)
     if (this.#candidates.length === 0) this.#lose(['none of its addresses can be dialled'])
@@ -51,8 +53,8 @@ export class HappyEyeballs {
   /** Starts the attempts in order. Each starts after a delay, or as soon as the previous one has failed. */
   async #start(): Promise<void> {
     this.#isStarting = true
-    // Callers often add a peer's addresses one by one, so wait one event-loop iteration. Unless the best address is
-    // tried first, the peer has to perform two handshakes.
+    // Wait one event-loop iteration before sorting, because callers often add a peer's addresses one by one. If a worse
+    // address were dialled before the best one, the peer would have to perform two handshakes.
     await new Promise<void>((resolve) => this.#init.clock.turn(resolve))
     while (this.#started < this.#candidates.length && !this.#signal.aborted) {
       const address = this.#candidates[this.#started++]!

@@ -47,10 +47,10 @@ export function watchAddresses(node: Libp2pNode, options: ResolvedOptions, clock
       .filter(({ verified, type }) => verified || type === 'transport')
       .map(({ multiaddr }) => multiaddr.toString())
     const all = own.filter((address) => !isUnspecified(address) && !isZoneless(address))
-    // Announced addresses go right after the first address, because some peers keep only a few.
+    // Insert the announced addresses near the front, because some peers keep only the first few addresses of a node.
     all.splice(1, 0, ...[...announced.values()].flat())
-    // TLS addresses go last. Nodes of earlier releases give up on a peer's addresses if they have no transport for the
-    // first one.
+    // TLS addresses go last, because a node of an earlier release ignores the whole list if it has no transport for the
+    // first address.
     const ordered = [...all.filter((address) => !isTlsText(address)), ...all.filter(isTlsText)]
     const next = spreadByDistance(
       ordered.map((address) => joinAddress(address, id)),
@@ -90,7 +90,10 @@ export function watchAddresses(node: Libp2pNode, options: ResolvedOptions, clock
   }
 }
 
-/** Returns a function that logs when listing the interfaces begins to fail. The line is a warning if the options need the list. */
+/**
+ * Returns a function to call on each poll, which logs once when listing the network interfaces starts to fail. It logs
+ * a warning if mDNS or a wildcard listen address needs the list, and at info level otherwise.
+ */
 function interfacesReporter({ listen, mdns }: ResolvedOptions, logger: Logger): () => void {
   const level = mdns || listen.some(isUnspecified) ? 'warn' : 'info'
   let last: Error | undefined
@@ -98,7 +101,7 @@ function interfacesReporter({ listen, mdns }: ResolvedOptions, logger: Logger): 
   return () => {
     const failure = interfacesFailure()
     if (failure !== last && !isFailing) {
-      const advice = 'if this lasts, put the IP address of this machine into listen or announce'
+      const advice = "if this persists, add this machine's IP address to the option listen or announce"
       logger[level]('cannot list the network interfaces (%s); using the last known addresses, or loopback; %s', failure?.message, advice)
     }
     isFailing = failure !== last
@@ -109,14 +112,15 @@ function interfacesReporter({ listen, mdns }: ResolvedOptions, logger: Logger): 
 const reachesOut = (address: string): boolean => ['public', 'relay'].includes(distance(address))
 
 /**
- * Whether a dial of `address` would arrive at one of this node's listeners. Announced addresses do not count: a load balancer leads to other
- * nodes, too.
+ * Returns true if dialling `address` would reach one of this node's own listeners. Announced addresses do not count,
+ * because they may belong to a load balancer that also leads to other nodes.
  *
  * @param bound the listeners' addresses, one for each interface
  * @param listen the option `listen`
  */
 export function isOwnAddress(address: string, bound: readonly string[], listen: readonly string[]): boolean {
-  // A wildcard listener receives for all of 127.0.0.0/8. Debian resolves a machine's own name to 127.0.1.1.
+  // A listener on 0.0.0.0 accepts connections to every address in 127.0.0.0/8. This matters because Debian resolves a
+  // machine's own name to 127.0.1.1.
   const isOnWildcard = (each: string): boolean =>
     each.startsWith('/ip4/127.') && listen.includes(each.replace(/^\/ip4\/[^/]+/, '/ip4/0.0.0.0'))
   return dialAddresses(address).some((each) => bound.includes(each) || isOnWildcard(each))

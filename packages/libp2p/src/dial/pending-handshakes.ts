@@ -4,9 +4,15 @@ import type { Connection } from '@libp2p/interface'
 import { Expiry } from '../timers.ts'
 import { hostOf, isNearTls } from './logic/dial-order.ts'
 
-/** Time limit of a TLS handshake with a near, busy peer, ms. A bootstrap node accepts only one connection per event-loop iteration. */
+/**
+ * Timeout of a TLS handshake with a busy peer on this machine or in a private network, ms. It is long because a
+ * bootstrap node that many peers dial accepts only one connection per event-loop iteration.
+ */
 export const BUSY_PEER_MS = 60_000
-/** Limit on pending handshakes. Above it, a handshake is cancelled as soon as its last caller gives up. */
+/**
+ * Maximum number of pending handshakes that may continue without a waiting caller. Beyond it, a handshake is cancelled
+ * as soon as its last caller gives up.
+ */
 export const MAX_PENDING = 256
 
 export interface PendingHandshakesInit {
@@ -15,7 +21,10 @@ export interface PendingHandshakesInit {
   readonly closing: AbortSignal
   /** Dials one address. `onStalled` reports a TLS handshake that makes no progress although the peer is not busy. */
   readonly dial: (address: string, signal: AbortSignal, onStalled?: () => void) => Promise<Connection>
-  /** Resolves when the hello on a new connection has succeeded, and rejects when it has failed. */
+  /**
+   * Resolves when Mosaik's own handshake (hello and ack) on a new connection has succeeded, and rejects when it has
+   * failed.
+   */
   readonly hello: (connection: Connection) => Promise<void> | undefined
 }
 
@@ -28,23 +37,26 @@ interface Handshake {
   readonly controller: AbortController
   callers: number
   isStalled: boolean
-  /** True once the handshake has outlived its callers. */
+  /** True once all callers that waited for this handshake have given up. */
   isOverdue: boolean
 }
 
 /**
- * Shares pending TLS handshakes with near addresses among callers, until the hello gets a reply. TCP to a near address
- * connects within 250 ms or fails, so a slower handshake usually means that the peer is busy, and a second one would
- * only add to its load. A handshake therefore outlives callers that time out, the next caller joins it, and other
- * transports to the same host wait for it.
+ * Lets dials to the same TLS address on this machine or in a private network share one handshake, until the peer has
+ * replied to the hello frame.
+ *
+ * On such a path TCP connects within 250 ms or fails. A slower handshake therefore usually means that the peer is busy,
+ * and a second one would only add to its load. So a handshake continues after its callers time out, the next caller
+ * reuses it, and dials to the same host over other transports wait for it.
  */
 export class PendingHandshakes {
   readonly #init: PendingHandshakesInit
-  /** Pending handshakes by address, including the peer id. */
+  /** Pending handshakes, keyed by the full address (with `/p2p/<peer id>`). */
   readonly #pending = new Map<string, Handshake>()
   /**
-   * Addresses at which an overdue handshake has failed, so that waiting is pointless. A proxy may accept TCP for a peer
-   * that only QUIC reaches.
+   * Addresses at which a handshake failed even though it was allowed to continue after its callers had timed out.
+   * Handshakes with these addresses are not shared, because waiting is pointless. For example, a proxy may accept TCP
+   * for a peer that is reachable only over QUIC.
    */
   readonly #unresponsive = new Set<string>()
   readonly #unresponsiveExpiry: Expiry<string>
@@ -109,7 +121,7 @@ export class PendingHandshakes {
     }
     const onEnd = (): void => {
       this.#forget(address, handshake)
-      clock.turn(resolve) // The delay lets dials that are no longer needed be cancelled first.
+      clock.turn(resolve) // Deferred, so that waiting dials that are no longer needed are cancelled first.
     }
     void connection.then(hello).catch(onFailure).then(onEnd)
     return handshake
@@ -132,8 +144,8 @@ export class PendingHandshakes {
 }
 
 /**
- * Returns true for a near TLS address with a peer id. An address without one may belong to a load balancer, where a new
- * dial could reach a healthy node.
+ * Returns true if dials to this address share one handshake: it is a local or private TLS address with a peer id. An
+ * address without a peer id may belong to a load balancer, where a new dial could reach a healthy node.
  */
 export const isSharedHandshake = (address: string): boolean => isNearTls(address) && splitAddress(address).peerId !== undefined
 

@@ -31,11 +31,14 @@ import {
 import { GossipStreams } from './streams.ts'
 
 const MAX_BUFFERED_BYTES = 16 * MAX_GOSSIP_BYTES
-/** Penalty for a message above the rate limit. A rejected message has a penalty of 1. */
+/**
+ * Penalty that a peer gets for each message above its rate limit. For comparison, a message that fails validation costs
+ * 1.
+ */
 const FLOOD_PENALTY = 0.05
 /**
- * Points of the router's score per unit of penalty. Below 0 a peer is pruned from the mesh; below -80 (8 rejected
- * messages) all its messages are ignored.
+ * Factor that converts a peer's penalty to its gossipsub score. With a score below 0, the peer is pruned from the mesh.
+ * Below -80 (8 rejected messages), all its messages are ignored.
  */
 const POINTS_PER_PENALTY = -10
 
@@ -50,7 +53,7 @@ interface Topic {
   readonly neighbours: WatchSource<ReadonlySet<PeerId>>
 }
 
-/** Gossip on a running node, over verified connections only. */
+/** The gossip service of a running node. It uses only connections that have passed the handshake. */
 export interface GossipPart {
   readonly gossip: Gossip
   /** Leaves every topic and stops. Idempotent. */
@@ -156,7 +159,7 @@ class GossipOverRouter implements Gossip {
   }
 
   join(name: string, receive: Topic['receive']): GossipTopic {
-    if (this.#closed) throw new MosaikError('ERR_CLOSED', `gossip is closed, the topic ${name} cannot be joined`)
+    if (this.#closed) throw new MosaikError('ERR_CLOSED', `cannot join the topic ${name}: gossip is closed`)
     if (this.#topics.has(name)) throw new MosaikError('ERR_ALREADY_EXISTS', `the gossip topic ${name} has already been joined`)
     const topic: Topic = { receive, neighbours: createWatch<ReadonlySet<PeerId>>(new Set()) }
     this.#topics.set(name, topic)
@@ -215,8 +218,8 @@ class GossipOverRouter implements Gossip {
         `a gossip message is at most ${MAX_GOSSIP_BYTES} bytes, not ${data.byteLength}; send a digest and let peers pull the rest`,
       )
     }
-    // Do not publish without neighbours. The router would mark the message as seen, and drop it when it is published
-    // again later.
+    // Do not publish while no connected peer subscribes to the topic. The router would mark the message as seen, and
+    // would drop it when it is published again later.
     if (this.#topics.get(name) !== topic || topic.neighbours.value.size === 0) {
       this.#counters.unheard.add()
       return
@@ -225,7 +228,7 @@ class GossipOverRouter implements Gossip {
     this.#schedule.message()
     this.#router
       ?.publish(name, new Uint8Array(data))
-      .catch((error: unknown) => this.#logger.warn('gossip on %s was not sent: %o', name, error))
+      .catch((error: unknown) => this.#logger.warn('could not publish a gossip message on the topic %s: %o', name, error))
   }
 
   #leave(name: string, topic: Topic): void {
@@ -240,7 +243,7 @@ class GossipOverRouter implements Gossip {
     const verdict = this.#checkMessage(peer, message)
     this.#counters[verdict].add()
     if (verdict === 'reject') this.#peerScore.penalize(peer, 1, this.#now())
-    return verdict as TopicValidatorResult // The enum has the same string values.
+    return verdict as TopicValidatorResult // The cast is safe, because gossipsub's enum uses the same strings.
   }
 
   #checkMessage(peer: PeerId, { topic, data }: Message): GossipVerdict {
@@ -254,7 +257,7 @@ class GossipOverRouter implements Gossip {
     try {
       return joined.receive(data, peer)
     } catch (error) {
-      this.#logger.error('a gossip receiver threw, its message is dropped: %o', error)
+      this.#logger.error('a gossip receiver threw, so the message is dropped: %o', error)
       return 'ignore'
     }
   }
@@ -275,7 +278,7 @@ class GossipOverRouter implements Gossip {
 
 interface Counters extends Readonly<Record<GossipVerdict, Counter>> {
   readonly published: Counter
-  /** Messages that were dropped because their topic had no neighbours. */
+  /** Counts the messages that were dropped because no connected peer subscribed to their topic. */
   readonly unheard: Counter
 }
 

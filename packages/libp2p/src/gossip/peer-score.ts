@@ -11,8 +11,9 @@ export interface PeerScoreLimits {
 }
 
 /**
- * The limits in use. The burst covers a network of 16 384 nodes that start at once and send four messages each, all
- * through one neighbour. A hub for 1 000 nodes that announce every 15 s stays below a fifth of the rate.
+ * The default limits. The burst is large enough for 16 384 nodes that start at once and send four messages each, all
+ * through one neighbour. The rate is more than five times what a hub forwards for 1 000 nodes that announce themselves
+ * every 15 s.
  */
 export const PEER_SCORE_LIMITS: PeerScoreLimits = { rate: 400, burst: 4 * 16_384, halfLife: 10_000, peers: 4_096 }
 
@@ -20,7 +21,7 @@ export const PEER_SCORE_LIMITS: PeerScoreLimits = { rate: 400, burst: 4 * 16_384
 export interface PeerScore {
   /** Takes a token. Returns false if the peer is over its rate limit and the message must be dropped. */
   allow(peer: string, now: number): boolean
-  /** Adds `weight` to a peer's penalty. A rejected message weighs 1. */
+  /** Adds `weight` to a peer's penalty. A message that fails validation has a weight of 1. */
   penalize(peer: string, weight: number, now: number): void
   /** Returns a peer's decayed penalty, or 0 for an unknown peer. */
   penalty(peer: string, now: number): number

@@ -7,13 +7,13 @@ import type { GossipStreams } from './streams.ts'
 export const BUSY_MS = 2_000
 export const QUIET_MS = 10_000
 /**
- * Time for which the short interval applies after a change, ms. A pruned peer may need 15 heartbeats to rejoin the
- * mesh.
+ * Time for which the router keeps the short heartbeat interval (`BUSY_MS`) after the mesh has changed, ms. A pruned
+ * peer may need 15 heartbeats to rejoin the mesh.
  */
 const SETTLING_MS = 30_000
 /**
- * More messages than this between two heartbeats also keep the short interval, because heartbeats empty the router's
- * caches.
+ * If more messages than this pass between two heartbeats, the router keeps the short heartbeat interval (`BUSY_MS`),
+ * because its message caches are emptied only at heartbeats.
  */
 const FEW_MESSAGES = 64
 
@@ -57,8 +57,9 @@ export const GOSSIP_PROTOCOL = '/meshsub/1.2.0'
 const MAX_RPC_BYTES = 16 * MAX_GOSSIP_BYTES
 
 /**
- * Mesh degrees. A node seeks 4 to 6 peers and lets up to 256 graft it, so a hub serves all its leaves while dense
- * networks keep a sparse mesh. With the usual cap of 12, the 30 leaves of one hub would wait seconds for IHAVE rounds.
+ * Gossipsub's mesh degrees. A node looks for 4 to 6 mesh peers, but lets up to 256 peers graft it. So in a star
+ * topology the hub pushes messages to all other nodes, while dense networks keep a sparse mesh. With the usual maximum
+ * of 12, the 30 peers of one hub would wait seconds for IHAVE gossip.
  */
 const MESH = { D: 6, Dlo: 4, Dhi: 256, Dscore: 4, Dout: 2, Dlazy: 6 } as const
 
@@ -83,7 +84,8 @@ export async function createRouter(
     ignoreDuplicatePublishError: true,
     emitSelf: false,
     heartbeatInterval: BUSY_MS,
-    // A node that leaves a topic and joins it again is back in the mesh after a second or two instead of ten.
+    // With this short backoff, a node that leaves a topic and joins it again is back in the mesh after a second or two
+    // instead of ten.
     unsubcribeBackoff: 1_000,
     pruneBackoff: 10_000,
     maxInboundDataLength: MAX_RPC_BYTES,
@@ -138,13 +140,16 @@ export async function startRouter(router: GossipSub): Promise<void> {
   clearTimeout(internals(router).status.heartbeatTimeout)
 }
 
-/** Size in bytes or in messages at which a batch is sent at once. Both are far below the peers' limits for an RPC. */
+/**
+ * Size at which a batch of messages is sent immediately, in bytes and in number of messages. Both limits are far below
+ * what peers accept in one RPC.
+ */
 const BATCH_BYTES = 4 * MAX_GOSSIP_BYTES
 const BATCH_MESSAGES = 256
 
 /**
- * Makes the router send all messages for a peer from one event-loop iteration as one RPC. Many nodes renew their
- * entries at the same time, and each message would otherwise be framed, sent and parsed separately.
+ * Makes the router combine all messages for one peer within an event-loop iteration into a single RPC. Many nodes renew
+ * their catalog entries at the same time, and each message would otherwise be framed, sent and parsed separately.
  */
 export function batchMessages(router: GossipSub, turn: (task: () => void) => void): void {
   const inner = internals(router)
@@ -157,7 +162,7 @@ export function batchMessages(router: GossipSub, turn: (task: () => void) => voi
   }
   inner.sendRpc = (peer, rpc) => {
     if (rpc.messages.length === 0 || rpc.subscriptions.length > 0 || rpc.control !== undefined) {
-      flush(peer) // preserves the order
+      flush(peer) // Send the batched messages first, to preserve the order.
       return send(peer, rpc)
     }
     if (!inner.streamsOutbound.has(peer)) return false

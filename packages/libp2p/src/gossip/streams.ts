@@ -6,12 +6,15 @@ type Registrar = GossipSubComponents['registrar']
 
 /** Timeout for opening a gossip stream, ms. */
 const OPEN_TIMEOUT = 5_000
-/** Lifetime after which a stream counts as healthy, ms. The backoff is reset when such a stream is lost. */
+/**
+ * A stream that stays open this long counts as healthy, ms. When a healthy stream is lost, the backoff for reopening it
+ * starts again from its shortest delay.
+ */
 const HEALTHY_AFTER = 30_000
 const RETRY = { initial: 200, factor: 2, max: 10_000, jitter: 0.5 } as const
 /**
- * Inbound streams on unverified connections are parked for at most `PARK_TIMEOUT` ms, and at most `MAX_PARKED` in
- * total.
+ * Limits for inbound gossip streams that wait for their connection to pass the handshake: the longest wait in ms, and
+ * the maximum number of waiting streams. Beyond either limit, the stream is reset.
  */
 const PARK_TIMEOUT = 10_000
 const MAX_PARKED = 1024
@@ -57,7 +60,7 @@ export class GossipStreams {
     this.registrar = this.#facade()
   }
 
-  /** Starts accepting inbound streams. Each is parked until `use` is called for its connection. */
+  /** Starts accepting inbound gossip streams. Each stream is held until `use` is called for its connection. */
   listen(): Promise<void> {
     const limits = { maxInboundStreams: MAX_STREAMS, maxOutboundStreams: MAX_STREAMS, runOnLimitedConnection: true }
     return this.#options.registrar.handle(this.#options.protocol, (stream, connection) => this.#onStream(stream, connection), limits)
@@ -71,10 +74,11 @@ export class GossipStreams {
       peerStreams = newPeerStreams(connection, this.#delays())
       this.#peers.set(peer, peerStreams)
     } else {
-      // The old stream would last as long as the old connection. Moving at once keeps both ends on the same connection.
+      // Abort the outbound stream, which would otherwise stay on the old connection until that closes. Switching
+      // immediately keeps both peers on the same connection.
       peerStreams.connection = connection
       peerStreams.delays = this.#delays()
-      takeOutbound(peerStreams)?.abort(new Error('moved to a newer connection'))
+      takeOutbound(peerStreams)?.abort(new Error('gossip has moved to a newer connection to this peer'))
     }
     for (const entry of this.#parked) {
       if (entry.connection !== connection) continue
@@ -217,7 +221,7 @@ export class GossipStreams {
 
   #park(stream: Stream, connection: Connection): void {
     if (this.#parked.size >= MAX_PARKED) {
-      stream.abort(new Error('too many gossip streams wait for their connection to be verified'))
+      stream.abort(new Error('too many gossip streams are waiting for their connections to finish the handshake'))
       return
     }
     const cancel = this.#options.clock.after(PARK_TIMEOUT, () => {
@@ -235,8 +239,8 @@ interface PeerStreams {
   /** The stream on which this node writes. */
   outbound: Stream | undefined
   /**
-   * True once the router has taken `outbound` and can respond. It then grafts the peer on its first subscription, and
-   * not a second later.
+   * True once the router has taken the outbound stream and can respond to the peer. Inbound streams wait for this, so
+   * that the router grafts the peer as soon as its subscription arrives instead of a second later.
    */
   ready: boolean
   /** The stream on which the peer writes. */
@@ -282,8 +286,8 @@ function release(peerStreams: PeerStreams, reason: string): void {
 }
 
 /**
- * Returns a stand-in for a connection, whose `newStream` gives the router the already open `stream` and calls `taken`.
- * The stand-ins have only the members that the router uses, so it cannot bypass `GossipStreams`.
+ * Returns a minimal fake connection for the router. Its `newStream` returns the already open `stream` and calls
+ * `taken`. It has only the members that the router uses, so the router cannot bypass `GossipStreams`.
  */
 function outboundProxy(connection: Connection, stream: Stream, taken: () => void): Connection {
   const proxy = {
@@ -315,7 +319,7 @@ function inboundConnection(connection: Connection): Connection {
 }
 
 /**
- * Returns a stand-in for an inbound stream that reports a reset as a clean end. After a reset, the router would forget
+ * Wraps an inbound stream so that the router sees a reset as a clean end. If the router saw the reset, it would forget
  * the peer's subscriptions.
  */
 function inboundProxy(stream: Stream): Stream {
@@ -325,7 +329,8 @@ function inboundProxy(stream: Stream): Stream {
       try {
         yield* stream
       } catch {
-        // Either the peer opens a new stream or its connection has closed. Both cases are handled elsewhere.
+        // Ignore the reset. Either the peer will open a new stream or its connection has closed, and both cases are
+        // handled elsewhere.
       }
     },
     close: async () => stream.abort(new Error('the gossip router closed this stream')),

@@ -15,15 +15,17 @@ const MAX_PORTS = 4
 const PORT = /^(?:udp\/[1-9]\d{0,4}\/quic-v1|tcp\/[1-9]\d{0,4})$/
 const DIAL_TIMEOUT = 2_000
 const CHECK_TIMEOUT = 10_000
-/** Minimum time between two requests for this node's observed address, ms. */
+/** Minimum time between two requests in which this node asks a peer which address the peer sees it at, ms. */
 const ASK_INTERVAL = 10_000
 /**
- * Interval between dial-backs while the observed address stays the same, ms. `RETRY_INTERVAL` applies after a failure.
+ * Interval at which this node asks a peer to dial it back while its public IP address stays the same, ms. After a
+ * failure, `RETRY_INTERVAL` applies instead.
  */
 const CHECK_INTERVAL = 30 * 60_000
 const RETRY_INTERVAL = 90_000
 /**
- * Minimum time between two dial-backs for the same peer, ms. At most `MAX_ANSWERED` peers are served within that time.
+ * Minimum time between two dial-backs that this node performs for the same peer, ms. It serves at most `MAX_ANSWERED`
+ * peers within that time.
  */
 const ANSWER_INTERVAL = 60_000
 const MAX_ANSWERED = 4_096
@@ -67,7 +69,10 @@ class DialBack {
   /** Peers that were recently dialled back, with the time; oldest first. */
   readonly #answered = new Map<PeerId, number>()
   #checks: Promise<void> = Promise.resolve()
-  /** Earliest time of the next check. A new public connection moves the check forward to this time. */
+  /**
+   * Earliest time at which the next reachability check may run. A new connection to a public peer schedules a check for
+   * this time.
+   */
   #notBefore = 0
   #due = Number.POSITIVE_INFINITY
   #cancel = (): void => undefined
@@ -86,7 +91,7 @@ class DialBack {
     if (isPublic(connection)) this.#checkAt(this.#notBefore)
   }
 
-  /** Schedules a check, unless an earlier one is already scheduled. */
+  /** Schedules a reachability check, unless an earlier one is already scheduled. */
   #checkAt(time: number): void {
     const { clock } = this.#host
     if (time >= this.#due || this.#closed.signal.aborted) return
@@ -99,7 +104,10 @@ class DialBack {
     })
   }
 
-  /** Runs one check with a random peer on the internet, and schedules the next. */
+  /**
+   * Checks this node's reachability with the help of a random connected peer on the internet, and schedules the next
+   * check.
+   */
   async #check(): Promise<void> {
     const { clock, connections, prng } = this.#host
     const open = [...connections.value].flatMap((peer) => this.#host.connection(peer) ?? []).filter(isPublic)
@@ -115,8 +123,8 @@ class DialBack {
   }
 
   /**
-   * Asks the peer for this node's observed address and, if it is due, for a dial-back. Returns the delay until the next
-   * check, ms.
+   * Asks the peer which public IP address it sees this node at. If that address is new or is due for another check,
+   * also asks the peer to dial this node back. Returns the delay until the next check, ms.
    */
   async #ask(connection: Connection, signal: AbortSignal): Promise<number> {
     const host = publicHost(await observedAddress(this.#host.libp2p, connection, signal))
@@ -137,7 +145,10 @@ class DialBack {
     return pause
   }
 
-  /** Returns true if this node already has a public address on `host` that did not come from a dial-back. */
+  /**
+   * Returns true if this node already advertises a public address with the IP address `host`, other than those that
+   * dial-backs have discovered (`found`).
+   */
   #has(host: string, found: Reached): boolean {
     const direct = this.#host.addresses.value.filter((address) => distance(address) === 'public')
     return direct.some((address) => publicHost(address) === host && !found.has(splitAddress(address).address))
@@ -202,7 +213,7 @@ class DialBack {
     const signal = AbortSignal.any([this.#closed.signal, AbortSignal.timeout(DIAL_TIMEOUT)])
     try {
       const connection = await componentsOf(this.#host.libp2p).transportManager.dial(multiaddr(address), { signal })
-      connection.abort(new MosaikError('ERR_CLOSED', 'the dial-back has succeeded'))
+      connection.abort(new MosaikError('ERR_CLOSED', 'the connection was opened only to test reachability, and is no longer needed'))
       return true
     } catch {
       return false
@@ -239,7 +250,9 @@ export function readPorts(value: CanonicalValue): readonly string[] {
   return value as readonly string[]
 }
 
-/** Addresses at which this node was reached, with the number of checks that each has failed since. */
+/**
+ * Maps each address at which a peer has dialled this node back to the number of checks that have failed there since.
+ */
 export type Reached = ReadonlyMap<string, number>
 
 /** Number of consecutive failed checks after which an address is withdrawn. */

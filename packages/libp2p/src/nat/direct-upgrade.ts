@@ -15,24 +15,25 @@ import { publicUdpAddress } from './public-address.ts'
  */
 export const UPGRADE_PROTOCOL = '/mosaik/upgrade/1.1'
 export const OLD_UPGRADE_PROTOCOL = '/mosaik/upgrade/1.0'
-/** Timeout of a whole exchange, including the dials of both sides, ms. */
+/** Timeout of one attempt to replace a relayed connection with a direct one, including the dials of both sides, ms. */
 const EXCHANGE_TIMEOUT = 15_000
 const DIAL_TIMEOUT = 2_000
 /**
- * Head start of the peer's ordinary addresses over its punched port, ms. Two nodes behind the same router must use the
- * ordinary ones, because few routers support hairpinning.
+ * Delay between dialling the peer's advertised addresses and dialling its hole-punched port, ms. Two nodes behind the
+ * same router must connect at the advertised addresses, because few routers support hairpinning.
  */
 const PUNCHED_PORT_DELAY = 250
 /**
- * Backoff for retrying a failed upgrade, since networks change. Even the shortest delay allows a new hole punch
- * (`PUNCH_INTERVAL`).
+ * Backoff for retrying a failed upgrade to a direct connection, which may succeed later because networks change. Even
+ * the shortest delay is at least `PUNCH_INTERVAL`, so every retry may punch a new hole.
  */
 const RETRY = { initial: 40_000, factor: 2, max: 10 * 60_000, jitter: 0.25 } as const
 const MAX_STREAMS = 4
 
 /**
- * Upgrades relayed connections to direct ones. The node that dialled the relayed connection opens the protocol, and
- * dials the peer's addresses and punched port. If that fails, the peer dials back.
+ * Replaces relayed connections with direct ones. The node that dialled the relayed connection starts the exchange of
+ * addresses, and dials the peer's addresses and its hole-punched port. If that fails, the peer dials in the other
+ * direction.
  */
 export async function createDirectUpgrades(host: ServiceHost): Promise<{ close(): Promise<void> }> {
   const upgrades = new DirectUpgrades(host)
@@ -40,11 +41,11 @@ export async function createDirectUpgrades(host: ServiceHost): Promise<{ close()
   return upgrades
 }
 
-/** The state of one upgrade exchange, on either side. */
+/** The state of one attempt to replace a relayed connection with a direct one. Both sides use it. */
 interface Attempt {
   readonly peer: PeerId
   readonly relayed: Connection
-  /** The port that this node has punched for the peer. */
+  /** The UDP port that this node has opened in its NAT for the peer, by hole punching. */
   ownPort?: PunchedPort | undefined
   /** Address of the peer's punched port, as this node dials it. */
   peerPort?: string
@@ -56,7 +57,7 @@ class DirectUpgrades {
   readonly #host: ServiceHost
   readonly #logger: Logger
   readonly #plan: PunchPlan = createPunchPlan()
-  /** Timers that delete the punch plans of disconnected peers. */
+  /** Timers that delete the hole-punching state of disconnected peers. */
   readonly #departed: Expiry<PeerId>
   readonly #holePuncher: HolePuncher
   readonly #closed = new AbortController()
@@ -148,8 +149,9 @@ class DirectUpgrades {
   }
 
   /**
-   * Returns how the peer is connected after an exchange. It checks the actual connection and not the exchange's result,
-   * because the relayed connection, and the exchange with it, may end as soon as a direct connection exists.
+   * Returns how the peer is connected after an upgrade attempt. It inspects the current connection instead of trusting
+   * the attempt's result. The attempt runs over the relayed connection, which may close as soon as a direct one exists,
+   * so a successful attempt can end with an error.
    */
   #conclude({ peer, relayed, ownPort, peerPort, why }: Attempt): 'direct' | 'punched' | 'relayed' | undefined {
     const current = this.#host.connection(peer)
@@ -170,7 +172,7 @@ class DirectUpgrades {
     if (this.#plan.isNewReason(peer, why)) this.#logger.info('%s stays on the relay: %s', peer, why)
   }
 
-  /** Runs one exchange as the node that dialled the relayed connection. */
+  /** Runs one attempt to connect directly, on the side that dialled the relayed connection. */
   async #ask(attempt: Attempt): Promise<void> {
     const { peer, relayed } = attempt
     const signal = this.#within(EXCHANGE_TIMEOUT)
@@ -198,13 +200,18 @@ class DirectUpgrades {
     }
   }
 
-  /** Runs one exchange as the node that accepted the relayed connection. */
+  /** Runs one attempt to connect directly, on the side that accepted the relayed connection. */
   async #answer(stream: Stream, relayed: Connection): Promise<void> {
     const peer = relayed.remotePeer.toString() as PeerId
-    // An exchange makes this node dial addresses that the peer chooses. Allow only one at a time, and only on the
-    // peer's current relayed connection.
+    // An upgrade request makes this node dial addresses that the peer chooses. So allow only one request per peer at a
+    // time, and only on the peer's current relayed connection.
     if (this.#answering.has(peer) || !isRelayed(relayed) || this.#host.connection(peer) !== relayed) {
-      stream.abort(new MosaikError('ERR_PROTOCOL', 'there is nothing to upgrade'))
+      stream.abort(
+        new MosaikError(
+          'ERR_PROTOCOL',
+          'refused an upgrade request: one is already running, or this is not the current relayed connection',
+        ),
+      )
       return
     }
     const signal = this.#within(EXCHANGE_TIMEOUT)
@@ -240,10 +247,13 @@ class DirectUpgrades {
     const { peer } = attempt
     const race = new AbortController()
     const signal = AbortSignal.any([race.signal, this.#within(DIAL_TIMEOUT)])
-    const ordinary = addresses.length === 0 ? Promise.reject(new Error('no addresses')) : this.#host.upgrade(peer, addresses, { signal })
+    const ordinary =
+      addresses.length === 0
+        ? Promise.reject(new Error('the peer has offered no direct addresses'))
+        : this.#host.upgrade(peer, addresses, { signal })
     const udpAddress = publicUdpAddress(door ?? '')
     const enter = async (): Promise<void> => {
-      if (udpAddress === undefined) throw new Error('no punched port')
+      if (udpAddress === undefined) throw new Error('the peer has offered no hole-punched port')
       const isConnected = ordinary.then(
         () => true,
         () => false,

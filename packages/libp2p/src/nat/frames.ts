@@ -19,7 +19,7 @@ export function framed(stream: Stream): Frames {
       const head = (await bytes.read({ bytes: HEAD_BYTES, signal })).subarray()
       const length = new DataView(head.buffer, head.byteOffset, HEAD_BYTES).getUint32(0)
       if (length > MAX_FRAME_BYTES)
-        throw new MosaikError('ERR_PROTOCOL', `a frame may have at most ${MAX_FRAME_BYTES} bytes, not ${length}`)
+        throw new MosaikError('ERR_PROTOCOL', `a NAT traversal frame may have at most ${MAX_FRAME_BYTES} bytes, not ${length}`)
       return decodeCanonical((await bytes.read({ bytes: length, signal })).subarray())
     },
     async write(value, signal) {

@@ -13,9 +13,12 @@ import { observedAddressAt, quicOf } from './observed-address.ts'
 
 /** Maximum number of punched ports that a node has open. Further peers stay on their relay. */
 const MAX_PUNCH_PORTS = 64
-/** Maximum number of concurrent hole punches. Others are queued until their upgrade exchange times out. */
+/**
+ * Maximum number of concurrent hole punches. Further ones wait in a queue, for as long as their attempt to connect
+ * directly has not timed out.
+ */
 const LANES = 4
-/** Timeout for asking the relay for a port's observed address, ms. */
+/** Timeout for asking the relay which public address it sees for a local UDP port, ms. */
 const ASK_TIMEOUT = 2_000
 const LOOPBACK = { 4: '127.0.0.1', 6: '::1' } as const
 
@@ -45,8 +48,8 @@ export class HolePuncher {
   }
 
   /**
-   * Closes the ports that are still waiting for their peer. Ports in use close with their connections, which still have
-   * to send a goodbye.
+   * Closes the hole-punched ports whose peer has not connected yet. A port in use stays open so that its connection can
+   * close gracefully, and then closes with that connection.
    */
   close(): void {
     for (const port of [...this.#open]) if (!port.isTaken) port.close()
@@ -143,7 +146,8 @@ export class HolePuncher {
     const { libp2p, addresses, known } = this.#host
     const id = relayOf(relayed)
     const dialled = libp2p.getConnections().filter((each) => each.remotePeer.toString() === id && each.direction === 'outbound')
-    // The relay addresses of either peer may reveal addresses of the relay in another IP family.
+    // The relayed addresses of both peers begin with an address of the relay, which may be in another IP family (IPv4
+    // or IPv6) than the one in use.
     const through = [...addresses.value, ...known(relayed.remotePeer.toString() as PeerId)]
     return [
       ...[...dialled, relayed].map(({ remoteAddr }) => remoteAddr.toString()),

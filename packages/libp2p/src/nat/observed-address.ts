@@ -36,15 +36,17 @@ export async function serveObservedAddress({ libp2p }: ServiceHost): Promise<{ c
   return { close: () => registrar.unhandle(OBSERVED_ADDRESS_PROTOCOL) }
 }
 
-/** Returns the node's QUIC transport, or undefined if the node uses the stock driver. */
+/** Returns Mosaik's own QUIC transport, or undefined if the node uses libp2p's (option `quic: 'stock'`). */
 export function quicOf(libp2p: Libp2p): OwnQuic | undefined {
   return componentsOf(libp2p).transportManager.getTransports().find(isOwnQuic)
 }
 
 /**
- * Asks the peer of a connection for this node's observed address. Over QUIC it asks on a new connection from the socket
- * that all dials use, because a connection that has survived an address change still reports the old address. It falls
- * back to the existing connection if a second one fails, as at a punched port or with several nodes behind one address.
+ * Asks the peer of a connection which address it sees this node at.
+ *
+ * Over QUIC, the request uses a new connection from the socket that all dials share, because a connection that has
+ * survived an address change still reports the old address. If the new connection fails, the existing one is used. That
+ * happens at a hole-punched port, or with several nodes behind one address.
  */
 export async function observedAddress(libp2p: Libp2p, connection: Connection, signal: AbortSignal): Promise<string> {
   const udpAddress = publicUdpAddress(connection.remoteAddr.toString())

@@ -15,7 +15,7 @@ const MAPPING_TTL = 12 * 60_000
  */
 export async function createPortMapping(host: ServiceHost): Promise<{ close(): Promise<void> }> {
   const logger = componentLogger(host.logger, 'mosaik:upnp')
-  const { uPnPNAT } = await import('@libp2p/upnp-nat') // loaded on demand: hundreds of rarely needed modules
+  const { uPnPNAT } = await import('@libp2p/upnp-nat') // Imported on demand, because it loads hundreds of rarely needed modules.
   const mapper = uPnPNAT({ portMappingDescription: 'mosaik', portMappingTTL: MAPPING_TTL, autoConfirmAddress: true })(
     componentsOf(host.libp2p),
   )
@@ -63,7 +63,8 @@ export function replaceSearch(client: GatewayClient, search: (signal: AbortSigna
     for (const location of await search(signal)) {
       try {
         const found = await client.getGateway(location, { signal })
-        found.gateway.service.expires = Number.POSITIVE_INFINITY // The library starts its own search when a description expires.
+        // Prevent the gateway's description from expiring, because the library would then start a search of its own.
+        found.gateway.service.expires = Number.POSITIVE_INFINITY
         const key = `${found.family} ${found.id}`
         const before = known.get(key)
         before?.setGateway(found.gateway)
@@ -94,10 +95,13 @@ function validated(gateway: Gateway): Gateway {
   return gateway
 }
 
-/** Requests per search and interface, and the wait after each, ms. A gateway responds within a second. */
+/**
+ * Number of SSDP requests that one search sends on each interface, and the wait after each request in ms. A gateway
+ * responds within a second.
+ */
 const REQUESTS = 2
 const WAIT_MS = 1200
-/** Hop limit of a request. */
+/** Hop limit (TTL) of an SSDP request. */
 const HOP_LIMIT = 4
 /** Maximum number of gateways that one search returns per interface. Further ones are ignored. */
 const MAX_GATEWAYS_PER_INTERFACE = 4
@@ -146,7 +150,9 @@ async function searchFrom(socket: Socket, { address, family }: InterfaceAddress,
 const GATEWAY = 'urn:schemas-upnp-org:device:InternetGatewayDevice:2'
 const SSDP_PORT = 1900
 
-/** Returns the SSDP request that asks for gateways. `host` is the multicast group as a URL writes it. */
+/**
+ * Returns the SSDP request that asks for gateways. `host` is the multicast address in URL notation (IPv6 in brackets).
+ */
 const searchRequest = (host: string): string =>
   ['M-SEARCH * HTTP/1.1', `HOST: ${host}:${SSDP_PORT}`, `ST: ${GATEWAY}`, 'MAN: "ssdp:discover"', 'MX: 1', '', ''].join('\r\n')
 

@@ -78,8 +78,8 @@ async function connectToRelay(host: ServiceHost, server: string, relays: Set<str
 /** Maximum number of relays that are used at the same time. */
 const RELAYS = 2
 /**
- * Delay between connecting to a public peer and asking it for a reservation, ms. It gives the dial-back time to show
- * that no relay is needed.
+ * Delay between connecting to a public peer and asking it for a relay reservation, ms. In that time, the reachability
+ * check may show that this node can be dialled directly and needs no relay.
  */
 const CHECK_MS = 3_000
 
@@ -132,6 +132,9 @@ export function createRelayFinder(host: ServiceHost): { close(): Promise<void> }
 const isOnInternet = ({ direction, remoteAddr }: Connection): boolean =>
   direction === 'outbound' && distance(remoteAddr.toString()) === 'public'
 
-/** Returns true if this node has a public address other than IPv6. Most home routers block inbound IPv6 connections. */
+/**
+ * Returns true if this node has a public address that is not IPv6. IPv6 addresses do not count, because most home
+ * routers block inbound IPv6 connections.
+ */
 const canBeDialled = ({ addresses }: ServiceHost): boolean =>
   addresses.value.some((address) => !address.startsWith('/ip6/') && distance(address) === 'public')

@@ -80,8 +80,9 @@ function openConnection(host: ServiceHost, last: Connection): Connection | undef
 }
 
 /**
- * Returns this node's addresses through a relay, based on the relay's known address and those that it advertises.
- * Advertised TLS addresses are left out, because nodes of earlier releases cannot dial them.
+ * Returns the addresses at which peers can reach this node through a relay. They are built from the address at which
+ * this node knows the relay, and from the addresses that the relay advertises. Advertised TLS addresses are left out,
+ * because nodes of earlier releases cannot dial them.
  */
 function relayedAddresses(host: ServiceHost, server: string, { remotePeer }: Connection, given: readonly string[]): readonly string[] {
   const suffix = `/p2p/${remotePeer}`
@@ -97,7 +98,7 @@ const OK = 100
 const REFUSALS: Readonly<Record<number, string>> = {
   200: 'it has no free slot',
   201: 'it has reached a resource limit',
-  202: 'it denies this node permission; is it in the same network?',
+  202: 'permission denied; is the relay in the same network as this node?',
 }
 
 /** Requests or renews a reservation at a relay. Returns the addresses that the relay advertises for itself. */

@@ -17,8 +17,8 @@ const LIMITS = {
 /** Timeout of a request for a reservation or a relayed connection, ms. */
 const HOP_TIMEOUT = 10_000
 /**
- * Time for which a request waits for its peer to be verified, ms. A peer may send a request as soon as it has
- * connected.
+ * Maximum time that a relay request waits for its sender to pass the handshake, ms. The wait is needed because a peer
+ * may send a request as soon as it has connected.
  */
 const VERIFY_TIMEOUT = 3_000
 
@@ -72,7 +72,10 @@ export async function createRelayServer(host: ServiceHost, limits: typeof LIMITS
   }
 }
 
-/** Lifetime of a reservation as stated to clients, s. In fact a reservation lasts until its holder disconnects. */
+/**
+ * Lifetime of a reservation that the relay reports to its clients, in seconds. In fact a reservation lasts until the
+ * client disconnects.
+ */
 const STATED_SECONDS = 60 * 60
 
 /** A peer id, as Mosaik's string or as libp2p's object. */

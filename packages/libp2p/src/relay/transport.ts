@@ -23,9 +23,11 @@ export function circuitTransport(components: Components): Transport & Startable 
   let stock: StockTransport | undefined
   const load = async (): Promise<StockTransport> => {
     const { circuitRelayTransport } = await import('@libp2p/circuit-relay-v2')
-    // The stock transport is never started. Starting it would only register its handler and search for relays.
+    // libp2p's own relay transport is created but never started. Starting it would only register its handler and search
+    // for relays.
     stock ??= circuitRelayTransport()(components) as StockTransport
-    // Otherwise libp2p would make a reservation at every new relay that delivers a connection.
+    // Pretend to have a reservation everywhere. Otherwise libp2p would make one at every new relay that delivers a
+    // connection.
     Object.assign(stock.reservationStore, { hasReservation: () => true })
     return stock
   }

@@ -7,23 +7,24 @@ import { interfaceAddresses, isOutOfResources } from '../system.ts'
 import { decodeEntry, parseEntryFileName, type MachineEntry, entryFileName, networkTag, encodeEntry } from './logic/machine-entry.ts'
 import { PeerListeners, type PeerSource } from './source.ts'
 
-/** Interval at which the directory is polled for changes, ms. */
+/** Interval at which the shared directory of discovery files is polled for changes, ms. */
 const POLL_MS = 250
 /**
- * Minimum time between two writes of this node's entry, including retries after it was removed or could not be written,
- * ms.
+ * Minimum time between two writes of this node's discovery file, ms. It also applies to retries after the file was
+ * removed or could not be written.
  */
 const WRITE_AGAIN_MS = 5_000
 /**
- * Interval at which a node without connections reports the next peer, ms. One peer at a time is enough, because the
- * node learns of the rest from the first.
+ * Interval at which a node without connections passes one more peer from the directory to the discovery listeners, ms.
+ * One peer at a time is enough, because the first peer that it connects to tells it about the rest.
  */
 const ISOLATED_MS = 500
 /**
- * Interval at which a connected node reports the next peer, ms. These reports reconnect two halves of a split network.
+ * Interval at which a node that has connections passes one more peer from the directory to the discovery listeners, ms.
+ * This reconnects the two halves of a split network.
  */
 const CONNECTED_MS = 10_000
-/** Maximum number of entries that are tracked, over all networks. Further ones are ignored. */
+/** Maximum number of discovery files that are tracked, over all networks. Further files are ignored. */
 const MAX_ENTRIES = 8_192
 
 /**
@@ -46,10 +47,11 @@ class MachinePeers implements PeerSource {
   readonly #me: MachineEntry
   readonly #serial: string
   readonly #listeners: PeerListeners
-  /** Addresses of each entry by file name. The list is empty for entries of other networks. */
+  /** The addresses in each discovery file, by file name. The list is empty for files of other networks. */
   readonly #entries = new Map<string, readonly string[]>()
   /**
-   * Round-robin position of the next peer to report. It starts at random, so that not all nodes dial the same peers.
+   * Round-robin index of the next peer to pass to the discovery listeners. It starts at a random value, so that not all
+   * nodes dial the same peers.
    */
   #cursor: number
   #nextReportAt = 0
@@ -102,8 +104,8 @@ class MachinePeers implements PeerSource {
   }
 
   /**
-   * Writes this node's entry before reading the others, so that of two nodes that start at once, at least one finds the
-   * other.
+   * Writes this node's discovery file and then reads the files of other nodes. In this order, if two nodes start at
+   * once, at least one finds the other.
    */
   #update(): void {
     try {
@@ -143,11 +145,12 @@ class MachinePeers implements PeerSource {
     this.#entries.delete(name)
     const entry = parseEntryFileName(name)
     if (entry?.network !== this.#me.network) return
-    // A node whose addresses change writes a new file before it removes the old one.
+    // The peer has left only if it has no other file: a node whose addresses change writes a new file before it removes
+    // the old one.
     if (!this.#entries.keys().some((other) => other.startsWith(`${entry.network}.${entry.peer}.`))) this.#host.departed(entry.peer)
   }
 
-  /** Records another node's entry. `addresses` is undefined while its file is still being written. */
+  /** Records another node's discovery file. `addresses` is undefined while the file is still being written. */
   #addEntry(name: string, { peer, pid }: MachineEntry, addresses: readonly string[] | undefined): void {
     if (addresses === undefined) return
     const hasSameKey = peer === this.#host.id
@@ -160,8 +163,8 @@ class MachinePeers implements PeerSource {
       )
     } else if (addresses.length > 0) {
       this.#host.learn(peer, addresses)
-      // Normally the new node dials the existing ones. This node has no address to be dialled at, so it dials the new
-      // node.
+      // Normally the newly started peer dials this node. If this node has no address of its own, that is impossible, so
+      // it dials the peer.
       if (this.#host.addresses.value.length === 0) this.#listeners.emit(addresses)
     }
   }
@@ -204,7 +207,10 @@ class MachineDirectory {
     this.#path = process.env['MOSAIK_MACHINE_DIR'] || (user === undefined ? join(tmpdir(), 'mosaik') : join('/tmp', `mosaik-${user}`))
   }
 
-  /** Calls `read` with the file names unless they are unchanged since the last call that succeeded. A missing directory counts as empty. */
+  /**
+   * Calls `read` with the names of the files in the directory, unless they have not changed since the last successful
+   * call. A missing directory counts as empty.
+   */
   ifChanged(read: (names: ReadonlySet<string>) => void): void {
     const readAt = Date.now()
     try {
@@ -231,7 +237,10 @@ class MachineDirectory {
     }
   }
 
-  /** Returns '' for a file that has just been removed. Throws when the process is out of file descriptors or memory. */
+  /**
+   * Returns the content of a file, or '' if the file has just been removed. Throws when the process is out of file
+   * descriptors or memory.
+   */
   read(name: string): string {
     try {
       return readFileSync(join(this.#path, name), 'utf8')
@@ -253,7 +262,7 @@ class MachineDirectory {
   /** Checks the directory's owner and permissions, and returns its modification time in ms since the epoch. */
   #inspect(): number {
     const found = lstatSync(this.#path)
-    const user = process.getuid?.() // undefined on Windows, where the temporary directory is per user
+    const user = process.getuid?.() // Undefined on Windows, where each user has a separate temporary directory.
     const mode = found.mode & 0o777
     let problem: string | undefined
     if (!found.isDirectory()) problem = 'is not a directory'
@@ -280,8 +289,8 @@ function processStartOf(pid: number): string | undefined {
     return undefined // The process has ended, or its pid now belongs to another user.
   }
   try {
-    // The command name is in parentheses and may contain anything. The state follows it, and the start time is 19
-    // fields later.
+    // In this file, the command name is in parentheses and may contain any character. The process state follows it, and
+    // the start time is 19 fields after the state.
     const fields = readFileSync(`/proc/${pid}/stat`, 'latin1').split(') ').at(-1)?.split(' ') ?? []
     return fields[0] === 'Z' ? undefined : fields[19]
   } catch (error) {

@@ -133,7 +133,7 @@ function decoded(bytes: Uint8Array): Packet | undefined {
 /** Multicast group and port of mDNS (RFC 6762). */
 const GROUP = '224.0.0.251'
 const PORT = 5353
-/** Hop limit of multicast DNS; it shows that a packet comes from the same link. */
+/** Hop limit (TTL) of multicast DNS packets. A packet that arrives with 255 must come from the same link. */
 const HOP_LIMIT = 255
 /** Maximum number of packets that wait to be sent. Further ones are dropped. */
 const MAX_WAITING = 8
@@ -166,15 +166,16 @@ export async function openMulticast(
   let isClosed = false
 
   /**
-   * Sends on one interface. By default the system uses only the interface of the default route, and none if there is no
-   * such route.
+   * Sends a packet on the interface that has this address. By default the system would send only on the interface of
+   * the default route, and not at all if there is no such route.
    */
   const sendFrom = async (address: string, packet: Uint8Array): Promise<void> => {
     if (isClosed) return
     try {
       socket.addMembership(GROUP, address)
     } catch {
-      // The socket has already joined the group, or the interface does not support multicast and the send below fails.
+      // Safe to ignore: either the socket has already joined the multicast group, or the interface does not support
+      // multicast and the send below will fail.
     }
     try {
       socket.setMulticastInterface(address)

@@ -42,7 +42,7 @@ export async function createRendezvous(host: ServiceHost): Promise<RendezvousPar
     if (joined.has(table.kind))
       throw new MosaikError('ERR_ALREADY_EXISTS', `the ${table.kind} DHT has already been joined; close it before joining again`)
     if (table.kind === 'public' && !host.options.publicDht) {
-      host.logger.info('MOSAIK_ZERO_CONFIG keeps this node out of the public DHT')
+      host.logger.info('not joining the public DHT, because MOSAIK_ZERO_CONFIG does not allow it')
       return noopRendezvous
     }
     const settings = kadSettingsOf(table)

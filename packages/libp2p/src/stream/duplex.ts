@@ -8,18 +8,23 @@ export interface DuplexSink {
   onClosed(error: Error | undefined): void
 }
 
-/** A bidirectional byte stream: a pipe of the QUIC or TLS transport, or a libp2p stream behind an adapter. */
+/**
+ * A bidirectional byte stream: either a stream of Mosaik's QUIC or TLS transport, or an adapter around a libp2p stream.
+ */
 export interface Duplex {
-  /** Calls `closing` once when the duplex has closed or failed, before its sink is notified. */
+  /**
+   * Registers `closing`, which is called once when the stream has closed or failed, before the attached reader (the
+   * sink) is notified.
+   */
   watch(closing: (error: Error | undefined) => void): void
   /** Delivers events to `sink` from now on. Buffered data is delivered first, in a later microtask. */
   attach(sink: DuplexSink): void
   /**
-   * Queues a chunk. Returns false if the writer should wait for `onDrain`. Chunks are ignored after the end or the
-   * close. `done` may be called when the chunk's memory can be reused.
+   * Queues a chunk. Returns false if the writer should wait for `onDrain`. The chunk is ignored if sending has ended or
+   * the stream has closed. `done` may be called when the chunk's memory can be reused.
    */
   send(chunk: Uint8Array, done?: () => void): boolean
-  /** Writes queued bytes now, instead of after the running task. */
+  /** Writes the queued bytes immediately. Without this call, they are written after the currently running task. */
   flush?(): void
   end(): void
   pause(): void
@@ -36,15 +41,15 @@ export interface Pipe extends Duplex {
   /** Id that is unique among the open streams of a connection. */
   readonly id: string
   /**
-   * Detaches the sink. `unread` holds the bytes that the sink received but did not consume; the next sink receives them
-   * first.
+   * Detaches the current reader (the sink). `unread` holds the bytes that it received but did not consume; the next
+   * reader receives them first.
    */
   detach(unread: Uint8Array): void
   /** Asks the peer to stop sending, and discards any data that still arrives. */
   stopReading(): void
 }
 
-/** The error of a pipe when the peer has reset the stream or asked this node to stop sending. */
+/** The error with which a stream fails when the peer has reset it or asked this node to stop sending. */
 export class PipeResetError extends Error {
   override readonly name = 'PipeResetError'
   constructor(reason = '') {

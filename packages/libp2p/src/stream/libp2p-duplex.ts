@@ -2,7 +2,10 @@ import type { Stream, StreamMessageEvent } from '@libp2p/interface'
 import type { Duplex, DuplexSink } from './duplex.ts'
 import { PipedStream } from './pipe-muxer.ts'
 
-/** Returns the most direct duplex for a negotiated libp2p stream. The stream itself must not be used afterwards. */
+/**
+ * Returns a `Duplex` for a libp2p stream whose protocol has been negotiated, bypassing libp2p's buffers where possible.
+ * The libp2p stream itself must not be used afterwards.
+ */
 export function duplexOf(stream: Stream): Duplex {
   return stream instanceof PipedStream ? stream.takePipe() : new Libp2pDuplex(stream)
 }
@@ -12,8 +15,8 @@ const MAX_BATCH_BYTES = 64 * 1024
 const HIGH_WATER_BYTES = 256 * 1024
 
 /**
- * Adapts a libp2p stream (yamux or the stock QUIC) to a duplex. libp2p reports a clean end and some kinds of loss with
- * the same event, so a close counts as clean only if both directions had ended.
+ * Adapts a libp2p stream (yamux, or libp2p's own QUIC) to `Duplex`. libp2p emits the same close event for a clean end
+ * and for some failures, so a close counts as clean only if both directions had already ended.
  */
 export class Libp2pDuplex implements Duplex {
   readonly #stream: Stream
@@ -49,7 +52,7 @@ export class Libp2pDuplex implements Duplex {
 
   attach(sink: DuplexSink): void {
     this.#sink = sink
-    this.#onRoom() // A write before the attach may be waiting for `onDrain`.
+    this.#onRoom() // A writer that sent data before the reader was attached may be waiting for `onDrain`.
     this.resume()
   }
 
@@ -110,8 +113,9 @@ export class Libp2pDuplex implements Duplex {
   }
 
   /**
-   * Calls `onDrain` if the stream's own buffer has room. libp2p emits `drain` per connection, even to streams with a
-   * full buffer. It emits from within its send path, which must not be re-entered, so the check runs in a microtask.
+   * Calls `onDrain` if this stream's write buffer has room. The check is needed because libp2p emits `drain` to all
+   * streams of a connection, even those with a full buffer. It runs in a microtask because libp2p emits the event while
+   * sending, and its send code must not be re-entered.
    */
   readonly #onRoom = (): void => {
     if (!this.#starved || this.#sink === undefined) return
@@ -155,7 +159,8 @@ export class Libp2pDuplex implements Duplex {
   }
 
   /**
-   * Notifies the sink of the end and of the close, after all data has been delivered. A failure is reported at once.
+   * Tells the reader that the stream has ended or closed, once all received data has been delivered. A failure is
+   * reported immediately.
    */
   #flush(): void {
     const sink = this.#sink

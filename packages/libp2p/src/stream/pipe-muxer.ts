@@ -29,7 +29,10 @@ export interface PipeMuxerInit {
   readonly log: Logger
 }
 
-/** Presents a connection's pipes to libp2p as a stream muxer. All streams close when the connection does. */
+/**
+ * Presents the streams (`Pipe`) of a QUIC or TLS connection to libp2p as a stream muxer. All streams close when the
+ * connection does.
+ */
 export class PipeMuxer extends TypedEventEmitter<StreamMuxerEvents<PipedStream>> implements StreamMuxer<PipedStream> {
   readonly protocol: string
   streams: PipedStream[] = []
@@ -55,8 +58,8 @@ export class PipeMuxer extends TypedEventEmitter<StreamMuxerEvents<PipedStream>>
       if (this.status === 'open') this.safeDispatchEvent('stream', { detail: this.#wrap(pipe, 'inbound') })
       else pipe.reset(new Error('the connection is closing'))
     }
-    // libp2p adds the listener in the constructor of its connection. The microtask delays early streams until the
-    // secret gate is installed on that connection.
+    // libp2p adds this listener while it constructs its connection. Deferring to a microtask holds back early streams
+    // until the check of the network secret is installed on that connection.
     queueMicrotask(() => this.#source.accept(onPipe))
   }
 
@@ -64,7 +67,7 @@ export class PipeMuxer extends TypedEventEmitter<StreamMuxerEvents<PipedStream>>
     options?.signal?.throwIfAborted()
     const pipe = await this.#source.open(options?.signal)
     if (this.status === 'open') return this.#wrap(pipe, 'outbound')
-    const error = new Error('the connection closed while a stream was opened')
+    const error = new Error('the connection closed while a stream was being opened')
     pipe.reset(error)
     throw error
   }
@@ -93,7 +96,7 @@ export class PipeMuxer extends TypedEventEmitter<StreamMuxerEvents<PipedStream>>
   }
 }
 
-/** Maximum size of one write that libp2p passes to the pipe, bytes. */
+/** Maximum size of one write that libp2p passes to the underlying transport stream, bytes. */
 const MAX_WRITE_BYTES = 256 * 1024
 
 interface PipedStreamInit {
@@ -105,8 +108,8 @@ interface PipedStreamInit {
 type ReadBuffer = { readonly byteLength: number; slice(): Uint8Array; consume(bytes: number): void }
 
 /**
- * Presents a pipe as a libp2p stream, for libp2p's own protocols. Mosaik's protocols take over the pipe after the
- * negotiation, which avoids libp2p's buffers and events.
+ * Presents a transport stream (`Pipe`) as a libp2p stream, for libp2p's own protocols. Mosaik's protocols use the
+ * `Pipe` directly after protocol negotiation, which avoids libp2p's buffers and events.
  */
 export class PipedStream extends AbstractStream {
   readonly #pipe: Pipe
@@ -121,7 +124,10 @@ export class PipedStream extends AbstractStream {
     pipe.attach(this.#sink())
   }
 
-  /** Returns the underlying pipe, paused. From now on this stream only forwards closes and aborts. */
+  /**
+   * Hands over the underlying transport stream, paused. From now on this libp2p stream only forwards closes and aborts
+   * to it.
+   */
   takePipe(): Pipe {
     this.#taken = true
     const buffer = (this as unknown as { readBuffer: ReadBuffer }).readBuffer
@@ -165,7 +171,8 @@ export class PipedStream extends AbstractStream {
     else super.abort(error)
   }
 
-  // The pipe stays paused until there is a `message` listener. The base class adds listeners before `#pipe` exists.
+  // The transport stream stays paused until a `message` listener is added. The base class's constructor also calls this
+  // method, before `#pipe` exists.
   override addEventListener(...args: Parameters<AbstractStream['addEventListener']>): void {
     super.addEventListener(...args)
     if (args[0] === 'message' && #pipe in this && this.readStatus !== 'paused') this.#pipe.resume()

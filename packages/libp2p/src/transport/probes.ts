@@ -35,8 +35,9 @@ export function quicAnswers(host: string, port: number, ms: number): Promise<boo
 
 function within(ms: number, begin: (answer: (isReached: boolean) => void) => void): Promise<boolean> {
   const { promise, resolve } = Promise.withResolvers<boolean>()
-  // If this process was busy, the response may already have arrived. It is read before the immediate runs.
+  // If this process was busy, the response may be waiting unread. `setImmediate` lets Node read it before the probe is
+  // declared failed.
   const timer = setTimeout(() => setImmediate(resolve, false), ms).unref()
-  Promise.try(begin, resolve).catch(() => resolve(false)) // a peer may have announced a port that does not exist
+  Promise.try(begin, resolve).catch(() => resolve(false)) // `begin` may throw, for example if the peer announced an invalid port.
   return promise.finally(() => clearTimeout(timer))
 }

@@ -5,8 +5,9 @@ import type { Stats } from 'node:fs'
 import { connect } from 'node:net'
 
 /**
- * Removes socket files that killed processes left at the Unix addresses of `listen`; until then nothing can listen there. A socket in
- * use stays, and so does a file that is not a socket: listening there then fails with `ERR_LISTEN`.
+ * Removes the socket files that killed processes have left at the Unix addresses in `listen`, because they would
+ * prevent listening. A socket in use, or a file that is not a socket, is left alone, and listening there fails with
+ * `ERR_LISTEN`.
  */
 export async function removeStaleSockets(listen: readonly string[]): Promise<void> {
   for (const address of listen) {

@@ -25,7 +25,7 @@ describe('certificates', () => {
       [0, 1].map(async () => new X509Certificate((await createCertificate(await generateKeyPair('Ed25519'))).cert)),
     )
     const stolen = { raw: other!.raw, publicKey: mine!.publicKey } as X509Certificate
-    await expect(verifyCertificate(stolen)).rejects.toThrow(/did not sign/)
+    await expect(verifyCertificate(stolen)).rejects.toThrow(/not signed by the peer that it names/)
     const { raw, publicKey } = mine!
     const start = raw.indexOf(Buffer.from('060a2b06', 'hex'))
     expect(start).toBeGreaterThan(0)

@@ -240,7 +240,7 @@ describe('limits', () => {
   it('a peer that makes this side answer and reads nothing is cut off', async () => {
     const side = muxSide(false, () => undefined)
     for (let n = 0; n < 20_000; n++) side.mux.push(frame(MuxFrameType.Mark, 0))
-    expect(side.failure?.message).toMatch(/does not read/)
+    expect(side.failure?.message).toMatch(/the peer is not reading/)
   })
 })
 
@@ -256,7 +256,7 @@ describe('frames that break the rules end the connection', () => {
     ['two ends', [data(1), frame(MuxFrameType.End, 1), frame(MuxFrameType.End, 1)], /ended twice/],
     ['a short credit', [data(1), frame(MuxFrameType.Credit, 1, 'abc')], /credit frame has a payload of 3 bytes/],
     ['endless credit', [data(1), frame(MuxFrameType.Credit, 1, uint32(MAX_STREAM_WINDOW))], /credit for stream 1 exceeds/],
-    ['an echo without a mark', [frame(MuxFrameType.Echo, 0)], /echo without a mark/],
+    ['an echo without a mark', [frame(MuxFrameType.Echo, 0)], /echo without a ping/],
   ]
   const acceptor = (): MuxSide => muxSide(false, (_, done) => setImmediate(done))
 

@@ -2,32 +2,36 @@ import type { PeerId } from '@mosaik/core'
 
 /** Maximum number of peers that are tracked. The least recently seen peer is evicted first. */
 const MAX_PEERS = 4096
-/** Number of former incarnations that are remembered for each peer. */
+/**
+ * Number of earlier incarnation ids that are remembered per peer. A peer gets a new incarnation id whenever it
+ * restarts.
+ */
 const MAX_FORMER = 3
 /**
- * How often a former incarnation may replace the current one. The first return proves nothing; the second and third
- * each notify one of the two nodes.
+ * Maximum number of times that an earlier run (incarnation) of a peer may reconnect and replace the current run;
+ * further attempts are refused. The first time does not prove that the key is duplicated. The second and third times
+ * are used to notify each of the two nodes.
  */
 const MAX_RETURNS = 3
 
 interface Incarnations {
-  /** Latest incarnation of the peer. An incarnation is a random id that a node draws each time it starts. */
+  /** The peer's latest incarnation: a random id that changes whenever the peer restarts. */
   readonly current: string
   readonly former: readonly string[]
   readonly returns: number
 }
 
 /**
- * Detects two running nodes that use the same secret key, by tracking the incarnations of each peer. If an incarnation
- * reconnects after another one has replaced it, both are alive. Left alone, they would replace each other's connection
- * forever.
+ * Detects two running nodes that use the same secret key. Each node sends a random incarnation id, which changes when
+ * it restarts. If an old id reconnects after a newer id has replaced it, two processes must be running. Without this
+ * check, they would replace each other's connection forever.
  */
 export class DuplicateKeyDetector {
   readonly #peers = new Map<PeerId, Incarnations>()
 
   /**
-   * Records that an incarnation wants to connect. Returns false if its duplicate is connected and both have already
-   * been notified.
+   * Records a connection attempt by one run (incarnation) of a peer. Returns false, to refuse it, if another node with
+   * the same key is connected and both nodes have already been notified of the duplicate.
    */
   admits(peer: PeerId, incarnation: string, isConnected: boolean): boolean {
     const seen = this.#peers.get(peer) ?? { current: incarnation, former: [], returns: 0 }
@@ -45,7 +49,7 @@ export class DuplicateKeyDetector {
     this.#peers.delete(peer)
   }
 
-  /** Returns true if two incarnations of the peer are running at the same time. */
+  /** Returns true if two running nodes have been seen to use this peer id. */
   hasDuplicate(peer: PeerId): boolean {
     return (this.#peers.get(peer)?.returns ?? 0) > 1
   }

@@ -1,6 +1,9 @@
 /** Interval at which connections are checked for silence, ms. */
 export const TICK_MS = 2500
-/** Ticks between two heartbeats. The dialer of a connection sends them, and the acceptor replies. */
+/**
+ * Interval between two heartbeats, in multiples of `TICK_MS`. The dialer of a connection sends the heartbeats, and the
+ * acceptor replies.
+ */
 export const TICKS_PER_BEAT = 2
 /** Minimum time between two replies to heartbeats, ms. Heartbeats that arrive sooner get no reply. */
 export const MIN_ANSWER_MS = 1000
@@ -18,8 +21,8 @@ export interface Liveness {
 export type LivenessVerdict = 'well' | 'suspect' | 'recovered' | 'dead'
 
 /**
- * Checks a peer's silence at a tick. `late` is the delay of this tick in ms. This node was not reading during that
- * time, so it does not count as silence of the peer.
+ * Checks how long a peer has been silent; called every `TICK_MS`. `late` is the time in ms by which the timer fired
+ * late. This node was not reading during that time, so it does not count as silence of the peer.
  */
 export function checkLiveness(state: Liveness, now: number, late: number): readonly [Liveness, LivenessVerdict] {
   const lastReceivedAt = Math.min(now, state.lastReceivedAt + late)

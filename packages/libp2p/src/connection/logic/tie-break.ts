@@ -14,24 +14,26 @@ export type ConnectionKey = string
 
 export interface TieBreakState {
   readonly current: Current | undefined
-  /** The connection on which this node's hello awaits a reply. */
+  /** The outbound connection on which this node has sent a hello frame and is waiting for the reply. */
   readonly pendingHello: ConnectionKey | undefined
-  /** Outbound connections that wait until `pendingHello` gets a reply. */
+  /** Further outbound connections to the peer. They send no hello until the one on `pendingHello` gets a reply. */
   readonly waiting: readonly Dialled[]
-  /** Hellos of the peer that are held back until `pendingHello` gets a reply. */
+  /** Hello frames from the peer that this node leaves unanswered until its own hello (`pendingHello`) gets a reply. */
   readonly parked: readonly ReceivedHello[]
 }
 
 export interface Current {
   readonly key: ConnectionKey
   readonly incarnation: string
-  /** Highest sequence number of the peer's obsolete hellos, some of which may still be in flight. */
+  /**
+   * The peer's hello frames with a sequence number up to this one are obsolete. Some of them may still be in flight.
+   */
   readonly floor: number
 }
 
 export interface Dialled {
   readonly key: ConnectionKey
-  /** Sequence number of this node's hello, higher than any before it. */
+  /** Sequence number of the hello frame that this node sends on the connection. It increases with every hello. */
   readonly attempt: number
   /** True if this connection is meant to replace a working one. */
   readonly upgrade: boolean
@@ -64,7 +66,10 @@ export type TieBreakEffect =
 
 export const INITIAL_TIE_BREAK: TieBreakState = Object.freeze({ current: undefined, pendingHello: undefined, waiting: [], parked: [] })
 
-/** Applies one event. `smaller` is true if this node's peer id sorts before the peer's. */
+/**
+ * Applies one event to the state that decides which connection to a peer is kept. `smaller` is true if this node's peer
+ * id sorts before the peer's.
+ */
 export function tieBreakStep(
   state: TieBreakState,
   event: TieBreakEvent,
@@ -126,7 +131,10 @@ function onGone(state: TieBreakState, key: ConnectionKey): Step {
   return next({ ...state, pendingHello, waiting, parked }, [])
 }
 
-/** If this node has no hello pending, acks the latest held-back hello or else sends the next waiting one. */
+/**
+ * Continues with the next candidate connection, unless this node is waiting for the reply to a hello. Accepts the
+ * peer's latest unanswered hello if there is one, and otherwise sends a hello on the next waiting outbound connection.
+ */
 function next(state: TieBreakState, effects: TieBreakEffect[]): Step {
   if (state.pendingHello !== undefined) return [state, effects]
   const held = state.parked.at(-1)

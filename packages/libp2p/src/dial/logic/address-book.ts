@@ -1,13 +1,19 @@
 import type { PeerId } from '@mosaik/core'
 import { spreadByDistance } from './dial-order.ts'
 
-/** Maximum number of peers, the same as in a catalog. The least recently updated peer is evicted first. */
+/**
+ * Maximum number of peers in the address book, which equals the limit of the catalog. Beyond it, the least recently
+ * updated peer is evicted.
+ */
 export const MAX_BOOK_PEERS = 16_384
-/** Maximum number of addresses per peer. The newest addresses of each `distance` are kept. */
+/**
+ * Maximum number of addresses per peer. Beyond it, the newest addresses of each kind (local, private, public, relay)
+ * are kept.
+ */
 export const MAX_BOOK_ADDRESSES = 16
 /**
- * Maximum number of departed peers whose addresses are kept, since a peer may restart at the same address. The earliest
- * to depart is evicted first.
+ * Maximum number of peers whose addresses are kept after they have left, since a peer may restart at the same address.
+ * Beyond it, the peer that left first is evicted.
  */
 export const MAX_BOOK_DEPARTED = 128
 
@@ -17,7 +23,7 @@ export interface DialAddressBook {
   get(peer: PeerId): readonly string[]
   /** Adds addresses, in the given order, ahead of those already known. */
   learn(peer: PeerId, addresses: readonly string[]): void
-  /** Marks a peer as departed until the next `learn` or `returned`. */
+  /** Records that a peer has left the network. A later call of `learn` or `returned` undoes this. */
   departed(peer: PeerId): void
   returned(peer: PeerId): void
 }

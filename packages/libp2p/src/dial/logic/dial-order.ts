@@ -20,7 +20,10 @@ export const isNear = (address: string): boolean => NEAR[distance(address)] <= N
 /** Returns true for an address of Mosaik's TLS transport (`…/tcp/<port>/tls`). */
 export const isTlsText = (address: string): boolean => /^\/[^/]+\/[^/]+\/tcp\/\d+\/tls(?:\/p2p\/[^/]+)?$/.test(address)
 
-/** True for TLS to this machine or a private network. TCP answers there within 250 ms, or the dial fails. */
+/**
+ * Returns true for a TLS address on this machine or in a private network. A dial to such an address fails unless TCP
+ * connects within 250 ms.
+ */
 export const isNearTls = (address: string): boolean => isTlsText(address) && isNear(address)
 
 /** Returns the host part of a direct address, such as `/ip4/10.0.0.1`. A relay address is returned whole. */
@@ -29,15 +32,15 @@ export const hostOf = (address: string): string => (distance(address) === 'relay
 /** True for a direct connection over TCP, with or without TLS. */
 export const isTcpText = (address: string): boolean => /^\/[^/]+\/[^/]+\/tcp\/\d+(?:\/tls)?(?:\/p2p\/[^/]+)?$/.test(address)
 
-/** True for an IPv6 link-local address without the zone that would make it dialable. */
+/** Returns true for an IPv6 link-local address without a zone id. Such an address cannot be dialled. */
 export const isZoneless = (address: string): boolean => /^\/ip6\/fe80:/i.test(address)
 
 /** Returns true for a wildcard address (`0.0.0.0` or `::`). */
 export const isUnspecified = (address: string): boolean => /^\/(?:ip4\/0\.0\.0\.0|ip6\/::|ip6\/0:0:0:0:0:0:0:0)(?:\/|$)/.test(address)
 
 /**
- * Selects at most `max` addresses, round-robin over the `distance` classes, and keeps their order. Otherwise the many
- * private addresses of a machine could crowd out its only public one.
+ * Selects at most `max` addresses and keeps their order. It takes addresses of each kind (local, private, public,
+ * relay) in turn, so that a machine's many private addresses cannot crowd out its only public one.
  */
 export function spreadByDistance(addresses: readonly string[], max: number): string[] {
   const all = [...new Set(addresses)]
@@ -49,9 +52,10 @@ export function spreadByDistance(addresses: readonly string[], max: number): str
 }
 
 /**
- * Sorts a peer's addresses for dialling: near ones first and relays last. On near addresses TLS comes first, because it
- * is faster; on the internet QUIC does, because it copes with loss and NATs. Within a transport, IPv6 precedes IPv4,
- * and ties keep their order. Drops undialable addresses, and returns at most `MAX_CANDIDATES`.
+ * Sorts a peer's addresses for dialling: local and private ones first, relays last. Among local and private addresses
+ * TLS comes first, because it is faster. Among public addresses QUIC comes first, because it copes with packet loss and
+ * NATs. Within a transport, IPv6 precedes IPv4, and ties keep their order. Drops undialable addresses, and returns at
+ * most `MAX_CANDIDATES`.
  */
 export function dialOrder(addresses: readonly string[]): string[] {
   const dialable = addresses.filter((address) => !isUnspecified(address) && !isZoneless(address))
@@ -71,7 +75,8 @@ function preference(address: string): number {
 const PAUSES_MS = { local: 25, private: 100, public: 250, relay: 250 } as const
 
 /**
- * Head start of a TLS attempt over other transports, ms. It is longer because the first connection to succeed is kept.
+ * Delay between dialling a TLS address and dialling another transport, ms. It is longer than the usual delay so that
+ * TLS wins, because the first connection to succeed is kept.
  */
 const TLS_PAUSE_MS = 250
 

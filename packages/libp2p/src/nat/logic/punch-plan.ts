@@ -3,9 +3,9 @@ import type { PeerId } from '@mosaik/core'
 /** Time after an unsuccessful hole punch before the next one for the same peer, ms. */
 export const PUNCH_INTERVAL = 30_000
 /**
- * Hop limits (TTL) of the punching datagram, used alternately. The datagram should open this node's NAT without
- * reaching the peer's: some gateways remember an unsolicited datagram, and then map the reply to another port. The
- * higher limit is for nodes behind many routers.
+ * Hop limits (TTL) of the hole-punching datagram; successive attempts alternate between them. The datagram should open
+ * this node's NAT without reaching the peer's NAT, because some gateways remember an unsolicited datagram and then map
+ * the reply to another port. The higher limit is for nodes behind many routers.
  */
 const HOPS = [5, 64] as const
 /** If a punched connection breaks twice within `FLAP_WINDOW_MS`, the peer stays on its relay for `COOLDOWN_MS`. */
@@ -29,13 +29,22 @@ export interface PunchPlan {
    * punch.
    */
   nextHopLimit(peer: PeerId, now: number): number | undefined
-  /** Records a successful punch. The peer has evidently given its true address, so the next punch need not wait. */
+  /**
+   * Records a successful hole punch and lifts the rate limit for the next one, because the success shows that the peer
+   * gave its true address.
+   */
   succeeded(peer: PeerId): void
   /** Records that a punched connection has broken. */
   broke(peer: PeerId, now: number): void
-  /** Returns the remaining time for which the peer must stay on its relay, ms. */
+  /**
+   * Returns the time until this peer may be connected directly again, ms. It is positive after hole-punched connections
+   * to the peer have broken repeatedly.
+   */
   cooldown(peer: PeerId, now: number): number
-  /** Returns true the first time that `why` is given for this peer, so that each reason is logged once. */
+  /**
+   * Returns true the first time that `why`, a reason for staying on the relay, is given for this peer, so that each
+   * reason is logged once.
+   */
   isNewReason(peer: PeerId, why: string): boolean
   has(peer: PeerId): boolean
   forget(peer: PeerId): void

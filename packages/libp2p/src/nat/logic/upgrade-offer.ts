@@ -1,16 +1,22 @@
 import { isAddress, MosaikError, splitAddress } from '@mosaik/core'
 import type { CanonicalValue, PeerId } from '@mosaik/core'
 
-/** Maximum number of addresses that are sent in an offer or read from one. The rest are dropped. */
+/**
+ * Maximum number of addresses that two relayed peers offer each other for a direct connection. Further ones are
+ * dropped, both when sending and when receiving.
+ */
 export const MAX_OFFERED = 16
 
-/** The addresses that each side of a direct upgrade sends to the other. */
+/** The addresses that each end of a relayed connection sends to the other, so that they can connect directly. */
 export interface UpgradeOffer {
   /** Addresses at which the sender can be dialled without a relay. */
   readonly addresses: readonly string[]
   /** The public address from which the sender's dials come. */
   readonly from?: string | undefined
-  /** Address of the port that the sender has punched for the receiver. `door` is its name on the wire. */
+  /**
+   * Address of the port that the sender has opened for the receiver by hole punching. The wire format calls this field
+   * `door`.
+   */
   readonly door?: string | undefined
 }
 
@@ -35,8 +41,8 @@ export function readOffer(frame: CanonicalValue, peer: PeerId): UpgradeOffer {
 }
 
 /**
- * Returns the punched port, if any, from the frame that follows the first failed dials. In version 1.0 that frame is
- * `false`.
+ * Returns the address of the peer's hole-punched port, if any, from the frame that the peer sends after its own direct
+ * dials have failed. In protocol version 1.0, that frame is just `false`.
  */
 export function readPunchedPort(frame: CanonicalValue): string | undefined {
   const door = typeof frame === 'object' && frame !== null && 'door' in frame ? frame['door'] : undefined

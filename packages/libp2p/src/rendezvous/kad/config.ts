@@ -29,7 +29,10 @@ export interface KadSettings {
   readonly name: 'private' | 'public'
   readonly bootstrap: readonly Multiaddr[]
   readonly serve: boolean
-  /** Whether private and loopback addresses are published and used. An isolated network has no others. */
+  /**
+   * Whether private and loopback addresses are published and used. A network without internet access has only such
+   * addresses.
+   */
   readonly isClosed: boolean
   /** Time after which a record is published again even though the node's addresses are unchanged, ms. */
   readonly renewal: number
@@ -87,8 +90,8 @@ const refuse = async (): Promise<never> => {
 }
 
 /**
- * Settings of both DHTs. Only provider records are stored, because values would need validators that know who may
- * write. The caller renews its records.
+ * Settings shared by the public and the private DHT. Only provider records are stored, because arbitrary values would
+ * need validators that know who may write. The caller, not kad-dht, renews the records.
  */
 const COMMON: KadDHTInit = {
   validators: { pk: refuse },

@@ -95,8 +95,9 @@ class KadRendezvous implements RendezvousSession {
   readonly #background: readonly Promise<void>[]
   readonly #own: PublishedRecords
   /**
-   * Stops tolerating the DHT's peers. A DHT may include nodes of any network, except that a private DHT of a node that
-   * requires a secret has only verified peers.
+   * Removes the exemption that keeps connections to DHT peers open although they fail Mosaik's handshake. The exemption
+   * exists because a DHT may include nodes of any network. It does not apply to the private DHT of a node that requires
+   * a secret.
    */
   readonly #stopTolerating: () => void
   readonly #releaseRecords: () => void
@@ -194,8 +195,8 @@ class KadRendezvous implements RendezvousSession {
   }
 
   /**
-   * True if this node is the only member of the DHT: a server without bootstrap nodes or peers. Nodes that join later
-   * query it.
+   * True if this node is the only member of the DHT: it is a DHT server with no bootstrap nodes and no peers. Nodes
+   * that join later will query this node.
    */
   get #alone(): boolean {
     return this.#settings.serve && this.#bootstrap.length === 0 && !this.#populated
@@ -284,7 +285,7 @@ export class PublishedRecords {
     return this.#host.addresses.value.filter((address) => this.#settings.isClosed || ['public', 'relay'].includes(distance(address)))
   }
 
-  /** True while this node has no address to publish and expects one from a relay. */
+  /** True while this node has no address to publish and is waiting for a relay to provide one. */
   get isWaiting(): boolean {
     const { relay } = this.#host.options
     return this.addresses.length === 0 && typeof relay === 'object' && 'servers' in relay

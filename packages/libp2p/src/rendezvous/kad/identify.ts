@@ -4,12 +4,16 @@ import { logFailure } from '../../guard.ts'
 import { componentsOf, type ServiceHost } from '../../host.ts'
 
 const IDENTIFY_TIMEOUT = 5_000
-/** Time for which changes to this node's record are collected before they are pushed to its peers, ms. */
+/**
+ * Time for which changes to this node's addresses and protocols are batched before identify pushes them to the peers,
+ * ms.
+ */
 const PUSH_MS = 1_000
 
 /**
- * Runs libp2p's identify and ping, from which kad-dht learns which peers serve the DHT and at which addresses. They
- * start when a DHT is first joined, so that other nodes avoid their cost on every connection.
+ * Runs libp2p's identify and ping services, from which kad-dht learns which peers serve the DHT and at which addresses.
+ * The services start only when a DHT is first joined, so that nodes without a DHT do not pay for them on every
+ * connection.
  */
 export interface Identify {
   /** Starts identify and ping unless they are running, and identifies the peers that are already connected. */
@@ -28,7 +32,8 @@ export function createIdentify(host: ServiceHost): Identify {
     const [{ identify, identifyPush }, { ping }] = await Promise.all([import('@libp2p/identify'), import('@libp2p/ping')])
     await host.recordProtocols()
     const asker = identify({ timeout: IDENTIFY_TIMEOUT })(components)
-    // The push service's own debounce timer would outlive it and keep the process alive, so pushes are scheduled here.
+    // Pushes are scheduled here and not by the push service, whose debounce timer would keep the process alive after
+    // the service has stopped.
     const pusher = identifyPush({ timeout: IDENTIFY_TIMEOUT, runOnSelfUpdate: false, debounce: 0 })(components)
     const onUpdate = (): void => {
       cancelPush()

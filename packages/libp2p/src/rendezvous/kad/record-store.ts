@@ -10,8 +10,8 @@ export interface RecordStoreLimits {
   /** Maximum number of records. The oldest is evicted first. */
   readonly records: number
   /**
-   * Maximum number of records per provider, which is the last segment of the key. That provider's oldest record is
-   * evicted first.
+   * Maximum number of records per provider. Beyond it, that provider's oldest record is evicted. The last segment of a
+   * record's key names its provider.
    */
   readonly perProvider: number
   /** Maximum size of a value, bytes. A larger one is refused. */
@@ -51,7 +51,7 @@ export function createRecordStore(limits: RecordStoreLimits, now: () => number):
   }
 
   const put = (key: Key, value: Uint8Array): Key => {
-    if (value.byteLength > limits.valueBytes) throw new RangeError(`a record holds at most ${limits.valueBytes} bytes`)
+    if (value.byteLength > limits.valueBytes) throw new RangeError(`a DHT record may have at most ${limits.valueBytes} bytes`)
     const name = key.toString()
     const provider = name.slice(name.lastIndexOf('/') + 1)
     remove(name)
@@ -71,7 +71,8 @@ export function createRecordStore(limits: RecordStoreLimits, now: () => number):
   async function* query({ prefix = '' }: { prefix?: string }): AsyncGenerator<{ key: string; value: Uint8Array }> {
     for (const name of [...entries.keys()]) {
       const entry = name.startsWith(prefix) ? live(name) : undefined
-      if (entry !== undefined) yield { key: name, value: entry.value } // kad-dht only calls `toString` on a key.
+      // A plain string can serve as the key, because kad-dht only calls `toString` on it.
+      if (entry !== undefined) yield { key: name, value: entry.value }
     }
   }
 

@@ -4,7 +4,10 @@ import { distance } from '../../dial/logic/dial-order.ts'
 
 const MAX_ADDRESSES = 16
 
-/** The fields in the name of a node's file in the directory that the processes of one machine share. */
+/**
+ * The fields encoded in the name of a node's discovery file. Nodes on the same machine find each other through these
+ * files, which they write to a shared directory.
+ */
 export interface MachineEntry {
   /** Tag that identifies the network without revealing its name. */
   readonly network: string
@@ -17,13 +20,14 @@ export interface MachineEntry {
 export const networkTag = (network: NetworkId): string => deriveId(network, 'machine').slice(0, 16)
 
 /**
- * Returns the file name for an entry. `serial` makes it unique among the files of a process, and must not contain dots.
+ * Returns the name of a node's discovery file. `serial` makes the name unique among the files of a process, and must
+ * not contain dots.
  */
 export function entryFileName({ network, peer, pid, start }: MachineEntry, serial: string): string {
   return [network, peer, pid, start, serial].join('.')
 }
 
-/** Parses a file name. Returns undefined if the file is not an entry. */
+/** Parses the name of a node's discovery file. Returns undefined for any other file name. */
 export function parseEntryFileName(name: string): MachineEntry | undefined {
   const [network = '', peer, pid = '', start = '', serial] = name.split('.')
   if (!/^[0-9a-f]{16}$/.test(network) || !isPeerId(peer) || !/^[1-9]\d*$/.test(pid) || serial === undefined) return undefined
@@ -31,7 +35,8 @@ export function parseEntryFileName(name: string): MachineEntry | undefined {
 }
 
 /**
- * Returns the content of an entry's file: one address per line. If the node has local addresses, only those are listed.
+ * Returns the content of a node's discovery file: one address per line. If the node has addresses that are local to
+ * this machine, only those are listed.
  */
 export function encodeEntry(addresses: readonly string[]): string {
   const local = addresses.filter((address) => distance(address) === 'local')
@@ -40,8 +45,8 @@ export function encodeEntry(addresses: readonly string[]): string {
 }
 
 /**
- * Parses an entry's file. Drops addresses that are not on this machine, whose IP addresses may have changed since.
- * Returns undefined if the file is still being written.
+ * Parses a node's discovery file. Drops addresses that do not belong to this machine, because the machine's IP
+ * addresses may have changed since the file was written. Returns undefined if the file is still being written.
  *
  * @param hosts IP addresses of this machine
  */

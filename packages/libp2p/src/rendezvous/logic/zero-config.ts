@@ -15,7 +15,10 @@ export interface DiscoverySources {
   readonly publicDht: boolean
 }
 
-/** Returns the sources for the option `zeroConfig` (`asked`). The option `mdns` overrides it, and `limit` caps both. */
+/**
+ * Returns the discovery sources that the option `zeroConfig` (`asked`) enables. The option `mdns`, if set, decides
+ * about mDNS instead. No source beyond the scope `limit` is enabled.
+ */
 export function discoverySourcesOf(asked: ZeroConfig, mdns: boolean | undefined, limit: ZeroConfigScope): DiscoverySources {
   return {
     machine: includes(asked, 'machine') && includes(limit, 'machine'),

@@ -9,7 +9,10 @@ import { guarded } from '../../guard.ts'
 import type { WritableDhtKey, DhtKey } from './keys.ts'
 import { isKrpcResponse } from './logic/krpc-response.ts'
 
-/** Timeout of one `get` or `put`, ms. Most take a few seconds, spent waiting for DHT nodes that no longer respond. */
+/**
+ * Timeout of one `get` or `put`, ms. An operation usually takes a few seconds, because it waits for DHT nodes that no
+ * longer respond.
+ */
 const QUERY_MS = 15_000
 /** Maximum number of queries in flight. Further ones are queued. */
 const CONCURRENCY = 64
@@ -107,7 +110,7 @@ async function resolved(nodes: readonly string[], signal: AbortSignal): Promise<
   signal.throwIfAborted()
   const addresses = found.flatMap((each) => (each.status === 'fulfilled' ? each.value : []))
   if (addresses.length > 0) return addresses
-  throw new MosaikError('ERR_UNREACHABLE', `no name of a Mainline DHT node resolves: ${nodes.join(', ')}`)
+  throw new MosaikError('ERR_UNREACHABLE', `none of the Mainline DHT's bootstrap nodes could be resolved: ${nodes.join(', ')}`)
 }
 
 /**

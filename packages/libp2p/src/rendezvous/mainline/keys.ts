@@ -3,7 +3,8 @@ import { deriveId, type NetworkId, type PeerId, peerIdOf, publicKeyOf, secretKey
 import { type MainlineRecord, decodeRecord, encodeRecord } from './logic/record.ts'
 
 /**
- * Number of slots per network: enough that some of the listed peers can be dialled, and few enough to read all of them.
+ * Number of slots per network. A slot is a DHT key under which any node of the network may publish its addresses. There
+ * are enough slots that some of the listed peers can be dialled, and few enough that a node can read them all.
  */
 const SLOTS = 8
 const CIPHER = 'aes-256-gcm'
@@ -21,14 +22,14 @@ export interface WritableDhtKey extends DhtKey {
 }
 
 /**
- * Returns the keys of the slots that every node of a network can write to. They cannot be linked to each other without
- * the network's name.
+ * Returns the network's slots: the DHT keys under which any of its nodes may publish its addresses. Without the
+ * network's name, an observer cannot tell that these keys belong together.
  */
 export function slotsOf(network: NetworkId): readonly WritableDhtKey[] {
   return Array.from({ length: SLOTS }, (_, index) => writableKey(secretKey(deriveId(network, `mainline/slot/${index}`))))
 }
 
-/** Returns the key that only `peer` can write to. The salt separates the networks that the peer belongs to. */
+/** Returns the DHT key that only `peer` can write to. The salt gives the peer a different key in each network. */
 export const dhtKeyOf = (network: NetworkId, peer: PeerId): DhtKey => ({
   publicKey: publicKeyOf(peer),
   salt: toBytes(deriveId(network, `mainline/peer/${peer}`)),

@@ -7,14 +7,20 @@ import { openMainlineDht, type MainlineDht } from './dht.ts'
 import { type WritableDhtKey, ownDhtKeyOf, type DhtKey, dhtKeyOf, seal, slotsOf, unseal } from './keys.ts'
 import { isRecordCurrent, type MainlineRecord, decodeRecord, chooseSlot, encodeRecord } from './logic/record.ts'
 
-/** Backoff between rounds while no peer is connected, or after a round has failed. */
+/**
+ * Backoff between rounds of reading and publishing DHT records. It applies while no peer is connected, and after a
+ * round has failed.
+ */
 const ISOLATED_BACKOFF = { initial: 1_000, factor: 1.6, max: 120_000, jitter: 0.25 } as const
 /**
- * Shortest pause between the rounds of a connected node, ms; the longest is a third more. These rounds reconnect two
- * halves of a split network.
+ * Minimum pause between rounds of reading and publishing DHT records while the node has peers, ms. The actual pause is
+ * up to a third longer. These rounds reconnect the two halves of a split network.
  */
 const SETTLED_MS = 10 * 60_000
-/** Interval at which a node checks its connections and addresses between rounds, ms. */
+/**
+ * Interval at which a node checks whether its connections or addresses have changed while it waits for the next DHT
+ * round, ms.
+ */
 const POLL_MS = 1_000
 /** Time for which the result of looking up a peer is reused, ms. */
 const SEEK_AGAIN_MS = 15_000
@@ -51,7 +57,7 @@ class MainlinePeers implements PeerSource {
   readonly #sought = new Map<PeerId, { readonly at: number; readonly done: Promise<void> }>()
   readonly #closing = new AbortController()
   #dht: Promise<MainlineDht> | undefined
-  /** Records of other peers that the last round found. */
+  /** Records of other peers that were found when the DHT was last read. */
   #found: readonly MainlineRecord[] = []
   #hasWarned = false
 
@@ -64,7 +70,10 @@ class MainlinePeers implements PeerSource {
     this.#slots = slotsOf(host.networkId)
   }
 
-  /** Runs rounds of reading and publishing until `close`. Never rejects. */
+  /**
+   * Repeatedly reads the network's DHT records and publishes this node's record, until `close` is called. Never
+   * rejects.
+   */
   async run(): Promise<void> {
     const { prng } = this.#host
     let delays = backoff(ISOLATED_BACKOFF, prng)
@@ -122,7 +131,10 @@ class MainlinePeers implements PeerSource {
       await sleep(clock, Math.min(left, POLL_MS), { signal }).catch(() => {})
   }
 
-  /** Runs one round and returns true if it succeeded. After an error, the next round uses a new socket. */
+  /**
+   * Runs one round of reading and publishing DHT records, and returns true if it succeeded. After an error, the next
+   * round uses a new socket.
+   */
   async #try(addresses: readonly string[]): Promise<boolean> {
     try {
       const isDone = await this.#round(await this.#open(), addresses)
@@ -150,7 +162,8 @@ class MainlinePeers implements PeerSource {
   }
 
   /**
-   * Reads every key, and writes this node's record where it is missing or outdated. Returns false if a write failed.
+   * Reads this node's own DHT key and the network's shared keys, and writes this node's record where it is missing or
+   * outdated. Returns false if a write failed.
    */
   async #round(dht: MainlineDht, addresses: readonly string[]): Promise<boolean> {
     const { id, clock, prng } = this.#host

@@ -7,7 +7,7 @@ export const MuxFrameType = {
   End: 2,
   /** Aborts both directions of the stream. The payload is the reason, as text. */
   Reset: 3,
-  /** The sender reads no more of this stream. */
+  /** The sender of this frame has stopped reading the stream. */
   Stop: 4,
   /**
    * Grants flow-control credit. The payload is the number of additional bytes that may be sent on the stream, as a u32.
@@ -23,7 +23,7 @@ export type MuxFrameType = (typeof MuxFrameType)[keyof typeof MuxFrameType]
 export const MUX_HEADER_BYTES = 8
 /** Maximum payload of a data frame, bytes. It bounds how long one stream can block the others. */
 export const MAX_DATA_BYTES: number = 64 * 1024
-/** Maximum payload of any other frame, bytes. */
+/** Maximum payload of a frame that is not a data frame, bytes. */
 export const MAX_PAYLOAD_BYTES = 1024
 
 const EMPTY = new Uint8Array(0)
@@ -40,7 +40,7 @@ export function writeHeader(into: Uint8Array, at: number, type: MuxFrameType, st
 }
 
 export interface MuxFrameHandler {
-  /** Called with each piece of a data frame's payload as it arrives. An empty frame yields one empty piece. */
+  /** Called with each chunk of a data frame's payload as it arrives. An empty frame yields one empty chunk. */
   onData(stream: number, piece: Uint8Array): void
   /** Called with each complete frame that is not a data frame. */
   onFrame(type: number, stream: number, payload: Uint8Array): void

@@ -52,7 +52,7 @@ export class Mux implements PipeSource, PipeHost, MuxFrameHandler {
       const { promise, resolve } = Promise.withResolvers<void>()
       this.#waiting.push(resolve)
       await raceSignal(promise, signal).catch((error: Error) => {
-        void promise.then(() => this.#waiting.shift()?.()) // Pass the wake-up to the next waiter.
+        void promise.then(() => this.#waiting.shift()?.()) // This caller has given up, so wake the next one instead.
         throw error
       })
     }
@@ -70,7 +70,7 @@ export class Mux implements PipeSource, PipeHost, MuxFrameHandler {
     for (const pipe of this.#early.splice(0)) onPipe(pipe)
   }
 
-  /** Sends a mark, which the peer echoes like a ping. */
+  /** Pings the peer: sends a `Mark` frame, to which the peer replies with an `Echo` frame. */
   mark(): void {
     this.#sender.mark()
   }
@@ -100,9 +100,10 @@ export class Mux implements PipeSource, PipeHost, MuxFrameHandler {
   }
 
   onFrame(type: number, stream: number, payload: Uint8Array): void {
-    if (type === MuxFrameType.Mark) return this.control(MuxFrameType.Echo, 0, new Uint8Array(payload)) // Copy, because a view would keep its whole chunk alive.
+    // Reply to a ping. The payload is copied, because a view would keep the whole received chunk in memory.
+    if (type === MuxFrameType.Mark) return this.control(MuxFrameType.Echo, 0, new Uint8Array(payload))
     if (type === MuxFrameType.Echo) return this.#sender.echoed()
-    if (type > MuxFrameType.Echo) return // Frame types of later versions are skipped.
+    if (type > MuxFrameType.Echo) return // Skip unknown frame types, which later protocol versions may add.
     const pipe = this.#pipes.get(stream)
     if (pipe !== undefined) return pipe.onFrame(type, payload)
     if (!this.#isPast(stream)) throw new Error(`received a frame of type ${type} for stream ${stream}, which is not open`)
@@ -143,7 +144,7 @@ export class Mux implements PipeSource, PipeHost, MuxFrameHandler {
     const pipe = new MuxPipe(this, stream, true)
     this.#pipes.set(stream, pipe)
     if (this.#pipes.size - this.#own > MAX_MUX_STREAMS) {
-      pipe.reset(new Error(`${MAX_MUX_STREAMS} streams are open`))
+      pipe.reset(new Error(`the connection has reached its limit of ${MAX_MUX_STREAMS} open streams`))
       return undefined
     }
     if (this.#onPipe === undefined) this.#early.push(pipe)

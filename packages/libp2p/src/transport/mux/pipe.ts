@@ -9,11 +9,14 @@ export const INITIAL_STREAM_WINDOW: number = 128 * 1024
 export const MAX_STREAM_WINDOW: number = 2 * 1024 * 1024
 /** Size of the send queue at which the writer must wait, bytes. */
 const HIGH_WATER_BYTES = 256 * 1024
-/** Bytes sent or queued since the last mark above which a stream counts as bulk and gets lower priority. */
+/**
+ * Threshold above which a stream counts as a bulk transfer and gets lower priority, bytes. It applies to the bytes that
+ * the stream has queued or has sent since the connection's last ping (`Mark` frame).
+ */
 const BULK_BYTES = 16 * 1024
 /**
- * The window grows while the reader consumes a quarter of it in less than this time, ms. That keeps even long paths
- * full.
+ * The receive window grows whenever the reader consumes a quarter of it in less than this time, ms. This lets a stream
+ * use the full bandwidth even on a high-latency path.
  */
 const QUARTER_MS = 25
 const MAX_REASON_BYTES = 256
@@ -28,7 +31,8 @@ export interface PipeHost {
   /** Returns the time of a monotonic clock, ms. */
   now(): number
   /**
-   * Requests memory to grow the window, and returns the number of bytes granted. A negative number gives memory back.
+   * Requests bytes from the connection's shared budget to grow this stream's receive window, and returns the number
+   * granted. A negative argument returns bytes to the budget.
    */
   lend(bytes: number): number
   /** Frees the stream's id once both sides have ended the stream. Its reader may still have data to read. */
@@ -180,7 +184,7 @@ export class MuxPipe implements Pipe, SendSource {
     return isReady
   }
 
-  /** Handles a piece of data from the peer. Throws on a protocol violation. */
+  /** Handles a chunk of data from the peer. Throws on a protocol violation. */
   onData(piece: Uint8Array): void {
     if (this.#inbound === 'ended' || this.#inbound === 'delivered') throw new Error(`received data on stream ${this.#stream} after its end`)
     this.#allowed -= piece.length
@@ -194,7 +198,8 @@ export class MuxPipe implements Pipe, SendSource {
   onFrame(type: number, payload: Uint8Array): void {
     switch (type) {
       case MuxFrameType.End:
-        if (this.#inbound === 'ended' || this.#inbound === 'delivered') throw new Error(`stream ${this.#stream} ended twice`)
+        if (this.#inbound === 'ended' || this.#inbound === 'delivered')
+          throw new Error(`stream ${this.#stream} ended twice: the peer sent a second End frame`)
         this.#inbound = this.#inbound === 'stopped' ? 'delivered' : 'ended'
         if (this.#outbound === 'ended') this.#host.over(this.#stream)
         return this.#flush()
@@ -260,11 +265,11 @@ export class MuxPipe implements Pipe, SendSource {
 
   /** Resets the stream, because there is data to send and the peer has stopped reading. */
   #onStopped(): void {
-    this.reset(new PipeResetError('it has stopped reading'))
+    this.reset(new PipeResetError('the peer has stopped reading'))
   }
 
   #hold(piece: Uint8Array): void {
-    // Copy a small piece, so that it does not keep its large buffer alive.
+    // Copy a small chunk, so that it does not keep the large buffer that it is a view of in memory.
     this.#held.push(piece.length < piece.buffer.byteLength >> 2 ? new Uint8Array(piece) : piece)
   }
 
@@ -293,7 +298,7 @@ export class MuxPipe implements Pipe, SendSource {
     this.#host.control(MuxFrameType.Credit, this.#stream, payload)
   }
 
-  /** Delivers pending data, the end and the close to the sink, in order. */
+  /** Delivers pending events to the reader in order: buffered data, the end of the stream, and the close. */
   #flush(): void {
     const sink = this.#sink
     if (sink === undefined) return

@@ -2,29 +2,38 @@ import { createFifo, type Fifo } from '@mosaik/core'
 import { MuxFrameType, MUX_HEADER_BYTES, MAX_DATA_BYTES, writeHeader } from './frames.ts'
 
 /**
- * Initial and minimum limit on the bulk bytes in flight on a TLS connection. A small message waits behind at most the
- * current limit.
+ * Initial and lowest value of the adaptive limit on unacknowledged bulk data on a TLS connection, bytes. The limit
+ * bounds how much bulk data a small message can be queued behind.
  */
 export const MIN_FLIGHT_BYTES: number = 512 * 1024
-/** Maximum limit on the bulk bytes in flight, which is reached on a long and fast path. */
+/**
+ * Highest value of the adaptive limit on unacknowledged bulk data, bytes. It is reached on paths with high latency and
+ * high bandwidth.
+ */
 export const MAX_FLIGHT_BYTES: number = 16 * 1024 * 1024
 
-/** Queueing delay that bulk data may cause in addition to half a round trip, ms. */
+/**
+ * Queueing delay that bulk data is allowed to cause, on top of half a round-trip time, ms. The in-flight limit grows
+ * only while the delay is lower.
+ */
 const TOLERATED_MS = 1
-/** Factor by which the minimum round-trip time grows with each sample, so that it adapts when the route changes. */
+/**
+ * Factor by which the remembered minimum round-trip time is raised with each new sample, so that an old minimum is
+ * forgotten after the route changes.
+ */
 const FORGET = 1.01
 
 export interface Flight {
   readonly limit: number
-  /** Minimum round-trip time of a mark, ms. */
+  /** Shortest recent round-trip time of a ping (`Mark` frame), ms. */
   readonly quickest: number
 }
 
 export const NO_FLIGHT: Flight = Object.freeze({ limit: MIN_FLIGHT_BYTES, quickest: Number.POSITIVE_INFINITY })
 
 /**
- * Adjusts the in-flight limit after a mark was echoed in `ms`. `full` is true if the limit was reached since the
- * previous echo.
+ * Adjusts the limit on bulk data in flight after a ping has returned. `ms` is its round-trip time, and `full` is true
+ * if the limit was reached since the previous ping returned.
  */
 export function afterEcho({ limit, quickest }: Flight, ms: number, full: boolean): Flight {
   const best = Math.min(quickest * FORGET, ms)
@@ -45,19 +54,22 @@ export interface MuxWriter {
 /** A stream that has something to send. */
 export interface SendSource {
   /**
-   * Returns true if the stream has sent so much recently that others go first. `lap` is the number of marks sent so
-   * far.
+   * Returns true if the stream has recently sent so much that other streams take priority. `lap` is the number of pings
+   * (`Mark` frames) that the connection has sent; the stream's count of sent bytes restarts when it changes.
    */
   isBulk(lap: number): boolean
   /** Writes one data frame, and the end frame after the last one. Returns true if the stream can send more. */
   write(batch: FrameBatch, lap: number): boolean
 }
 
-/** Maximum number of queued control frames (credits, echoes, resets). More mean that the peer is not reading. */
+/**
+ * Maximum number of queued control frames (credits, echoes, resets). Beyond it, the peer is evidently not reading, and
+ * the connection fails.
+ */
 const MAX_CONTROLS = 16_384
 /** Maximum number of bytes that a stream writes at a time: one data frame and an end frame. */
 const TURN_BYTES: number = MUX_HEADER_BYTES + MAX_DATA_BYTES + MUX_HEADER_BYTES
-/** Capacity of a batch: four maximal stream writes and a mark. */
+/** Capacity of a batch of frames, bytes: four stream writes of the maximum size, plus one ping (`Mark` frame). */
 const BATCH_BYTES: number = 4 * TURN_BYTES + MUX_HEADER_BYTES
 /** Size up to which a batch is copied before it is written, so that its buffer can be reused at once. */
 const SMALL_BYTES = 4096
@@ -102,14 +114,17 @@ export class MuxSender {
   readonly #interactive: Fifo<SendSource> = createFifo()
   readonly #bulk: Fifo<SendSource> = createFifo()
   readonly #controls: [MuxFrameType, number, Uint8Array][] = []
-  /** For each mark that awaits its echo: the bulk bytes sent before it, and the time at which it was sent. */
+  /**
+   * One item per unanswered ping (`Mark` frame): the total bulk bytes sent before the ping, and the time at which it
+   * was sent.
+   */
   readonly #marks: Fifo<{ readonly bulk: number; readonly at: number }> = createFifo()
   #flight: Flight = NO_FLIGHT
   #isFull = false
   #isAsking = false
-  /** Bytes since the last mark. */
+  /** Bytes sent since the last ping (`Mark` frame). */
   #unmarked = 0
-  /** Total bulk bytes that have been sent, and that the peer has read. */
+  /** Running totals of bulk data: the bytes sent, and the bytes that the peer is known to have read. */
   #bulkSent = 0
   #bulkRead = 0
   #lap = 0
@@ -117,7 +132,7 @@ export class MuxSender {
   #writing = false
   #stopped = false
 
-  /** `onStuck` is called if the peer keeps causing replies without reading them. */
+  /** `onStuck` is called if too many control frames queue up because the peer is not reading. */
   constructor(writer: MuxWriter, now: () => number, onStuck: (error: Error) => void) {
     this.#writer = writer
     this.#now = now
@@ -128,7 +143,8 @@ export class MuxSender {
   control(type: MuxFrameType, stream: number, payload: Uint8Array): void {
     if (this.#stopped) return
     this.#controls.push([type, stream, payload])
-    if (this.#controls.length > MAX_CONTROLS) this.#onStuck(new Error(`the peer does not read: ${MAX_CONTROLS} frames wait for it`))
+    if (this.#controls.length > MAX_CONTROLS)
+      this.#onStuck(new Error(`the peer is not reading: more than ${MAX_CONTROLS} control frames are queued for it`))
     else this.#schedule()
   }
 
@@ -139,16 +155,19 @@ export class MuxSender {
     this.#schedule()
   }
 
-  /** Sends a mark with the next batch, even if little data is in flight. */
+  /** Sends a ping (`Mark` frame) with the next batch. Otherwise pings are sent only after a certain amount of data. */
   mark(): void {
     this.#isAsking = true
     this.#schedule()
   }
 
-  /** Handles an echo, which shows that the peer has read everything up to the oldest mark. */
+  /**
+   * Handles an `Echo` frame, the reply to the oldest unanswered ping. It shows that the peer has read everything sent
+   * before that ping.
+   */
   echoed(): void {
     const mark = this.#marks.shift()
-    if (mark === undefined) throw new Error('received an echo without a mark')
+    if (mark === undefined) throw new Error('received an echo without a ping: no Mark frame is awaiting a reply')
     this.#bulkRead = mark.bulk
     this.#flight = afterEcho(this.#flight, this.#now() - mark.at, this.#isFull)
     this.#isFull = false

@@ -20,7 +20,7 @@ export class QuicConnection extends AbstractMultiaddrConnection {
   /** The peer id that the TLS handshake has authenticated. */
   get remotePeer(): PeerId {
     const id = this.remoteAddr.getComponents().findLast((part) => part.code === CODE_P2P)?.value
-    if (id === undefined) throw new Error(`the QUIC handshake named no peer: ${this.remoteAddr}`)
+    if (id === undefined) throw new Error(`the remote address of a QUIC connection has no peer id: ${this.remoteAddr}`)
     return peerIdFromString(id)
   }
 

@@ -1,8 +1,8 @@
 /** The limits of the QUIC transport. docs/reference/limits.md lists them. */
 export interface QuicLimits {
   /**
-   * Idle timeout of a connection, ms. It restarts with the first unanswered keep-alive, so a killed process is detected
-   * within `idleMs` plus one keep-alive interval.
+   * Idle timeout of a connection, ms. The timer restarts when the first unanswered keep-alive is sent, so a killed peer
+   * is detected within `idleMs` plus one keep-alive interval.
    */
   readonly idleMs: number
   /** Longest time that a closing listener spends notifying its peers, ms. */
@@ -24,7 +24,10 @@ export interface QuicLimits {
   readonly connectionBytes: number
   /** Kernel buffers of a socket, bytes. */
   readonly socketBytes: number
-  /** Number of new handshakes that a listener is always ready to accept, in addition to the half-open ones. */
+  /**
+   * Number of spare accept calls that a listener keeps pending for new handshakes, in addition to one for each
+   * handshake in progress.
+   */
   readonly handshakes: number
   /**
    * Maximum number of half-open handshakes per listener. Beyond it, a new one waits until an old one ends, after
@@ -47,16 +50,21 @@ export const DEFAULT_QUIC_LIMITS: QuicLimits = Object.freeze({
 })
 
 /**
- * Maximum number of pending native accept calls per connection, and so of streams accepted in one event-loop iteration.
+ * Maximum number of pending calls to the native binding that accept a stream, per connection. It also limits the
+ * streams accepted in one event-loop iteration.
  */
 export const MAX_ACCEPTS = 32
 
 /**
- * Smallest and largest native read, bytes. A pending read allocates its full size, so idle streams use the smallest.
+ * Minimum and maximum size of one read from the native binding, bytes. A pending read allocates its full size, so idle
+ * streams use the minimum.
  */
 export const MIN_READ_BYTES = 2048
 export const MAX_READ_BYTES: number = 128 * 1024
-/** Maximum size of one native write, and of the queue behind it, bytes. */
+/**
+ * Maximum size of one write to the native binding, bytes. It is also the size of the send queue at which the writer
+ * must wait.
+ */
 export const MAX_NATIVE_WRITE_BYTES: number = 256 * 1024
 /**
  * Size up to which queued chunks are concatenated into one write, bytes. Beyond it, copying costs more than another

@@ -15,7 +15,10 @@ export interface ListenerInit {
   readonly options: CreateListenerOptions
 }
 
-/** Interval at which a listener counts its half-open handshakes, while it has some and while it has none, ms. */
+/**
+ * Intervals at which a listener polls the number of its unfinished handshakes, ms. The first applies while there are
+ * any, and the second while there are none.
+ */
 const POLL_MS = 100
 const IDLE_POLL_MS = 500
 
@@ -30,7 +33,7 @@ export class QuicListener extends TypedEventEmitter<ListenerEvents> implements L
   readonly #connections = new Set<QuicConnection>()
   #server: NativeServer | undefined
   #socket: UdpAddress | undefined
-  /** Number of accept calls that are pending, and that have settled. */
+  /** Counters of accept calls: those still pending, and those that have settled. */
   #waiting = 0
   #answered = 0
   #pollTimer: NodeJS.Timeout | undefined
@@ -55,7 +58,7 @@ export class QuicListener extends TypedEventEmitter<ListenerEvents> implements L
   }
 
   updateAnnounceAddrs(): void {
-    // QUIC addresses carry nothing that is known only at run time.
+    // Nothing to update: QUIC addresses have no parts that are known only at run time.
   }
 
   async close(): Promise<void> {
@@ -78,8 +81,8 @@ export class QuicListener extends TypedEventEmitter<ListenerEvents> implements L
   }
 
   /**
-   * Keeps one accept call pending for each half-open handshake, plus `limits.handshakes`. Returns the number of
-   * half-open handshakes.
+   * Starts accept calls until one is pending for each unfinished handshake, plus `limits.handshakes` spare ones.
+   * Returns the number of unfinished handshakes.
    */
   #provide(server: NativeServer): number {
     if (this.#server !== server) return 0

@@ -113,8 +113,9 @@ export function loadNative(platform: string = process.platform, arch: string = p
 const unavailable = (message: string, cause?: unknown): MosaikError => new MosaikError('ERR_QUIC_UNAVAILABLE', message, { cause })
 
 /**
- * Removes the QUIC addresses from `listen`, with a warning, when QUIC's binary is missing and a TCP address remains. Without a TCP address the
- * options are unchanged, and the endpoint fails to start with `ERR_QUIC_UNAVAILABLE`.
+ * Falls back to TCP if QUIC's native binary is missing: removes the QUIC addresses from `listen` and logs a warning. If
+ * `listen` has no TCP address, the options are returned unchanged, and the endpoint fails to start with
+ * `ERR_QUIC_UNAVAILABLE`.
  */
 export function withoutUnavailableQuic(options: ResolvedOptions): ResolvedOptions {
   const listen = options.listen.filter((address) => !address.includes('/quic-v1'))

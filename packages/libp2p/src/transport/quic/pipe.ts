@@ -7,8 +7,8 @@ import type { NativeConnection, NativeStream } from './native.ts'
 const ignore = (): void => undefined
 
 /**
- * A pipe over one native QUIC stream, bypassing libp2p. At most one read and one write are pending. While the pipe is
- * paused or has no sink, it buffers one chunk, and QUIC's flow control holds back the rest at the peer.
+ * Wraps one native QUIC stream, bypassing libp2p. At most one read and one write are pending. While the stream is
+ * paused or has no reader, it buffers one chunk, and QUIC's flow control holds back the rest at the peer.
  */
 class QuicPipe implements Pipe {
   readonly id: string
@@ -69,8 +69,8 @@ class QuicPipe implements Pipe {
   }
 
   /**
-   * Queues a chunk. Returns false if the writer should wait for `onDrain`. Chunks are ignored after the end or the
-   * close.
+   * Queues a chunk. Returns false if the writer should wait for `onDrain`. The chunk is ignored if sending has ended or
+   * the stream has closed.
    */
   send(chunk: Uint8Array, done?: () => void): boolean {
     if (this.#closed || this.#outbound !== 'open') return false
@@ -145,7 +145,7 @@ class QuicPipe implements Pipe {
     this.#close(new PipeResetError())
   }
 
-  /** Delivers pending data, the end and the close to the sink, in order. */
+  /** Delivers pending events to the reader in order: buffered data, the end of the stream, and the close. */
   #flush(): void {
     const sink = this.#sink
     if (sink === undefined) return
@@ -253,7 +253,7 @@ class QuicPipe implements Pipe {
   }
 }
 
-/** Returns a source of pipes for the streams of a QUIC connection. */
+/** Returns an object that opens and accepts the streams of a QUIC connection. */
 export function quicStreams(native: NativeConnection): PipeSource {
   return {
     open: async (signal) => {
@@ -270,8 +270,9 @@ export function quicStreams(native: NativeConnection): PipeSource {
 }
 
 /**
- * Accepts the peer's streams. One native call accepts one stream per event-loop iteration, so a busy node would need
- * seconds for a burst. The number of pending calls therefore grows with the number of open streams, starting at one.
+ * Accepts the streams that the peer opens. Each native accept call yields only one stream per event-loop iteration, so
+ * with a single call a busy node would need seconds for a burst of streams. The number of pending calls therefore
+ * starts at one and grows with the number of open streams.
  */
 function acceptAll(native: NativeConnection, onPipe: (pipe: Pipe) => void): void {
   let open = 0

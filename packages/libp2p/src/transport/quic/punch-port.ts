@@ -1,7 +1,7 @@
 import type { NativeConnection, NativeServer } from './native.ts'
 import type { QuicConnection } from './connection.ts'
 
-/** Time after which the port closes if its peer has not connected, ms. */
+/** Time after which a hole-punched port closes if its peer has not connected, ms. */
 const WAIT_MS = 10_000
 /** Number of accept calls that are kept pending. A half-open handshake occupies one of them. */
 const PENDING_ACCEPTS = 2

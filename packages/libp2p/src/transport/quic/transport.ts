@@ -51,8 +51,8 @@ export function isOwnQuic(transport: Transport): transport is Transport & OwnQui
 const MAX_ADDRESSES = 8
 const STAGGER_MS = 100
 /**
- * Part of the native error for a dial that a listener refused during a burst. Such a dial is retried up to `REFUSALS`
- * times, with pauses that double and total about 2 s.
+ * Text by which the native binding's error is recognized when a listener refuses a dial during a burst. Such a dial is
+ * retried up to `REFUSALS` times, with pauses that double and total about 2 s.
  */
 const REFUSED = 'refused to accept a new connection'
 const REFUSALS = 6
@@ -142,7 +142,7 @@ class QuicTransport implements Transport, OwnQuic {
       const connection = await this.connectTo(udpAddress, signal)
       // Two attempts may succeed at the same moment; only the first is kept.
       if (race.signal.aborted) connection.abort()
-      race.abort(new Error('another address was faster'))
+      race.abort(new Error('the attempt was cancelled because another address connected first'))
       return connection
     })
     try {
@@ -154,8 +154,8 @@ class QuicTransport implements Transport, OwnQuic {
   }
 
   /**
-   * Dials a UDP address, and retries if the listener refuses. A listener refuses part of a burst of dials, but accepts
-   * them shortly afterwards.
+   * Dials a UDP address, and retries if the listener refuses. When many dials arrive at once, a listener refuses some
+   * of them but accepts a retry shortly afterwards.
    */
   async connectTo(udpAddress: UdpAddress, signal: AbortSignal): Promise<NativeConnection> {
     for (let tries = 0; ; tries++) {

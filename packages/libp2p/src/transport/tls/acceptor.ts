@@ -32,7 +32,10 @@ export class TlsAcceptor {
     this.#log = init.logger.forComponent('libp2p:mosaik:tls:listener')
   }
 
-  /** The server that performs the handshakes. It does not listen itself, and is created with its certificate for the first socket. */
+  /**
+   * The TLS server that performs the handshakes. It does not listen on a port; sockets are passed to it. The server and
+   * its certificate are created when the first socket arrives.
+   */
   get server(): Promise<Server> {
     return (this.#server ??= this.#start())
   }
@@ -71,7 +74,7 @@ export class TlsAcceptor {
     server.on('tlsClientError', (error, socket) => {
       this.#handshakes--
       this.#log.trace('a handshake failed: %s', error.message)
-      socket.destroy() // After a timeout, node:tls leaves the socket open.
+      socket.destroy() // Destroy the socket, because node:tls leaves it open after a handshake timeout.
     })
     server.on('error', (error) => this.#log.error('the server socket failed: %e', error))
     return server

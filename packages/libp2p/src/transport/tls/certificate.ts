@@ -4,9 +4,9 @@ import { publicKeyFromProtobuf, publicKeyToProtobuf } from '@libp2p/crypto/keys'
 import type { PeerId, PrivateKey } from '@libp2p/interface'
 import { peerIdFromPublicKey } from '@libp2p/peer-id'
 
-// Certificates as libp2p specifies them: a fresh key signs its own certificate, whose extension carries the node's
-// public key and the node's signature of the fresh key. `@libp2p/tls` does the same, but takes 0.2 s to load and 6 ms
-// to check each certificate.
+// Creates and verifies certificates according to libp2p's TLS specification. A certificate is self-signed with a fresh
+// key. Its extension carries the node's public key and the node's signature of the fresh key. `@libp2p/tls` does the
+// same, but takes 0.2 s to load and 6 ms to check each certificate.
 
 const SIGNED_PREFIX = Buffer.from('libp2p-tls-handshake:')
 const TAG = {
@@ -67,10 +67,10 @@ export async function createCertificate(identity: PrivateKey): Promise<{ readonl
  */
 export async function verifyCertificate(certificate: X509Certificate | undefined): Promise<PeerId> {
   if (certificate === undefined) throw new Error('the peer has no certificate')
-  // It is safe to search for the extension anywhere in the certificate: only the owner of the named key can have signed
-  // the key that this connection uses.
+  // A plain byte search for libp2p's extension is safe, wherever in the certificate it matches. The extension must
+  // contain a signature of this connection's key, and only the owner of the peer id can have made that signature.
   const at = certificate.raw.indexOf(OID.identity)
-  if (at === -1) throw new Error('the certificate names no peer')
+  if (at === -1) throw new Error("the certificate names no peer: libp2p's extension is missing")
   const behind = certificate.raw.subarray(at + OID.identity.length)
   const isCritical = behind.subarray(0, CRITICAL.length).equals(CRITICAL)
   const [extension] = read(TAG.octets, isCritical ? behind.subarray(CRITICAL.length) : behind)
@@ -79,7 +79,7 @@ export async function verifyCertificate(certificate: X509Certificate | undefined
   const identity = publicKeyFromProtobuf(key)
   const fresh = certificate.publicKey.export({ type: 'spki', format: 'der' })
   if (!(await identity.verify(Buffer.concat([SIGNED_PREFIX, fresh]), signature)))
-    throw new Error('the certificate names a peer that did not sign it')
+    throw new Error('the certificate is not signed by the peer that it names')
   return peerIdFromPublicKey(identity)
 }
 
@@ -101,7 +101,7 @@ function read(tag: number, bytes: Buffer): readonly [Buffer, Buffer] {
   const start = 2 + more
   if (found !== tag || more > 2 || bytes.length < start) throw new Error('the certificate is malformed')
   const length = more === 0 ? first : bytes.readUIntBE(2, more)
-  if (bytes.length < start + length) throw new Error('the certificate is cut off')
+  if (bytes.length < start + length) throw new Error('the certificate is truncated')
   return [bytes.subarray(start, start + length), bytes.subarray(start + length)]
 }
 

@@ -46,7 +46,7 @@ export class TlsConnection extends AbstractMultiaddrConnection {
   constructor({ socket, direction, remotePeer, log, onStalled }: TlsConnectionInit) {
     const { remoteAddress: host = '', remotePort: port = 0 } = socket
     super({ remoteAddr: tlsAddress(host, port).encapsulate(`/p2p/${remotePeer}`), direction, log })
-    if (socket.destroyed) throw new Error('the connection closed at once')
+    if (socket.destroyed) throw new Error('the connection closed immediately after the TLS handshake')
     this.remotePeer = remotePeer
     this.#socket = socket
     const isDialer = direction === 'outbound'
@@ -72,12 +72,14 @@ export class TlsConnection extends AbstractMultiaddrConnection {
     socket.setNoDelay(true)
     enableTcpKeepAlive(socket)
     readChunks(socket, (chunk) => {
-      // A lone mark is the peer's own ping. It does not count as a sign of life, because it also arrives when the path
-      // is blocked in the other direction.
+      // A chunk that holds only a `Mark` frame is a ping from the peer. It does not prove that the connection works,
+      // because the peer's pings still arrive when the path is blocked in the other direction.
       if (chunk.length !== MUX_HEADER_BYTES || chunk[0] !== MuxFrameType.Mark) keepAlive.received()
       this.#mux.push(chunk)
     })
-    socket.on('end', () => socket.destroy()) // The kernel also sends this end for a killed process.
+    // Treat the end of the TCP stream as a close. The peer's kernel also ends the stream when the peer's process is
+    // killed.
+    socket.on('end', () => socket.destroy())
     socket.on('error', (error) => this.#gone(error))
     socket.on('close', () => {
       keepAlive.stop()
@@ -115,11 +117,11 @@ export class TlsConnection extends AbstractMultiaddrConnection {
   override sendResume(): void {}
 
   /**
-   * Closes the connection if its path is dead. With unacknowledged data, TCP itself would take a quarter of an hour to
-   * notice.
+   * Probes the peer's host with a new TCP connection, and closes this connection if the host does not respond. With
+   * unacknowledged data in flight, TCP itself would take a quarter of an hour to notice a dead path.
    */
   async #probe(host: string, port: number): Promise<void> {
-    if (!(await tcpAnswers(host, port, PROBE_MS)) && this.isSilent) this.abort(new Error(`${host} does not answer any more`))
+    if (!(await tcpAnswers(host, port, PROBE_MS)) && this.isSilent) this.abort(new Error(`the host ${host} no longer responds over TCP`))
   }
 
   #gone(error: Error = new Error('the connection was lost')): void {

@@ -3,14 +3,20 @@ import { toNextTick } from '../../timers.ts'
 
 /** Interval at which a quiet connection is checked, ms. */
 const QUIET_MS = 1000
-/** Shortest interval, ms. All intervals divide `QUIET_MS`, so that connections share their timers. */
+/**
+ * Shortest interval at which a busy connection is checked for silence, ms. All intervals divide `QUIET_MS`, so that the
+ * timers of different connections fire together.
+ */
 const BUSY_MS = QUIET_MS / 64
-/** The interval is halved at `MANY` or more reads and writes per interval, and doubled below `FEW`. */
+/**
+ * Traffic thresholds, in reads and writes per check interval. With at least `MANY` the interval is halved, and with
+ * fewer than `FEW` it is doubled.
+ */
 const [MANY, FEW] = [16, 4]
 
 /**
- * Returns how long the peer may be silent before it is pinged, ms. The interval spans several messages, so that pings
- * add little traffic.
+ * Adapts the check interval to the traffic. The result is how long the peer may be silent before it is pinged, ms. It
+ * is long enough for several messages to pass, so that pings add little traffic.
  */
 function nextInterval(interval: number, traffic: number): number {
   if (traffic < FEW) return Math.min(QUIET_MS, interval * 2)
@@ -25,8 +31,8 @@ const SILENT_MS = 2000
 export interface KeepAliveInit {
   readonly clock: Pick<Clock, 'after' | 'monotonic'>
   /**
-   * True on the side that dialled. Only that side watches a quiet connection; otherwise each reply would trigger
-   * another ping.
+   * True on the side that dialled. On a connection with little traffic, only that side sends pings. If both sides did,
+   * each reply would trigger another ping.
    */
   readonly isDialer: boolean
   /** Pings the peer's process. */
@@ -38,14 +44,14 @@ export interface KeepAliveInit {
 }
 
 /**
- * Pings a peer that has fallen silent. The busier the connection, the sooner the ping is sent. A ping also repairs a
- * lost packet: TCP retransmits it as soon as a later packet arrives, and otherwise only after 200 ms. No timer runs
- * while nothing is sent.
+ * Pings a peer that has fallen silent. The busier the connection, the sooner the ping is sent. A ping also speeds up
+ * recovery from packet loss: TCP retransmits a lost packet as soon as a later packet arrives, but otherwise only after
+ * 200 ms. No timer runs while nothing is sent.
  */
 export class KeepAlive {
   readonly #init: KeepAliveInit
   #interval = QUIET_MS
-  /** Reads and writes in this interval. */
+  /** Number of reads and writes since the last check. */
   #traffic = 0
   #hasReceived = false
   /** True if the dialer has sent data since it last received any. */
@@ -96,7 +102,10 @@ export class KeepAlive {
     this.#arm()
   }
 
-  /** Delay until the next check: the interval, or during a silence the time that it has lasted so far. */
+  /**
+   * Delay until the next check, ms. Normally it is the check interval. During a silence it grows to the length of the
+   * silence so far, up to `QUIET_MS`.
+   */
   get #wait(): number {
     return Math.min(QUIET_MS, Math.max(this.#interval, this.#silence))
   }

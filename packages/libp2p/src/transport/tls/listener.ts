@@ -21,11 +21,12 @@ export class TlsListener extends TypedEventEmitter<ListenerEvents> implements Li
 
   async listen(address: Multiaddr): Promise<void> {
     const server = createServer({ pauseOnConnect: true }, (socket) => {
-      socket.on('error', () => undefined) // The TLS socket around it reports the same error.
+      socket.on('error', () => undefined) // Ignore the error here, because the TLS socket that wraps this socket reports it too.
       void this.#acceptor.accept(socket)
     })
     const { host, port, family } = socketAddressOf(address)
-    // In a worker of node:cluster, only an exclusive socket is neither shared through the primary nor reported to it.
+    // `exclusive` matters in a node:cluster worker: without it, the socket would be shared through the primary process
+    // and reported to it.
     server.listen({ host, port, ipv6Only: family === 6, exclusive: true })
     await once(server, 'listening')
     server.on('error', (error) => this.safeDispatchEvent('error', { detail: error }))
@@ -42,7 +43,7 @@ export class TlsListener extends TypedEventEmitter<ListenerEvents> implements Li
   }
 
   updateAnnounceAddrs(): void {
-    // TLS addresses contain nothing that is known only at run time.
+    // Nothing to update: TLS addresses have no parts that are known only at run time.
   }
 
   async close(): Promise<void> {
@@ -83,7 +84,7 @@ export function withTls(given: Listener, acceptor: TlsAcceptor): Listener {
       gone()
       socket.unshift(bytes)
       if (bytes[0] === HANDSHAKE) void acceptor.accept(socket)
-      else if (server.listening) plain?.(socket) // libp2p throws when its listener is closed.
+      else if (server.listening) plain?.(socket) // libp2p throws if it is given a socket after its listener has closed.
       else socket.destroy()
     }
     if (waiting.add(socket).size > MAX_HANDSHAKES) socket.destroy()
@@ -93,7 +94,8 @@ export function withTls(given: Listener, acceptor: TlsAcceptor): Listener {
       .once('close', gone)
     socket.setTimeout(HANDSHAKE_MS, () => socket.destroy())
   }
-  // libp2p passes no options for a Unix socket. In a worker of node:cluster, a socket that is not exclusive belongs to the primary.
+  // Make Unix sockets exclusive too, for which libp2p passes no listen options. In a node:cluster worker, a socket that
+  // is not exclusive would belong to the primary process.
   const listen = server.listen.bind(server)
   Object.assign(server, { listen: (options: ListenOptions, done: () => void) => listen({ ...options, exclusive: true }, done) })
   server.removeAllListeners('connection').on('connection', onSocket)
@@ -102,7 +104,8 @@ export function withTls(given: Listener, acceptor: TlsAcceptor): Listener {
   return Object.assign(listener, {
     getAddrs: () => {
       const bound = server.address()
-      // libp2p would list the interfaces itself, also from a timer, and throw when that fails.
+      // Expand a wildcard address here. Otherwise libp2p would list the network interfaces itself, sometimes from a
+      // timer, and would throw if that failed.
       const addresses = typeof bound === 'object' && bound !== null && isWildcard(bound.address) ? wildcardAddresses(bound) : getAddrs()
       return [...addresses, ...addresses.filter((address) => TCP.exactMatch(address)).map((address) => address.encapsulate('/tls'))]
     },

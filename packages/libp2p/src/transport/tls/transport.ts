@@ -34,8 +34,8 @@ export interface TlsDialOptions {
 }
 
 /**
- * Time within which a near host accepts a TCP connection, ms. If it takes longer, TCP is blocked or the path is better
- * suited to QUIC.
+ * Timeout for connecting over TCP to a host on this machine or in a private network, ms. If connecting takes longer,
+ * TCP is blocked or the path is better suited to QUIC.
  */
 export const NEAR_MS = 250
 const NEAR_STEPS = 5
@@ -125,24 +125,28 @@ function expectSoon(socket: Socket): void {
   const check = (): void => {
     if (socket.connecting) socket.destroy(new Error(`no answer over TCP within ${NEAR_MS} ms`))
   }
-  // If this process was busy, the response may already have arrived. Node reads it before the next immediate, but Deno
-  // needs further event-loop iterations. The wait is split into steps, so that a busy period uses up only one of them.
+  // If this process was busy, the connection may have succeeded without being noticed yet. Node notices before the next
+  // `setImmediate` callback, but Deno needs more event-loop iterations. So the timeout is counted in short steps, and a
+  // long busy period uses up only one step.
   let steps = 0
   const timer = setInterval(() => ++steps === NEAR_STEPS && setImmediate(check), STEP_MS)
   socket.once('connect', () => clearInterval(timer)).once('close', () => clearInterval(timer))
 }
 
 /**
- * Distinguishes a busy peer from a path that loses the handshake's large packets. If the handshake is late, a second
- * connection is opened and ended at once. The peer's process serves its sockets in order, so it closes that connection
- * only after it has responded to any handshake that arrived.
+ * Calls `onStalled` if a TLS handshake is late because the path drops its large packets, and not because the peer is
+ * busy.
+ *
+ * To tell the two apart, a second TCP connection is opened and ended at once. The peer serves its sockets in order, so
+ * it closes that connection only after responding to any handshake that it has received. If the handshake is still
+ * pending then, its packets were lost.
  */
 function detectStall(socket: TLSSocket, host: string, port: number, onStalled: () => void): void {
   enableTcpKeepAlive(socket)
   let isOver = false
   let probe: Socket | undefined
   let timer: NodeJS.Timeout | undefined
-  // The answer may have arrived while this process was busy. It is read before the immediate.
+  // If this process was busy, the response may be waiting unread. `setImmediate` lets Node read it before `task` runs.
   const ifLate = (ms: number, task: () => void): void => {
     if (!isOver) timer = setTimeout(() => setImmediate(() => isOver || task()), ms)
   }
@@ -161,7 +165,8 @@ function detectStall(socket: TLSSocket, host: string, port: number, onStalled: (
 
 /** Waits for the TLS handshake, and checks that both sides have agreed on the multiplexer by ALPN. */
 async function secured(socket: TLSSocket, signal: AbortSignal): Promise<void> {
-  socket.on('error', () => undefined) // `once` rejects with the error, or the error closes the connection.
+  // Errors need no handling here: during the handshake `once` rejects with them, and later they close the connection.
+  socket.on('error', () => undefined)
   try {
     await once(socket, 'secureConnect', { signal })
   } catch (error) {

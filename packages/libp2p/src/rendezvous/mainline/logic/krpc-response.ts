@@ -20,7 +20,8 @@ export function isKrpcResponse(packet: string): boolean {
     const message = new Reader(packet).read(0)
     if (!(message instanceof Map)) return false
     const response: Value | undefined = message.get('r')
-    // Some nodes add `r` to an error, and the library reads it there, too.
+    // Some nodes include the response field `r` in an error message. The library reads it there too, so it must be
+    // valid.
     if (message.get('y') === 'e') return Array.isArray(message.get('e')) && (response === undefined || isResponse(response))
     return message.get('y') === 'r' && isResponse(response)
   } catch {
@@ -59,10 +60,13 @@ class Reader {
     return kind === 'l' ? list : dictionary
   }
 
-  /** Rejects names that every object inherits: the library would read them as fields. */
+  /**
+   * Reads a dictionary key. Throws for a name that every JavaScript object inherits, because the library would mistake
+   * it for a field.
+   */
   #key(): string {
     const key = this.#string()
-    if (key in {}) throw new TypeError(`${key} is not allowed as a key`)
+    if (key in {}) throw new TypeError(`${key} is not allowed as a dictionary key in a KRPC response`)
     return key
   }
 

@@ -5,8 +5,8 @@ import type { PeerId } from '@mosaik/core'
 const TEXT_LENGTH = 960
 const MAX_ADDRESSES = 8
 /**
- * Age at which a record is renewed or replaced, ms. The DHT would keep it for about two hours; renewing sooner means
- * that a slot usually names a live peer.
+ * Age at which a record is renewed or replaced, ms. The DHT would keep it for about two hours, but renewing sooner
+ * means that the network's shared DHT keys usually list peers that are still running.
  */
 export const RECORD_RENEWAL_MS: number = 20 * 60_000
 
@@ -40,7 +40,7 @@ export function decodeRecord(text: string): MainlineRecord | undefined {
   return addresses.length === 0 ? undefined : { peer, at: Number(at), addresses: addresses.map((address) => joinAddress(address, peer)) }
 }
 
-/** True for a recent record with the same addresses as `own`. */
+/** Returns true if `record` is recent and has the same addresses as `own`, this node's current record. */
 export const isRecordCurrent = (own: MainlineRecord, record: MainlineRecord | undefined): boolean =>
   isRecent(own, record) && record?.addresses.join() === own.addresses.join()
 
@@ -48,9 +48,11 @@ const isRecent = (own: MainlineRecord, record: MainlineRecord | undefined): bool
   record !== undefined && Math.abs(own.at - record.at) <= RECORD_RENEWAL_MS
 
 /**
- * Returns a list of at most one slot that the node should write `own` to. If a slot already names the node, it is
- * chosen unless it is up to date. Otherwise an empty or old slot is chosen. A node that reaches none of the listed
- * peers (`isIsolated`) may take any slot.
+ * Chooses the slot (one of the network's shared DHT keys) to which this node should write its record `own`. Returns a
+ * list of one slot, or an empty list if nothing should be written.
+ *
+ * If a slot already holds this node's record, that slot is chosen, unless the record is up to date. Otherwise an empty
+ * or old slot is chosen. A node that reaches none of the listed peers (`isIsolated`) may overwrite any slot.
  *
  * @param slots the slots that could be read; `record` is undefined if a slot is empty or malformed
  * @param random a number in [0, 1), so that nodes that choose at the same time pick different slots
