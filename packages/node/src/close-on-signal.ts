@@ -4,16 +4,18 @@ import type { CloseOnSignalOptions, Network } from './types.ts'
 
 const DEFAULT_TIMEOUT_MS = 10_000
 
-/** Closes a network at SIGTERM or SIGINT, until it is disposed. */
+/**
+ * Closes a network when the process receives SIGTERM or SIGINT. Disposing this object stops listening for the signals.
+ */
 export class SignalCloser {
   isDraining = false
-  /** Whether the process exits after the close. */
+  /** True if the process will exit once the network has closed. */
   willExit = false
   readonly #drain: CloseOnSignalOptions['drain']
   readonly #timeout: number
   #unregister: (() => void) | undefined
 
-  /** Throws `ERR_INVALID_OPTION`. */
+  /** Throws `ERR_INVALID_OPTION` if the options are invalid. */
   constructor(options: true | CloseOnSignalOptions) {
     const { drain, timeout } = options === true ? ({} as CloseOnSignalOptions) : check.options('closeOnSignal', options)
     this.#drain = check.callback('closeOnSignal.drain', drain)

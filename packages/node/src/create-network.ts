@@ -102,8 +102,8 @@ async function openEndpoint(name: string, options: NetworkOptions, signal: Abort
 }
 
 /**
- * Returns a signal that follows the caller's until it is disposed. A deadline for the startup must not stop the node
- * later.
+ * Returns a signal that aborts with the caller's signal, but only until the result is disposed. This keeps a startup
+ * timeout from stopping the node after it has started.
  */
 function whileStarting(signal: AbortSignal | undefined): { readonly signal: AbortSignal } & Disposable {
   signal?.throwIfAborted()

@@ -4,7 +4,7 @@ import { fileLog } from '@mosaik/raft'
 import type { LogStore } from '@mosaik/raft'
 
 const KEY_FILE = 'secret-key'
-/** Enough for 64 hex digits and the white space that an editor adds. */
+/** Maximum size of the secret key file, bytes: enough for 64 hex digits and any white space that an editor adds. */
 const MAX_KEY_BYTES = 256
 
 /** The directory in which a node keeps its identity and the logs of its groups. It stays locked until `close`. */

@@ -17,7 +17,10 @@ const VARIABLES: readonly string[] = [
   PREVIOUS_SECRET,
 ]
 
-/** Fills in the options that the caller has left out. Bootstrap addresses are added to the caller's. Throws `ERR_INVALID_OPTION`. */
+/**
+ * Fills in the options that the caller has left out from environment variables. Bootstrap addresses from the
+ * environment are added to the caller's. Throws `ERR_INVALID_OPTION` for an invalid value.
+ */
 export function withEnvironment(options: NetworkOptions, env: Environment): NetworkOptions {
   const list = (name: string): string[] => env[name]?.split(/[\s,]+/).filter((part) => part !== '') ?? []
   const [listen, announce] = [list('MOSAIK_LISTEN'), list('MOSAIK_ANNOUNCE')]
@@ -43,7 +46,10 @@ export function quorumVariable(env: Environment): number | undefined {
   return check.integer('MOSAIK_QUORUM', value, { min: 1, max: 255, default: undefined })
 }
 
-/** Describes variables that were probably meant for this node and have no effect. `isRead` says whether the option `env` is on. */
+/**
+ * Returns a warning for each environment variable that was probably meant for this node but has no effect. `isRead` is
+ * true if the option `env` is on.
+ */
 export function ignoredVariables(env: Environment, isRead: boolean, hasSecret: boolean): readonly string[] {
   if (!isRead) return env[SECRET] && !hasSecret ? [`${SECRET} is not read, so the network is open; pass env: true to createNetwork`] : []
   return Object.keys(env).flatMap((name) => {

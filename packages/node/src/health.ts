@@ -19,7 +19,10 @@ export interface HealthResponse {
 
 interface Source {
   readonly network: Network
-  /** Read once, because reading `network.discovery` after the close logs a warning. */
+  /**
+   * The node's catalog. The reference is stored here, because reading `network.discovery` after the network has closed
+   * logs a warning.
+   */
   readonly catalog: Network['discovery']['catalog']
 }
 
@@ -85,7 +88,7 @@ function answerTo({ network, catalog }: Source, method: string, { path, query }:
   const format = new URLSearchParams(query).get('format') ?? (prefersOpenMetrics(accept) ? 'openmetrics' : 'prometheus')
   if (format !== 'prometheus' && format !== 'openmetrics') return answer(400, 'format must be prometheus or openmetrics\n')
   const text = network.metrics.text({ format })
-  // A registry that the program has implemented may ignore the format.
+  // Choose the content type from the text, because a custom metrics registry may ignore the requested format.
   return answer(200, text, text.endsWith('# EOF\n') ? { 'content-type': OPEN_METRICS } : {})
 }
 

@@ -11,18 +11,21 @@ import { untilReady, whyNotReady } from './readiness.ts'
 import type { Network, NetworkOptions } from './types.ts'
 
 /**
- * Maximum share of the close timeout that is reserved for goodbyes after the groups have closed, ms. The share is
- * otherwise a fifth.
+ * Maximum part of the close timeout that is reserved for notifying peers and closing connections after the groups have
+ * closed, ms. A fifth of the timeout is reserved, up to this limit.
  */
 const GOODBYE_MS = 1_000
 
 type LayerOptions = Pick<NetworkOptions, 'discovery' | 'streams' | 'groups' | 'quorum' | 'inspect' | 'signal'>
 
-/** Hooks with which `createNetwork` follows and extends the lifetime of a network. */
+/**
+ * Hooks through which `createNetwork` reports shutdown signals to a network, and cleans up after the network has
+ * closed.
+ */
 export interface Lifecycle {
-  /** Whether the node has been asked to stop, and is finishing its work. */
+  /** Returns true if the node has been asked to stop and is finishing its work. */
   readonly isDraining: () => boolean
-  /** Whether a signal has arrived after which the process exits. */
+  /** Returns true if the process has received a termination signal and will exit once the network has closed. */
   readonly willExit: () => boolean
   /** Runs after the endpoint has closed. */
   readonly onClosed: () => Promise<void>
@@ -49,7 +52,8 @@ export async function buildNetwork(endpoint: Endpoint, options: LayerOptions, li
     ended.abort(new MosaikError('ERR_CLOSED', 'the network was closed'))
     const { clock } = endpoint
     const deadlineAt = clock.monotonic() + timeoutMs
-    // A layer that does not close in time is cut off when the layer below it closes.
+    // Returns the time left for closing. A layer that takes longer is no longer awaited, and is cut off when the layer
+    // below it closes.
     const left = (): number => Math.max(1, deadlineAt - clock.monotonic())
     inspector[Symbol.dispose]()
     const leaving = [streams.close(), collections.close(), groups.close({ timeout: timeoutMs - Math.min(timeoutMs / 5, GOODBYE_MS) })]

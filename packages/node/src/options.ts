@@ -43,7 +43,10 @@ export function groupsOptions(options: GroupsOptions | undefined, networkQuorum:
   return quorum === undefined || given.quorum !== undefined ? given : { ...given, quorum }
 }
 
-/** Returns the inspector's options. If the node keeps names out of its discovery entry, its reports omit them too. */
+/**
+ * Returns the inspector's options. If the node is configured to leave names out of its catalog entry, the inspector's
+ * reports omit them too.
+ */
 export function inspectorOptions(options: NetworkOptions['inspect'], { about }: DiscoveryOptions = {}): InspectorOptions {
   const names = about !== false && about?.names !== false
   return options === false ? { serve: false, names } : { ...check.options('inspect', options), names }

@@ -15,7 +15,10 @@ export function whyNotReady({ discovery, groups, collections }: Pick<Network, 'd
   ]
 }
 
-/** Resolves when there are no `reasons`. A group that has failed never becomes ready, so its error ends the wait. */
+/**
+ * Resolves once `reasons()`, the list of reasons why the node is not ready, is empty. Rejects with the error of a group
+ * that has failed, because that group will never become ready.
+ */
 export async function untilReady(groups: Groups, reasons: () => readonly string[], signal: AbortSignal): Promise<void> {
   signal.throwIfAborted()
   while (reasons().length > 0) {

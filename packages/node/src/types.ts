@@ -10,20 +10,27 @@ export type Environment = Readonly<Record<string, string | undefined>>
 
 /** How a node stops at SIGTERM or SIGINT. */
 export interface CloseOnSignalOptions {
-  /** Finishes the work that still needs the network, such as open HTTP requests. If it fails or takes too long, the exit code is 1. */
+  /**
+   * Called before the network closes, to finish work that still needs it, such as open HTTP requests. If it fails or
+   * times out, the process exits with code 1.
+   */
   drain?: () => unknown
-  /** Time for `drain`, and then again for closing the network. At most 10 min; default 10 s. */
+  /**
+   * Time limit for `drain`. Closing the network afterwards gets the same time limit again. At most 10 min; default 10
+   * s.
+   */
   timeout?: Duration
 }
 
 /**
- * Options of `createNetwork`, all of which are optional. By default, the node contacts only the addresses that you dial
- * and the peers that it learns of there or that dial it.
+ * Options of `createNetwork`, all of which are optional. By default, the node contacts only the addresses that you
+ * dial, the peers that it learns of from those nodes, and the peers that dial it.
  */
 export interface NetworkOptions {
   /**
-   * Nodes to dial first, each `host:port` or a multiaddr; added to `discovery.bootstrap`. Every address of a DNS name is dialled. Without
-   * `listen`, the node listens on the port of the first `host:port` if that is free, so that replicas behind one name need nothing else.
+   * Nodes to dial first, each `host:port` or a multiaddr. They are added to `discovery.bootstrap`. Every address of a
+   * DNS name is dialled. Without `listen`, the node listens on the port of the first `host:port` if that port is free,
+   * so replicas that share one DNS name need no other configuration.
    */
   bootstrap?: string | readonly string[]
   /**
@@ -50,7 +57,10 @@ export interface NetworkOptions {
   closeOnSignal?: boolean | CloseOnSignalOptions
   /** Identity of the node. Default: the key in `dataDir`, or a fresh random key, so a new peer id at each start. */
   secretKey?: SecretKey
-  /** Where to listen: multiaddrs, or `'4001'` or `'ip:port'` for QUIC and TLS. Default: QUIC and TLS on every interface (IPv4 and IPv6), on free ports. */
+  /**
+   * Addresses to listen on. Each is a multiaddr, or a port (`'4001'`) or `'ip:port'`, which stand for both QUIC and
+   * TLS. Default: QUIC and TLS on every interface (IPv4 and IPv6), on free ports.
+   */
   listen?: readonly string[]
   /**
    * Additional addresses to advertise, which the node cannot discover itself, such as that of a load balancer. They are
@@ -123,8 +133,9 @@ export interface Network extends AsyncDisposable {
   /** The node's metrics: the registry of the option `metrics`, or its own. */
   readonly metrics: Metrics
   /**
-   * Whether this replica has its state, so that the next one may be stopped: its first dials have ended, and every group and collection
-   * that it has open has a leader and has caught up. False once the node has begun to stop.
+   * True once this node has caught up, so that a rolling update may stop the next replica. That is the case when its
+   * initial dials have finished, and each of its open groups and collections has a leader and is up to date. False once
+   * the node has begun to stop.
    */
   readonly isReady: boolean
   /**

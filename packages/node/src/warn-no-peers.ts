@@ -6,5 +6,5 @@ export function warnIfNoPeers({ discovery: { catalog, endpoint } }: Network): vo
   const { clock, logger } = endpoint
   const isAlone = (): boolean => catalog.value.size === 0
   const stop = warnWhenLate({ clock, logger, isAlone, what: () => (isAlone() ? '' : undefined) })
-  catalog.until(() => false).catch(stop) // Rejects when the network closes.
+  catalog.until(() => false).catch(stop) // The promise rejects when the network closes, which cancels the warning.
 }

@@ -14,8 +14,8 @@ export type SimNodeOptions = SimEndpointOptions & Pick<NetworkOptions, 'discover
 export type Group = Network | Endpoint | readonly (Network | Endpoint)[]
 
 /**
- * A simulated world of complete nodes. Methods that take an endpoint in `@mosaik/core/testing` also take a network
- * here.
+ * A simulation of complete nodes, with their machines, network and clock. Methods that take an endpoint in
+ * `@mosaik/core/testing` also take a `Network` here.
  */
 export interface SimWorld extends Omit<
   EndpointWorld,
@@ -35,7 +35,10 @@ export interface SimWorld extends Omit<
   /** Stops a process as `SIGSTOP` does. */
   pause(node: Network | Endpoint): void
   resume(node: Network | Endpoint): void
-  /** Kills a process as `SIGKILL` does. It sends no goodbye, and its handles stop working. */
+  /**
+   * Kills a node's process as `SIGKILL` does. The node does not notify its peers, and the objects obtained from it stop
+   * working.
+   */
   crash(node: Network | Endpoint): void
   /**
    * Crashes a node unless it has already crashed, and starts it again with the same key, machine and options. Its
