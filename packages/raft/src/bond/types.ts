@@ -14,7 +14,7 @@ export interface BondsOptions {
   readonly handshakeTimeout?: Duration
   /** Returns the name by which warnings refer to a group. Default: the group's id. */
   readonly labelOf?: (groupId: GroupId) => string
-  /** Clock for the bonds' links, whose scheduling determines when frames are flushed. Default: the endpoint's clock. */
+  /** Clock that the bonds' links use to schedule the flushing of buffered frames. Default: the endpoint's clock. */
   readonly linkClock?: Clock
 }
 
@@ -30,7 +30,7 @@ export interface HeartbeatTiming {
 
 /** Human-readable description of a group. */
 export interface GroupLabel {
-  /** The group's name. Undefined if the group has none, or the node withholds names. */
+  /** The group's name. Undefined if the group has no name, or if the node is configured not to publish names. */
   readonly name: string | undefined
   /** `group` for a plain group, or the kind of the collection that the group holds. */
   readonly kind: string
@@ -43,7 +43,7 @@ export interface TrafficCounter {
 }
 
 /**
- * Settings and callbacks with which a group joins the bonds. Callbacks are called synchronously, one at a time, and
+ * Settings and callbacks that a group passes to `Bonds.join`. Callbacks are called synchronously, one at a time, and
  * never after `leave`.
  */
 export interface BondingOptions {
@@ -52,18 +52,21 @@ export interface BondingOptions {
   /** Description of the group to publish in this node's catalog entry. Default: only the group's id is published. */
   readonly label?: GroupLabel | undefined
   readonly traffic?: TrafficCounter | undefined
-  /** Ticket validators. A peer needs a valid ticket for each of them for as long as it is bonded. */
+  /** Ticket validators. To become and stay bonded, a peer must hold a valid ticket for each validator. */
   readonly validators?: readonly TicketValidator[]
   readonly timing: HeartbeatTiming
   /** Whether this node is an observer. Observers bond with every member except other observers. Default false. */
   readonly observer?: boolean
-  /** Returns the message for a peer that has proved the key, at most 1 KiB. Called for each handshake. */
+  /**
+   * Returns the hello message, at most 1 KiB, to send to a peer that has proved it knows the group's key. Called once
+   * per handshake.
+   */
   readonly hello: () => Uint8Array
   /** Called when a peer has become bonded, with the peer's hello message. */
   onUp(peer: PeerId, hello: Uint8Array): void
   /**
-   * Called when a peer is no longer bonded: once for each `onUp`, unless the group has left before. The frames that
-   * were sent last may not have arrived.
+   * Called when a peer is no longer bonded. It is called once for each `onUp`, unless this node leaves the group first.
+   * The last frames sent to the peer may not have arrived.
    */
   onDown(peer: PeerId, reason: CloseReason): void
   /**
@@ -95,16 +98,16 @@ export interface GroupTransport {
    */
   send(peer: PeerId, bytes: Uint8Array, options?: { readonly bulk?: boolean }): boolean
   /**
-   * Returns the monotonic time at which a piece from this peer last left a bulk frame incomplete. Returns undefined if
-   * that has not happened on the current bond.
+   * Shows whether a large (bulk) frame from this peer is making progress. Returns the monotonic time at which a
+   * fragment last arrived that did not yet complete its frame, or undefined if none has arrived on the current bond.
    */
   lastPieceAt(peer: PeerId): number | undefined
   /** Sets the peers to bond with even if their catalog entries do not list the group. Replaces the previous set. */
   want(peers: Iterable<PeerId>): void
   setObserver(observer: boolean): void
   /**
-   * Returns whether this node has been in the network for `ms`, and is bonded with every known node that advertises the
-   * group.
+   * Returns true if this node has been in the network for at least `ms` milliseconds, and is bonded with every known
+   * node that advertises the group.
    */
   isBondedWithAll(ms: number): boolean
   /** Returns the catalog entries of the nodes that advertise the group but are not bonded with this node. */
@@ -112,8 +115,8 @@ export interface GroupTransport {
   /** Returns whether the tickets in `entry` are currently valid for the group. */
   admits(entry: PeerEntry): boolean
   /**
-   * Sets the status that the next heartbeat delivers to every bonded peer. It replaces a status that has not been sent
-   * yet. Throws `ERR_TOO_LARGE` above 64 bytes.
+   * Sets the group's status, a short message that the next heartbeat carries to every bonded peer. It replaces any
+   * status that has not been sent yet. Throws `ERR_TOO_LARGE` if it is longer than 64 bytes.
    */
   setStatus(status: Uint8Array): void
   /**
@@ -133,8 +136,8 @@ export interface Bonds extends AsyncDisposable {
    */
   join(options: BondingOptions): GroupTransport
   /**
-   * Returns, for each bonded peer, the ms since it was last known to be alive, based on the heartbeats that it has
-   * acknowledged. The values apply to all groups.
+   * Returns, for each bonded peer, the time in ms since the peer was last known to be alive. This is based on the
+   * heartbeats that the peer has acknowledged. Groups share heartbeats, so the values apply to all groups.
    */
   heard(): ReadonlyMap<PeerId, number>
   /** Leaves every group and closes every bond, within 2 s. Idempotent. */

@@ -9,13 +9,17 @@ import { segmentNumber, segmentPath } from './wal/segment.ts'
 import { LogState, readRange } from './wal/state.ts'
 
 /**
- * Numbers of ended lineages that stay on disk. A lineage is deleted once it is no longer among the latest 3, or among
- * the latest 16 if its commands have not been handed over to the current lineage yet.
+ * Limits on the number of ended lineages that stay on disk. A lineage is normally deleted once it is no longer among
+ * the latest 3. If its commands have not yet been handed over (resubmitted to the current lineage), it is kept as long
+ * as it is among the latest 16.
  */
 const MAX_HANDED_OVER = 3
 const MAX_NOT_HANDED_OVER = 16
 
-/** Returns the list of ended lineages with `next` appended. The list still names those that are due for deletion. */
+/**
+ * Returns the list of ended lineages with `next` appended. Lineages that are due for deletion stay in the list, so that
+ * `archiveEnded` can find and delete them.
+ */
 export function withEnded(ended: readonly ArchivedLineage[], next: ArchivedLineage): readonly ArchivedLineage[] {
   return [...ended, next].slice(-MAX_NOT_HANDED_OVER - 1)
 }
@@ -28,8 +32,8 @@ export function retainedLineages(ended: readonly ArchivedLineage[]): readonly Ar
  * Moves any remaining files of the most recently ended lineage into its archive directory, and deletes the archives
  * that are no longer retained. This also completes a move that a crash has interrupted.
  *
- * A new lineage takes effect when its first segment is durable, so all earlier segments belong to the ended lineage.
- * `accept` is called before anything is changed, and can reject the store by throwing.
+ * A new lineage takes effect when its first segment file is durable, so all earlier segment files belong to the ended
+ * lineage. The `accept` callback runs before any file is changed, and may throw to abort.
  */
 export async function archiveEnded(disk: Disk, directory: string, accept: (start: SegmentStart) => void): Promise<void> {
   const names = await disk.list(directory)
@@ -99,12 +103,15 @@ export function endedLog(disk: Disk, root: string, ended: ArchivedLineage, hande
   }
 }
 
-/** Bytes to read in order to get the segment header and the head of the first frame. */
+/**
+ * Number of bytes to read from the start of a segment file to get both the segment's header and the header of its first
+ * frame.
+ */
 const HEAD_BYTES = 512
 
 /**
- * Returns a segment's start record if its first frame contains nothing else, as at the beginning of a new lineage.
- * Throws if the segment has a later format.
+ * Returns a segment's start record if that record is alone in the segment's first frame, as it is when a new lineage
+ * begins. Otherwise returns undefined. Throws if the segment has a newer format than this version can read.
  */
 async function readStart(disk: Disk, directory: string, number: number): Promise<SegmentStart | undefined> {
   const path = segmentPath(directory, number)

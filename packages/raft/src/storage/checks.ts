@@ -13,8 +13,8 @@ export interface Extent {
 }
 
 /**
- * Validates a write against a log with the extent `now`. Returns the extent after the write, and the write's size in
- * bytes. Throws if the write is invalid.
+ * Validates a write against the log's index range `now`. Returns the index range after the write, and the write's size
+ * in bytes. Throws if the write is invalid.
  */
 export function checkWrite({ reset, truncateFrom, entries = [], hardState }: LogWrite, now: Extent): Extent & { readonly bytes: number } {
   let { before, last } = now
@@ -28,7 +28,8 @@ export function checkWrite({ reset, truncateFrom, entries = [], hardState }: Log
     last = Math.min(last, truncateFrom - 1)
   }
   const bytes = checkEntries(entries, last) + (hardState === undefined ? 0 : checkState('hardState', hardState))
-  if (bytes > MAX_LOG_WRITE_BYTES) throw new MosaikError('ERR_TOO_LARGE', `a write of ${bytes} bytes; the limit is ${MAX_LOG_WRITE_BYTES}`)
+  if (bytes > MAX_LOG_WRITE_BYTES)
+    throw new MosaikError('ERR_TOO_LARGE', `the write has ${bytes} bytes; the limit is ${MAX_LOG_WRITE_BYTES}`)
   return { before, last: last + entries.length, bytes }
 }
 
@@ -101,7 +102,8 @@ export function checkChunk(chunk: Uint8Array, number: number): Uint8Array {
 }
 
 /**
- * Yields a snapshot's chunks, and throws as soon as the signal aborts, because their producer may never yield again.
+ * Yields a snapshot's chunks. Throws as soon as the signal aborts, without waiting for the next chunk, because that
+ * chunk may never come.
  */
 export async function* chunksUntilAborted(chunks: NewSnapshot['chunks'], signal: AbortSignal): AsyncGenerator<Uint8Array, void, undefined> {
   const iterator = Symbol.asyncIterator in chunks ? chunks[Symbol.asyncIterator]() : chunks[Symbol.iterator]()
@@ -112,13 +114,13 @@ export async function* chunksUntilAborted(chunks: NewSnapshot['chunks'], signal:
       yield next.value
     }
   } finally {
-    Promise.resolve(iterator.return?.()).catch(() => {}) // Not awaited, because the producer may hang here too.
+    Promise.resolve(iterator.return?.()).catch(() => {}) // The iterator's cleanup is not awaited, because it may hang too.
   }
 }
 
 /**
- * Returns a copy of a write that shares nothing mutable with the original, so the caller may reuse its buffers
- * immediately. Values that are not bytes are passed through for `checkWrite` to reject.
+ * Returns a deep copy of a write, so that the caller may reuse its buffers immediately. A field that should hold bytes
+ * but does not is left as it is, so that `checkWrite` rejects it afterwards.
  */
 export function copyWrite({ reset, truncateFrom, entries, hardState, isImmutable }: LogWrite, slabs: SlabAllocator): LogWrite {
   return {

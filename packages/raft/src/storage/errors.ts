@@ -11,7 +11,7 @@ export function corrupt(file: string, offset: number, detail: string): MosaikErr
   return storageError(`${file} is corrupt at byte ${offset}: ${detail}. ${advice}. Never continue from a backup`)
 }
 
-/** Creates the error for intact data in a format that only a later version can read. */
+/** Creates the error for data that is intact, but has a format that only a newer version of this library can read. */
 export function laterVersion(file: string, detail: string): MosaikError {
   return storageError(`${file} was written by a later version: ${detail}. Run that version or a later one; the data is intact`)
 }

@@ -76,7 +76,7 @@ class FileLog implements LogStore {
   #saving = false
   /** True while `succeed` switches from the ended lineage to the next one. */
   #isEnding = false
-  /** The extent that the log will have once all accepted writes have completed. */
+  /** The index range that the log will have once all accepted writes have completed. */
   #planned: Extent = { before: 0, last: 0 }
 
   constructor(options: StoreOptions, given: FileLogOptions) {
@@ -93,7 +93,7 @@ class FileLog implements LogStore {
     if (this.#opening || this.#store !== undefined) throw storageError(`${directory} is locked: this store is already open`)
     this.#opening = true
     try {
-      await this.#closing?.catch(() => {}) // The caller of `close` receives this error.
+      await this.#closing?.catch(() => {}) // Ignored here, because the caller of `close` gets the error.
       const { store, opened } = await openDirectoryStore(this.#options, { owner, group })
       this.#store = store
       this.#plan(store)
@@ -180,7 +180,7 @@ class FileLog implements LogStore {
         await store.snapshots.discard(file)
         throw error
       }
-      await done // If this fails, it is unknown which snapshot is current until the next `open`, so both are kept.
+      await done // If this write fails, only the next `open` can tell whether the old or the new snapshot is current, so both are kept.
       await store.snapshots.use(file)
       return file.mark
     })
@@ -234,7 +234,7 @@ class FileLog implements LogStore {
     return this.close()
   }
 
-  /** Writes a snapshot's files, then calls `use`, which must make it the current snapshot. */
+  /** Writes a snapshot's files, then calls `use`. That callback must make the new snapshot the current one. */
   async #save<T>(snapshot: NewSnapshot, use: (store: OpenStore, file: SnapshotFile) => Promise<T>): Promise<T> {
     const store = this.#needOpen()
     checkNewSnapshot(snapshot)

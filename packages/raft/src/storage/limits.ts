@@ -13,9 +13,11 @@ export const MAX_WAITING_BYTES: number = 256 * MIB
 export const MAX_STORED_CHUNK_BYTES: number = 16 * MIB
 /** Maximum size of the hard state, and of a snapshot's metadata. */
 export const MAX_STATE_BYTES: number = MIB
-/** Maximum length of a store's owner and of its group id. */
+/** Maximum length of the `owner` and `group` strings that are passed to `LogStore.open`. */
 export const MAX_OWNER_LENGTH = 1024
-/** Size up to which queued writes are combined into one frame. */
+/** Queued writes are combined into one frame of the write-ahead log until it reaches this size. */
 export const WAL_BATCH_BYTES: number = 4 * MIB
-/** Size above which a file is rejected without being read. Real segments are far smaller. */
+/**
+ * Maximum size of a segment file. A larger file is rejected without being read, since real segments are far smaller.
+ */
 export const MAX_SEGMENT_BYTES: number = 1024 * MIB

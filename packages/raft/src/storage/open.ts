@@ -51,7 +51,7 @@ export async function openDirectoryStore(options: StoreOptions, ownership: Store
       const opened = { fresh, clean: (fresh || read.isSealed) && found.cut === undefined, cut: found.cut }
       return { store: new DirectoryStore(options, { lock, snapshots }, log), opened }
     } catch (error) {
-      await snapshots.close().catch(() => {}) // The original error is the one to report.
+      await snapshots.close().catch(() => {}) // Ignored, so that the original error is reported.
       await lock.unlock()
       throw error
     }
@@ -107,7 +107,7 @@ function checkOwnership(directory: string, state: StoreOwnership, { owner, group
   }
 }
 
-/** Returns the records that bind the store to an owner or a group that it does not have yet. */
+/** Returns the records that store the owner and the group id in the log, for each of the two that is not stored yet. */
 function ownershipRecords(state: StoreOwnership, { owner, group }: StoreOwnership): ControlRecord[] {
   const controls: ControlRecord[] = []
   if (owner !== undefined && state.owner === undefined) controls.push({ type: 'owner', owner })
@@ -149,7 +149,7 @@ class DirectoryStore implements OpenStore {
   }
 
   async close(): Promise<void> {
-    await this.#succeeding?.catch(() => {}) // The caller of `succeed` receives this error.
+    await this.#succeeding?.catch(() => {}) // Ignored here, because the caller of `succeed` gets the error.
     const { directory } = this.#options
     const both = Promise.allSettled([this.snapshots.close(), this.journal.close()])
     const failed = (await both).find((outcome) => outcome.status === 'rejected')

@@ -31,7 +31,10 @@ export class SnapshotDirectory {
     this.#directory = directory
   }
 
-  /** Verifies the current snapshot (number 0 means none), and deletes all other snapshot files and temporary files. */
+  /**
+   * Verifies the snapshot with the number `current` (0 if there is none), and deletes all other snapshot files and
+   * temporary files.
+   */
   async open(current: number): Promise<void> {
     this.#number = current
     const names = await this.#disk.list(this.#directory)
@@ -93,7 +96,7 @@ export class SnapshotDirectory {
 
   async close(): Promise<void> {
     this.#closing.abort(notOpen(this.#directory))
-    await this.#writing?.catch(() => {}) // The caller of `write` receives this error.
+    await this.#writing?.catch(() => {}) // Ignored here, because the caller of `write` gets the error.
     const files = [...this.#held.keys()].flatMap(({ parts }) => parts)
     this.#held.clear()
     this.#current = undefined

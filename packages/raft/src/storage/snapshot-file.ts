@@ -12,7 +12,10 @@ const FORMAT = 1
 export interface SnapshotFile {
   readonly number: number
   readonly mark: SnapshotMark
-  /** The snapshot's files in the order of their chunks: the annex, if there is one, then the main file. */
+  /**
+   * The snapshot's files, in the order of their chunks. The annex (an optional extra file for chunks that older
+   * releases cannot read) comes before the main file.
+   */
   readonly parts: readonly ChunkFile[]
 }
 
@@ -23,8 +26,8 @@ export function snapshotName(number: number): string {
 }
 
 /**
- * Returns the name of a snapshot's annex: the file for chunks that earlier releases cannot read (see
- * `NewSnapshot.annexChunks`). Releases that write format 2 neither read nor delete a file with this name.
+ * Returns the file name of a snapshot's annex, an extra file for chunks that older releases cannot read (see
+ * `NewSnapshot.annexChunks`). Older releases that use storage format 2 neither read nor delete a file with this name.
  */
 export function annexName(number: number): string {
   return `snapshot-${String(number).padStart(10, '0')}.annex`
@@ -34,7 +37,10 @@ interface Work {
   readonly snapshot: NewSnapshot
   /** Aborts the wait for further chunks. */
   readonly signal: AbortSignal
-  /** Rejects if the directory has been replaced, because the snapshot could then overwrite that of another store. */
+  /**
+   * Rejects if the store's directory has been replaced by another. Writing the snapshot could then overwrite a
+   * different store's snapshot.
+   */
   readonly verify: () => Promise<void>
 }
 
@@ -69,8 +75,8 @@ export async function writeSnapshot(disk: Disk, directory: string, number: numbe
 }
 
 /**
- * Reads and verifies a whole snapshot. `names` is the listing of the directory. An annex that belongs to a different
- * snapshot with the same number is ignored.
+ * Reads and verifies a whole snapshot. `names` lists the files in the directory. An annex (extra chunk file) is ignored
+ * if it has this snapshot's number but was written for a different snapshot.
  */
 export async function openSnapshot(disk: Disk, directory: string, number: number, names: readonly string[]): Promise<SnapshotFile> {
   const main = await openPart(disk, `${directory}/${snapshotName(number)}`, false)
@@ -97,7 +103,9 @@ export function countChunks({ offsets }: ChunkFile): number {
 
 interface ReadPart extends ChunkFile {
   readonly head: Described
-  /** For an annex, the checksum of the main snapshot file that it belongs to. */
+  /**
+   * Set only in an annex (a snapshot's extra chunk file): the checksum of the main snapshot file that it belongs to.
+   */
   readonly belongsTo: number | undefined
 }
 
@@ -140,11 +148,11 @@ function headOf(path: string, { tag, body }: RawRecord): Described {
   const { format, index, term, meta, ...more } = decodeCanonical(body) as unknown as Head
   if (format !== FORMAT) throw laterVersion(path, `its format is ${format}, and this version reads format ${FORMAT}`)
   const [unknown] = Object.keys(more)
-  if (unknown !== undefined) throw laterVersion(path, `its head has the field ${unknown}`)
+  if (unknown !== undefined) throw laterVersion(path, `its header has the unknown field ${unknown}`)
   return { at: { index, term }, meta }
 }
 
-/** The first record of a snapshot file. All later formats keep its record kind and its `format` field. */
+/** The first record of a snapshot file. Future formats must keep this record's kind and its `format` field. */
 interface Head {
   readonly format: number
   readonly index: number
@@ -166,8 +174,8 @@ export const TEMPORARY = '.tmp'
 const WRITE_BYTES = 2 ** 20
 
 /**
- * A verified snapshot file or annex. It consists of a head record, chunk records, and an end record that counts the
- * chunks.
+ * A verified file of snapshot chunks: either the main file or its annex (extra chunk file). It consists of a header
+ * record, the chunk records, and an end record that holds the number of chunks.
  */
 export interface ChunkFile {
   readonly path: string
@@ -180,7 +188,7 @@ export interface ChunkFile {
   readonly checksum: number
 }
 
-/** Writes a snapshot file or an annex under a temporary name, combining records into large writes. */
+/** Writes one file of a snapshot under a temporary name, combining records into large writes. */
 class SnapshotWriter implements ChunkFile {
   readonly path: string
   readonly file: DiskFile
@@ -222,7 +230,7 @@ class SnapshotWriter implements ChunkFile {
     await this.#disk.rename(this.path + TEMPORARY, this.path).catch(failed)
   }
 
-  /** Closes and removes the temporary file. The next `open` removes whatever remains. */
+  /** Closes and removes the temporary file. If that fails, the next `open` of the store removes it. */
   async abandon(): Promise<void> {
     await this.file.close().catch(() => {})
     await this.#disk.remove(this.path + TEMPORARY).catch(() => {})

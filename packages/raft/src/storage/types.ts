@@ -41,9 +41,9 @@ export interface NewSnapshot {
   /** The state, in chunks of up to 16 MiB each. `readSnapshot` returns the same chunks. */
   readonly chunks: Iterable<Uint8Array> | AsyncIterable<Uint8Array>
   /**
-   * Number of leading chunks that earlier releases cannot read. A store may keep these chunks where those releases do
-   * not look, as `fileLog` does, so that an upgrade can be rolled back. `readSnapshot` returns all chunks either way.
-   * Default 0.
+   * Number of chunks at the start of `chunks` that older releases cannot read. A store may keep these chunks in a
+   * separate place that older releases ignore, as `fileLog` does, so that an upgrade can be rolled back. `readSnapshot`
+   * returns all chunks either way. Default 0.
    */
   readonly annexChunks?: number
 }
@@ -60,13 +60,13 @@ export interface SnapshotMark {
 
 export interface OpenOptions {
   /**
-   * Owner of the store, up to 1 KiB of text. A store without an owner is bound to this one; a store with a different
-   * owner is rejected. Default: not checked.
+   * Name of the store's owner, up to 1 KiB of text. A store that has no owner yet records this one. Opening a store
+   * that has a different owner fails. Default: not checked.
    */
   readonly owner?: string
   /**
-   * Id of the group that uses the store, up to 1 KiB of text. A store without a group is bound to this one; a store of
-   * a different group is rejected with `ERR_STORAGE`. Default: not checked.
+   * Id of the group that uses the store, up to 1 KiB of text. A store that has no group yet records this one. Opening a
+   * store of a different group fails with `ERR_STORAGE`. Default: not checked.
    */
   readonly group?: string
   /** Receives the store's warnings. Default: standard error. */
@@ -94,8 +94,8 @@ export interface EndedLog {
   /** Reads entries of the ended lineage, like `LogStore.entries`. */
   entries(from: Index, to: Index, maxBytes?: number): Promise<readonly LogEntry[]>
   /**
-   * Durably records that all commands of this lineage have been handed over, so that `ended` no longer returns it. Its
-   * files stay on disk. Idempotent.
+   * Durably records that this lineage's commands have been handed over, meaning that none remains to be resubmitted to
+   * the current lineage. `LogStore.ended` then no longer returns this lineage, but its files stay on disk. Idempotent.
    */
   handedOver(): Promise<void>
 }
@@ -107,9 +107,9 @@ export interface Opened {
   /** True if the store was closed cleanly, or is fresh. */
   readonly clean: boolean
   /**
-   * The incomplete write that `open` removed from the end of the log, if any. A write counts as interrupted by a crash
-   * if bytes are missing at the end of a sector, of the last write or of the file. Such a write was never acknowledged,
-   * unless the disk itself has lost the end of the last write.
+   * The incomplete write that `open` removed from the end of the log, if any. `open` assumes that a crash interrupted
+   * the last write if bytes are missing at the end of a disk sector, at the end of that write, or at the end of the
+   * file. Such a write was never acknowledged, unless the disk itself lost the bytes afterwards.
    */
   readonly cut: CutTail | undefined
 }
@@ -126,8 +126,8 @@ export interface CutTail {
  * own with `logStoreSuite` from `@mosaik/raft/testing`.
  *
  * Writes take effect in the order of the calls. When a write resolves, it is as durable as the store can make it.
- * Properties and reads reflect only writes that have got that far. Several writes may be in flight, and those that are
- * queued share the next disk sync. A call that is rejected for its arguments changes nothing. `memoryLog` and `fileLog`
+ * Properties and reads reflect a write only once it is that durable. Several writes may be in flight, and queued writes
+ * share the next disk sync. A call with invalid arguments is rejected and changes nothing. `memoryLog` and `fileLog`
  * copy the bytes that they are given; see `LogWrite.isImmutable`.
  *
  * Error codes: `ERR_INVALID_OPTION` (a gap, or a position outside the log), `ERR_PRUNED` (an index below `first`),
@@ -196,10 +196,11 @@ export interface LogStore extends AsyncDisposable {
    */
   readSnapshot(from?: number): AsyncIterable<Uint8Array>
   /**
-   * Ends the store's current lineage and starts the next one from `snapshot`, in one atomic step. After a crash, the
-   * next `open` finds either the old lineage intact, or the snapshot and `next.hardState` with the old lineage intact
-   * in the returned directory. The new log continues directly after `snapshot.at`. The store keeps the last three ended
-   * lineages, and up to sixteen whose commands have not been handed over.
+   * Ends the store's current lineage and starts the next one from `snapshot`, in one atomic step. The old lineage is
+   * archived in the returned directory, and the new log continues directly after `snapshot.at`. After a crash, the next
+   * `open` finds either the old lineage unchanged, or the new one (`snapshot` and `next.hardState`) with the old one
+   * intact in the archive. The store keeps the last three ended lineages, and up to sixteen that are not yet marked
+   * with `EndedLog.handedOver`.
    *
    * The old lineage accepts writes until `chunks` ends. From then until the promise resolves, writes are rejected with
    * `ERR_SUPERSEDED`. The call rejects with `ERR_ALREADY_EXISTS` while a snapshot is being saved. If iterating `chunks`
@@ -209,8 +210,8 @@ export interface LogStore extends AsyncDisposable {
    */
   succeed?(snapshot: NewSnapshot, next: NextHistory): Promise<{ readonly directory: string }>
   /**
-   * Returns the ended lineages that are retained and not yet marked as handed over, oldest first. The list survives
-   * reopening. A store has this method if and only if it has `succeed`.
+   * Returns the archived lineages whose commands may still have to be resubmitted (see `EndedLog.handedOver`), oldest
+   * first. The list survives reopening. A store has this method if and only if it has `succeed`.
    */
   ended?(): Promise<readonly EndedLog[]>
   /** Returns the store's directory and the free space on its disk. Optional: a store in memory has neither. */

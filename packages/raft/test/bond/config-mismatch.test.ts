@@ -28,7 +28,7 @@ it('two nodes with one key and different settings never bond, and each warns onc
     [0, true],
   ])
   const said = (of: Node, { group }: Node): readonly unknown[] => [
-    expect.stringContaining('other settings, so the two never meet'),
+    expect.stringContaining('different settings, so the two nodes form separate groups'),
     of.id,
     `group ${new Journal().name} (${shortId(group.id)})`,
   ]

@@ -11,7 +11,7 @@ import { Transmitter } from './transmitter.ts'
 /** Time for which a bond stays open while no group uses it, in ms. */
 const LINGER_MS = 3_000
 
-/** The owner of a bond, which decides on its groups and is notified of its events. */
+/** The owner of a bond. It decides which groups the peer may use on the bond, and is notified of the bond's events. */
 export interface BondHost {
   /** Returns the local group that the peer asks for, or the reason for refusing the peer. */
   admit(groupId: GroupId): LocalGroup | CloseReason
@@ -19,8 +19,8 @@ export interface BondHost {
   checkTickets(group: LocalGroup): GroupAdmission
   onGroupUp(group: LocalGroup): void
   /**
-   * Called when the group was refused or has ended on this bond, while the bond stays open. `upAt` is the monotonic
-   * time at which the group had come up, if it ever did.
+   * Called when a group's channel was refused or has closed, while the bond itself stays open. `upAt` is the monotonic
+   * time at which the channel's handshake completed, or undefined if it never did.
    */
   onGroupEnded(group: LocalGroup, reason: CloseReason, upAt: number | undefined): void
   /** Called once, after all other callbacks, when the bond has ended together with all its groups. */
@@ -97,8 +97,8 @@ export class PeerBond implements HeartbeatHost, ChannelOpenerHost {
   }
 
   /**
-   * Opens a channel for the group, or asks the peer to open one. Returns true if the group now has a channel. After
-   * false, a channel may never be opened.
+   * Opens a channel for the group, or asks the peer to open one. Returns true if the group now has a channel. If it
+   * returns false, there is no guarantee that a channel will follow, so the caller must retry.
    */
   request(group: LocalGroup): boolean {
     if (this.#isOver || this.#channels.ofGroup(group.groupId) !== undefined) return this.has(group)
@@ -112,7 +112,10 @@ export class PeerBond implements HeartbeatHost, ChannelOpenerHost {
     return channel?.isUp === true && this.#transmitter.push(channel.n, bytes, bulk)
   }
 
-  /** Closes the group's channel. With `sendControl`, its queued control frames are still sent. */
+  /**
+   * Closes the group's channel. If `sendControl` is true, the group's queued control (high-priority) frames are still
+   * sent.
+   */
   leave(group: LocalGroup, reason: CloseReason, sendControl = false): void {
     const channel = this.#channels.of(group)
     if (channel !== undefined) this.drop(channel, reason, sendControl)
@@ -138,8 +141,8 @@ export class PeerBond implements HeartbeatHost, ChannelOpenerHost {
   }
 
   /**
-   * Sends the bond's own queued frames, then closes the link with `reason`. Resolves once the link is closed, within 2
-   * s.
+   * Sends the queued frames of the bond protocol itself (not the groups' messages), then closes the link with `reason`.
+   * Resolves within 2 s, once the link is closed.
    */
   async close(reason: CloseReason): Promise<void> {
     this.#transmitter.finish()
@@ -238,7 +241,7 @@ export class PeerBond implements HeartbeatHost, ChannelOpenerHost {
     this.#heartbeat.join(channel)
     logger.debug('bonded with %s in %s', this.peerId, group.title)
     const thrown = group.up({ peerId: this.peerId, since: clock.now() }, new Uint8Array(hello))
-    if (!this.#channels.has(channel)) return // The group left during its callback.
+    if (!this.#channels.has(channel)) return // The callback above may have made this node leave the group.
     if (thrown !== undefined) return this.#fail(channel, thrown)
     this.#host.onGroupUp(group)
   }
@@ -265,7 +268,10 @@ export class PeerBond implements HeartbeatHost, ChannelOpenerHost {
     this.drop(channel, { ...CloseReasons.ProtocolViolation, detail })
   }
 
-  /** Closes the channel if the peer's tickets are invalid. Otherwise schedules the next check for their expiry. */
+  /**
+   * Closes the channel if the peer's tickets are invalid. Otherwise schedules another check for the time at which they
+   * expire.
+   */
   #checkTickets(channel: GroupChannel): void {
     channel.cancelExpiry()
     const admission = this.#host.checkTickets(channel.group)

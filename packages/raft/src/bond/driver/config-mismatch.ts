@@ -3,7 +3,9 @@ import type { PeerEntry } from '@mosaik/discovery'
 import type { BondContext } from './context.ts'
 import type { LocalGroup } from './local-group.ts'
 
-/** Maximum number of peers for which a group remembers that it has logged a warning. */
+/**
+ * Maximum number of peers that a group remembers having warned about. They are remembered to avoid repeated warnings.
+ */
 const MAX_WARNED_PEERS = 4096
 
 /**
@@ -38,7 +40,7 @@ export class ConfigMismatchDetector {
     this.#warned.set(group, warned.add(peerId))
     this.#context.metrics.configMismatches.add()
     this.#context.logger.warn(
-      '%s has the key of %s and other settings, so the two never meet; give both the same machine (name and version; of a collection, its kind), consensus, sync and requireTicket',
+      '%s has the key of %s but different settings, so the two nodes form separate groups; give both the same machine (name and version; of a collection, its kind), consensus, sync and requireTicket',
       peerId,
       group.title,
     )

@@ -32,7 +32,10 @@ export class BondDial {
     this.token = context.token()
   }
 
-  /** Dials the peer. `seen` is the token of the newest bond that this node has accepted from it. Never rejects. */
+  /**
+   * Dials the peer. `seen` is the random id (token) of the newest dial that this node has accepted from that peer.
+   * Never rejects.
+   */
   async run(seen: bigint): Promise<BondDialResult> {
     const { endpoint, metrics } = this.#context
     const { signal } = this.#abort
@@ -91,7 +94,10 @@ function isReason(value: unknown): value is CloseReason {
  */
 const PENDING = { total: 256, perPeer: 4 }
 
-/** Accepts incoming bonds within the `PENDING` limits, and passes on those from peers that are in the catalog. */
+/**
+ * Accepts incoming bonds, up to the `PENDING` limits. Only bonds from peers that are in the catalog are passed on to
+ * the node.
+ */
 export class BondAcceptor {
   readonly #context: BondContext
   readonly #take: (link: Link, start: StartFrame) => void
@@ -122,7 +128,7 @@ export class BondAcceptor {
     if (start.proof !== networkProof(endpoint.networkId, link.peerId, endpoint.id)) return this.#refuse(link, CloseReasons.DifferentNetwork)
     if (this.#context.entryOf(link.peerId) === undefined) await this.#context.sync(link.peerId)
     if (this.#context.entryOf(link.peerId) === undefined) {
-      return this.#refuse(link, { ...CloseReasons.UnknownPeer, detail: 'not in the catalog, not even after a sync' })
+      return this.#refuse(link, { ...CloseReasons.UnknownPeer, detail: 'the caller is not in the catalog, not even after a sync' })
     }
     if (link.ended === undefined) this.#take(link, start)
   }
@@ -130,7 +136,7 @@ export class BondAcceptor {
   #refuse(link: Link, reason: CloseReason): void {
     if (link.ended === undefined) {
       this.#context.metrics.ended(reason.name)
-      this.#context.logger.debug('refused a bond of %s: %s %s', link.peerId, reason.name, reason.detail ?? '')
+      this.#context.logger.debug('refused a bond from %s: %s %s', link.peerId, reason.name, reason.detail ?? '')
     }
     void link.close(reason)
   }

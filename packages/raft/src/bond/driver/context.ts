@@ -18,7 +18,9 @@ export class BondContext extends PeerContext {
   readonly handshakeMs: number
   /** Returns the name by which log messages refer to a group. */
   readonly labelOf: (groupId: GroupId) => string
-  /** Random id of this run of the node. Peers detect a restart by a change in it. */
+  /**
+   * Random id that this node chooses each time it starts. When the id changes, peers know that the node has restarted.
+   */
   readonly run: bigint
   readonly linkClock: Clock
 

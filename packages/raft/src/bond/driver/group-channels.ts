@@ -5,7 +5,10 @@ import { GroupCloseReasons, NONCE_BYTES } from '../wire/protocol.ts'
 import type { BondContext } from './context.ts'
 import type { LocalGroup } from './local-group.ts'
 
-/** The channel of one group on one bond. A group that is reopened gets a new channel with a new number `n`. */
+/**
+ * A channel carries the frames of one group over a bond that several groups share. If the channel closes and is opened
+ * again, it gets a new number `n`.
+ */
 export class GroupChannel {
   readonly n: number
   readonly group: LocalGroup
@@ -34,7 +37,7 @@ export class GroupChannel {
   }
 }
 
-/** The channels of one bond, whether opening or up, indexed by number and by group id. */
+/** The channels of one bond, including those still in their handshake, indexed by channel number and by group id. */
 export class GroupChannels {
   /** Highest channel number used on this bond so far. */
   newest = 0
@@ -92,7 +95,10 @@ export interface ChannelOpenerHost {
   admit(groupId: GroupId): LocalGroup | CloseReason
   sendFrame(frame: BondFrame): void
   onBegun(channel: GroupChannel): void
-  /** Called when both sides have proved that they know the group's key. `hello` is the peer's hello message. */
+  /**
+   * Called when both sides have proved that they know the group's key. `hello` is the message that the peer's group
+   * attached to the handshake.
+   */
   onUp(channel: GroupChannel, hello: Uint8Array): void
   drop(channel: GroupChannel, reason: CloseReason): void
 }
@@ -164,7 +170,7 @@ export class ChannelOpener {
 
   #onDeny({ groupId, reason }: Of<'deny'>): void {
     if (this.#host.isPacer) throw bondViolation('received a deny frame from the peer with the higher id, which does not open channels')
-    // No action is needed: this node repeats its request after a backoff in any case.
+    // The refusal needs no action here, because a timer repeats this node's request after a backoff anyway.
     this.#context.metrics.groupEnded(reason.name)
     this.#context.logger.debug('%s will not open group %s: %s %s', this.#host.peerId, groupId, reason.name, reason.detail ?? '')
   }
@@ -201,8 +207,8 @@ export class ChannelOpener {
   }
 
   /**
-   * Returns the group's hello message, or undefined if the channel has been closed, for example because the group's
-   * `hello` callback failed.
+   * Returns the hello message that the local group attaches to the handshake. Returns undefined if the channel has been
+   * closed, for example because the group's `hello` callback failed.
    */
   #hello(channel: GroupChannel): Uint8Array | undefined {
     const hello = channel.group.hello()

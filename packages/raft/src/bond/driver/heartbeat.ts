@@ -15,18 +15,24 @@ export interface HeartbeatHost {
   /** Returns the channel with this number, or undefined if it has ended. Throws if it was never opened. */
   channelAt(n: number): GroupChannel | undefined
   onStatus(channel: GroupChannel, status: Uint8Array): void
-  /** Called when the peer has been silent for `ms`, which has reached the timeout of this channel's group. */
+  /**
+   * Called when the peer has been silent for `ms` milliseconds, and that is at least the timeout of this channel's
+   * group.
+   */
   onSilence(channel: GroupChannel, ms: number): void
   /** Called when a heartbeat is ready to be sent. */
   onDue(): void
 }
 
-/** Sends and receives the heartbeats of one bond, attaches group statuses to them, and reports timeouts. */
+/**
+ * Sends and receives the heartbeats of one bond, and reports timeouts. A heartbeat can also carry a short status
+ * message from each group (see `GroupTransport.setStatus`).
+ */
 export class Heartbeat {
   readonly #context: BondContext
   readonly #host: HeartbeatHost
   readonly #timer: HeartbeatTimer
-  /** Channels whose status has yet to be sent to the peer. */
+  /** Channels whose group has a status message that no heartbeat has carried to the peer yet. */
   readonly #pendingStatuses = new Set<GroupChannel>()
   #isDue = false
 
@@ -41,7 +47,8 @@ export class Heartbeat {
     this.#timer.detector.restart(this.#context.clock.monotonic())
     if (channel.group.status !== undefined) this.#pendingStatuses.add(channel)
     this.retime()
-    // Exchange heartbeats immediately, because the messages that each side may send depend on the other's status.
+    // Exchange heartbeats immediately. They carry the group's status message, and each side needs the other's status to
+    // know which messages it may send.
     if (this.#host.isPacer) this.#due()
   }
 
@@ -72,7 +79,7 @@ export class Heartbeat {
     for (const { n, status } of beat.statuses) {
       const channel = this.#host.channelAt(n)
       if (channel === undefined) continue
-      if (!channel.isUp) throw bondViolation('received a status before the handshake was complete')
+      if (!channel.isUp) throw bondViolation('received a heartbeat with the status of a group before its handshake was complete')
       this.#host.onStatus(channel, status)
     }
     if (!this.#host.isPacer) this.#due()
@@ -90,10 +97,12 @@ export class Heartbeat {
   }
 
   /**
-   * Builds the heartbeat that is due, if any, from the current state. At most one heartbeat is ever due.
+   * Builds the next heartbeat from the current state, or returns undefined if none is due. Heartbeats never pile up: at
+   * most one is due at a time.
    *
-   * While the bond's own frames are queued (`isCaughtUp` is false), statuses are held back for a later heartbeat. The
-   * queue may contain a channel's `up` frame, and the peer ends the bond if a status overtakes that frame.
+   * `isCaughtUp` is false while frames of the bond protocol itself are still queued. The groups' status messages then
+   * wait for a later heartbeat. The reason is that the queue may hold the `up` frame that completes a channel's
+   * handshake, and the peer ends the bond if that channel's status arrives first.
    */
   next(isCaughtUp: boolean): Beat | undefined {
     if (!this.#isDue) return undefined

@@ -3,7 +3,7 @@ import type { PeerEntry } from '@mosaik/discovery'
 import type { BondContext } from './context.ts'
 import type { LocalGroup } from './local-group.ts'
 
-/** Tracks which peers in the catalog advertise each group, and since when this node has known any peer. */
+/** Tracks which peers in the catalog advertise each group, and for how long this node has been part of the network. */
 export class KnownMembers {
   readonly #context: BondContext
   /**

@@ -27,9 +27,12 @@ export class LocalGroup {
   status: Uint8Array | undefined
   /** Peers that the group has explicitly asked to be bonded with. */
   configured: ReadonlySet<PeerId> = new Set()
-  /** True once the group has left. No callback is called after that. */
+  /** True once this node has left the group. None of the group's callbacks is called after that. */
   left = false
-  /** For each bonded peer, the arrival time of the latest piece that left a bulk frame incomplete. */
+  /**
+   * Large frames arrive in several fragments. For each bonded peer, this is the time at which a fragment last arrived
+   * that did not yet complete its frame.
+   */
   readonly pieceTimes: Map<PeerId, number> = new Map()
   /** For each refused peer, the reason that was last logged. */
   readonly #refusals = new Map<PeerId, string>()
@@ -52,8 +55,8 @@ export class LocalGroup {
   }
 
   /**
-   * Returns the hello message for a peer that has proved the key. If the group's callback throws or returns too many
-   * bytes, logs the error and returns undefined.
+   * Returns the message that this group sends during the handshake to a peer that has proved it knows the group's key.
+   * If the group's `hello` callback throws or returns too many bytes, logs the error and returns undefined.
    */
   hello(): Uint8Array | undefined {
     let hello: Uint8Array | undefined
@@ -115,7 +118,8 @@ export class LocalGroup {
       call()
       return undefined
     } catch (error) {
-      if (!MosaikError.is(error, 'ERR_PROTOCOL')) this.#logger.error('%s threw in a callback of its bonds: %o', this.title, error)
+      if (!MosaikError.is(error, 'ERR_PROTOCOL'))
+        this.#logger.error('%s threw in a callback while handling an event on a bond: %o', this.title, error)
       return error ?? new Error('a callback threw null or undefined')
     }
   }

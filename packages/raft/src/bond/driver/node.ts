@@ -24,7 +24,10 @@ import { PeerState, type PeerStateHost } from './peer-state.ts'
  */
 const MAX_UNPROVED = 256
 
-/** Holds all groups and peers of a node, and follows the catalog to decide which of them to bond. */
+/**
+ * Holds all groups and peers of a node. It watches the catalog to decide with which peers to bond, and for which
+ * groups.
+ */
 export class BondNode implements PeerStateHost, PeerFollower {
   readonly context: BondContext
   readonly knownMembers: KnownMembers
@@ -42,7 +45,8 @@ export class BondNode implements PeerStateHost, PeerFollower {
     const { logger } = context
     this.#scope = createScope({
       onError: (error) => {
-        if (!MosaikError.is(error, 'ERR_CLOSED')) logger.error('bonds no longer follow the catalog: %o', error)
+        if (!MosaikError.is(error, 'ERR_CLOSED'))
+          logger.error('watching the catalog failed, so bonds are no longer updated when peers change: %o', error)
       },
     })
     this.#roster = createPeerRoster(context.discovery, this)

@@ -21,8 +21,8 @@ class Retry {
   }
 
   /**
-   * Records a failed attempt, or the end of a bond or channel that had been up since `since`. Returns the delay before
-   * the next attempt, in ms.
+   * Records a failed attempt, and returns the delay before the next one, in ms. If the attempt had succeeded and the
+   * bond or channel ended later, `since` is the time at which it came up.
    */
   failed(now: number, since?: number): number {
     if (since !== undefined && now - since >= STABLE_MS) this.reset()
@@ -69,7 +69,7 @@ class DesiredGroups {
     return this.#desiredGroups.size
   }
 
-  /** Groups in the phase `now`. */
+  /** Groups whose channel is up or should be opened without delay (phase `now`). */
   get due(): LocalGroup[] {
     return [...this.#desiredGroups].filter(([, { phase }]) => phase === 'now').map(([group]) => group)
   }
@@ -79,8 +79,8 @@ class DesiredGroups {
   }
 
   /**
-   * Adds a group, and returns whether to try opening it now. `hasChanged` cancels a pending backoff, because the next
-   * attempt may succeed.
+   * Adds a group, and returns whether to try opening its channel now. `hasChanged` means that something has changed
+   * since the last failure, so any pending backoff is cancelled.
    */
   add(group: LocalGroup, hasChanged: boolean): boolean {
     const desired = this.#desiredGroups.get(group)
@@ -157,13 +157,15 @@ export class PeerState implements BondHost {
   readonly #desiredGroups: DesiredGroups
   readonly #redial: Retry
   #bond: PeerBond | undefined
-  /** Which side dialled the current bond, and the values that identify that dial. */
+  /** Which side dialled the current bond, and the ids from that dial. Used to resolve simultaneous dials. */
   #origin: ExistingBond | undefined
   #dial: BondDial | undefined
-  /** Token of the newest bond that this node has accepted from the peer. */
+  /** Random id (token) of the newest dial that this node has accepted from the peer. */
   #seen = 0n
   #cancelRedial: (() => void) | undefined
-  /** True once a catalog sync was tried because the peer did not know this node. Reset when a channel comes up. */
+  /**
+   * True once this node has tried a catalog sync after the peer refused it as unknown. Reset when a channel comes up.
+   */
   #hasSynced = false
   #isClosed = false
 
@@ -211,7 +213,10 @@ export class PeerState implements BondHost {
     this.#ensureDial()
   }
 
-  /** Removes a group that has left. If no other group needs the bond, closes the bond and waits for that. */
+  /**
+   * Removes a group that this node has left. If no other group needs the bond, also closes the bond and waits until it
+   * is closed.
+   */
   async leave(group: LocalGroup, reason: CloseReason): Promise<void> {
     this.#desiredGroups.delete(group)
     this.#bond?.leave(group, reason, true)
@@ -224,7 +229,10 @@ export class PeerState implements BondHost {
     if (this.#isClosed) return void link.close(CloseReasons.GracefulShutdown)
     const ours = this.#dial === undefined ? this.#origin : dialled(this.#dial, undefined)
     if (resolveSimultaneousDial(ours, start, this.#context.endpoint.id < this.peerId) === 'refuse') {
-      return void link.close({ ...GroupCloseReasons.AlreadyBonded, detail: 'both have dialled; the bond of the lower peer id stays' })
+      return void link.close({
+        ...GroupCloseReasons.AlreadyBonded,
+        detail: 'simultaneous dial; keeping the bond dialled by the lower peer id',
+      })
     }
     this.#giveUpDial(GroupCloseReasons.AlreadyBonded)
     const before = this.#bond
@@ -303,7 +311,8 @@ export class PeerState implements BondHost {
       return this.#releaseIfUnused()
     }
     if (this.#bond === undefined) this.#ensureDial()
-    // A node that can only ask for a channel may get no response, so it schedules a retry right away.
+    // Only the peer with the lower id opens channels. It may never respond to this node's request, so schedule a retry
+    // now.
     else if (!this.#bond.request(group)) this.#desiredGroups.later(group, undefined, undefined)
   }
 
@@ -372,7 +381,10 @@ export class PeerState implements BondHost {
     this.#cancelRedial = undefined
   }
 
-  /** If no group wants this peer any more, stops dialling, and discards this state unless a bond is still open. */
+  /**
+   * Stops dialling if no local group needs this peer any more. Then also discards this `PeerState`, unless a bond is
+   * still open.
+   */
   #releaseIfUnused(): void {
     if (this.#desiredGroups.size > 0) return
     this.#stopRedial()

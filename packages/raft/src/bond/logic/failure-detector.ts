@@ -5,23 +5,24 @@ interface Sent {
 }
 
 /**
- * Maximum number of unacknowledged heartbeats whose send time is stored. An acknowledgement of a later heartbeat counts
- * for the newest stored one.
+ * Maximum number of unacknowledged heartbeats whose send time is stored. If the peer acknowledges a heartbeat beyond
+ * this limit, the newest stored send time is used instead.
  */
 const MAX_UNANSWERED = 64
 /**
- * Bytes of data after which the sender inserts a heartbeat. The receiver treats this amount of data as an
- * acknowledgement.
+ * The sender inserts an extra heartbeat after this many bytes of data. Receiving this many bytes also counts as a sign
+ * of life from the peer, like an acknowledged heartbeat.
  */
 const STRIDE_BYTES = 16 * 1024
 
 /**
- * Numbers the heartbeats of a bond, and measures how long the peer has been silent. Each tick adds at most twice its
- * planned duration to the silence, so that a pause of this process is not blamed on the peer.
+ * Numbers the heartbeats of a bond, and measures how long the peer has been silent. A timer tick that fires late counts
+ * for at most twice its planned duration, so that a pause of this process is not blamed on the peer.
  *
- * On a slow link, heartbeats queue behind data. The sender of the data therefore inserts heartbeats into it, which the
- * receiver acknowledges as they arrive. The receiver counts the data itself as an acknowledgement. A one-way failure is
- * still detected, because the side that receives nothing ends the bond.
+ * On a slow link, heartbeats would be delayed behind large amounts of data. The sender therefore inserts extra
+ * heartbeats between the data, and the receiver acknowledges them as they arrive. For the receiver, the incoming data
+ * is itself a sign of life. A failure in only one direction is still detected, because the side that receives nothing
+ * ends the bond.
  */
 export class BondFailureDetector {
   #sequence = 0
@@ -32,7 +33,7 @@ export class BondFailureDetector {
   #ms = 0
   /** Bytes sent since the last heartbeat. */
   #sentBytes = 0
-  /** Bytes received since the silence was last reset. */
+  /** Bytes received since the peer last counted as alive, that is, since `ms` was last reset to zero. */
   #receivedBytes = 0
 
   constructor(now: number) {
@@ -53,9 +54,9 @@ export class BondFailureDetector {
   }
 
   /**
-   * Handles a heartbeat from the peer. Returns the send time of the newest heartbeat that it acknowledges, or undefined
-   * if it acknowledges nothing new. Returns `impossible` if it is a duplicate, is out of order, or acknowledges a
-   * heartbeat that was never sent.
+   * Handles a heartbeat from the peer. Returns the send time of the newest local heartbeat that the peer acknowledges,
+   * or undefined if nothing new is acknowledged. Returns `impossible` if the peer's heartbeat is a duplicate, is out of
+   * order, or acknowledges a heartbeat that was never sent.
    */
   received({ sequence, ack }: { readonly sequence: number; readonly ack: number }): number | undefined | 'impossible' {
     if (ack > this.#sequence || ack < this.#acked || sequence <= this.#received) return 'impossible'
@@ -80,13 +81,19 @@ export class BondFailureDetector {
     if (this.#receivedBytes >= STRIDE_BYTES) this.#reset()
   }
 
-  /** Adds the time since the last tick to the silence. `expected` is the planned duration of this tick, in ms. */
+  /**
+   * Adds the time since the last timer tick to the time for which the peer has been silent. `expected` is the planned
+   * time between the two ticks, in ms.
+   */
   tick(now: number, expected: number): void {
     this.#ms += Math.min(now - this.#lastTick, 2 * expected)
     this.#lastTick = now
   }
 
-  /** Resets the silence to zero, because something other than a heartbeat has shown that the peer is alive. */
+  /**
+   * Resets the time for which the peer has been silent to zero. Called when something other than a heartbeat shows that
+   * the peer is alive.
+   */
   restart(now: number): void {
     this.#reset()
     this.#lastTick = now

@@ -28,9 +28,9 @@ export type HandshakePhase = 'opened' | 'answered' | 'proved' | 'up'
 export type HandshakeResult = 'ok' | 'invalid' | 'out of turn'
 
 /**
- * The handshake in which two peers prove to each other that they know a group's key: open(nonce) → answer(nonce, proof)
- * → prove(proof) → up. The responder proves it first. Neither side sends any state of the group before it has verified
- * the other side's proof.
+ * The handshake in which two peers prove to each other that they know a group's key. The messages are: open(nonce) →
+ * answer(nonce, proof) → prove(proof) → up. The responder therefore sends its proof first. Neither side sends any state
+ * of the group before it has verified the other side's proof.
  */
 export class Handshake {
   readonly #options: HandshakeOptions

@@ -3,7 +3,7 @@ import { toBytes } from '@mosaik/core'
 import type { GroupId, NetworkId, PeerId } from '@mosaik/core'
 import { BOND_PROTOCOL } from '../wire/protocol.ts'
 
-/** The values to which a proof is bound. */
+/** The values that are hashed into a proof of the group's key. The proof is valid only for these values. */
 export interface ProofInput {
   readonly networkId: NetworkId
   readonly groupId: GroupId

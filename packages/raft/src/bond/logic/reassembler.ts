@@ -8,9 +8,9 @@ interface PartialFrame {
 }
 
 /**
- * Reassembles bulk frames from their pieces. Memory is allocated as pieces arrive, never for a length that the peer
- * announces. Both the size of a frame and the number of incomplete frames are limited. Pieces are copied, and the
- * buffer of a finished frame is reused.
+ * Reassembles large (bulk) frames, which the sender splits into pieces. Memory is allocated only as pieces arrive,
+ * never in advance for a length that the peer announces. Both the size of a frame and the number of incomplete frames
+ * are limited. Pieces are copied into a buffer, which is reused once the frame is complete.
  */
 export class Reassembler {
   readonly #maxBytes: number
@@ -23,7 +23,10 @@ export class Reassembler {
     this.#maxPartial = maxPartial
   }
 
-  /** Adds a piece other than the last one. Returns an error message if a limit is exceeded. */
+  /**
+   * Adds a fragment of the frame that is arriving on channel `n`, when more fragments will follow. Returns an error
+   * message if a limit is exceeded.
+   */
   part(n: number, piece: Uint8Array): string | undefined {
     let partial = this.#partial.get(n)
     if (partial === undefined) {
@@ -36,8 +39,8 @@ export class Reassembler {
   }
 
   /**
-   * Adds the last piece. Returns the whole frame, which is valid until the next call of `part`, or an error message if
-   * the frame is too large.
+   * Adds the last fragment of the frame on channel `n`, and returns the whole frame. The returned bytes are valid only
+   * until the next call of `part`. Returns an error message instead if the frame is too large.
    */
   finish(n: number, piece: Uint8Array): Uint8Array | string {
     const partial = this.#partial.get(n)

@@ -1,21 +1,33 @@
 import { createFifo } from '@mosaik/core'
 
-/** The next item to send: one of the bond's own frames, already encoded (`ready`), or a piece of a group's frame. */
+/**
+ * The next item to send. It is either an encoded frame of the bond protocol itself (type `ready`), or all or part of a
+ * group's frame.
+ */
 export type QueuedFrame =
   | { readonly type: 'ready'; readonly bytes: Uint8Array }
   | { readonly type: 'control' | 'part' | 'bulk'; readonly n: number; readonly payload: Uint8Array }
 
 export interface SendQueueLimits {
-  /** Size of the pieces into which bulk frames are split, in bytes. */
+  /** Size of the fragments into which large (bulk) frames are split, in bytes. */
   readonly pieceBytes: number
-  /** Maximum number of bulk frames that are partly sent at the same time. */
+  /** Maximum number of large (bulk) frames that may be partly sent at the same time. Further ones wait in the queue. */
   readonly maxPartial: number
-  /** Limit on the bond's own queued frames, in bytes. Exceeding it sets `overrun`. */
+  /**
+   * Maximum number of queued bytes in frames of the bond protocol itself, such as handshake frames. Exceeding it sets
+   * `overrun`.
+   */
   readonly ownBytes: number
-  /** Limit on the queued control frames of one group, in bytes. `bulkBytes` is the same for bulk frames. */
+  /**
+   * Maximum number of bytes that one group may queue in control (high-priority) frames. `bulkBytes` is the same limit
+   * for bulk (low-priority) frames.
+   */
   readonly controlBytes: number
   readonly bulkBytes: number
-  /** Limit on the queued frames of all groups together, in bytes. A group within its `reservedBytes` may exceed it. */
+  /**
+   * Maximum number of bytes that all groups together may queue. A group that has queued less than `reservedBytes` is
+   * exempt from this limit.
+   */
   readonly totalBytes: number
   /**
    * Bytes that one group may always queue, regardless of other groups. Control and bulk frames each have this reserve.
@@ -43,9 +55,10 @@ class ChannelQueue {
 }
 
 /**
- * The prioritised send queue of a bond. The bond's own frames are sent first, then the control frames of all groups
- * round-robin, then their bulk frames round-robin, piece by piece. A frame that exceeds a limit is dropped. No group
- * can use up the reserve of another group.
+ * The prioritised send queue of a bond. Frames of the bond protocol itself are sent first. The groups' control frames
+ * come next, round-robin between groups. Their large (bulk) frames come last, also round-robin, one fragment at a time.
+ * A frame that would exceed a size limit of the queue is dropped. Each group has some reserved space that other groups
+ * cannot use up.
  */
 export class SendQueue {
   readonly #limits: SendQueueLimits
@@ -70,7 +83,7 @@ export class SendQueue {
     return this.#totalBytes
   }
 
-  /** Bytes queued for the bond's own frames. */
+  /** Bytes queued in frames of the bond protocol itself, as opposed to the groups' frames. */
   get ownBytes(): number {
     return this.#ownBytes
   }
@@ -83,7 +96,7 @@ export class SendQueue {
     return this.#ownBytes > this.#limits.ownBytes
   }
 
-  /** Queues one of the bond's own frames, already encoded. */
+  /** Queues an encoded frame of the bond protocol itself, such as a handshake frame. */
   own(bytes: Uint8Array): void {
     this.#own.push(bytes)
     this.#ownBytes += bytes.length + FRAME_COST
@@ -201,8 +214,8 @@ export class SendQueue {
   }
 
   /**
-   * Moves a channel to the end of the round-robin order once it has sent `pieceBytes`, in one piece or in several small
-   * frames.
+   * Ends a channel's round-robin turn once it has sent `pieceBytes` bytes, whether as one fragment or as several small
+   * frames. The channel then moves to the back of the order.
    */
   #endTurn(channel: ChannelQueue, sent: number): void {
     channel.turn += sent

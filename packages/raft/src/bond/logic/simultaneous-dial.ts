@@ -4,14 +4,15 @@ export interface ExistingBond {
   readonly dialledBy: 'us' | 'them'
   /** True once the bond's `start` frame has been sent. */
   readonly started: boolean
-  /** Token in the bond's `start` frame. */
+  /** Random id of the dial that created the bond, as sent in its `start` frame. */
   readonly token: bigint
-  /** The peer's run id. Undefined until its `welcome` frame has arrived. */
+  /** Id that changes whenever the peer restarts. Undefined until the peer's `welcome` frame has arrived. */
   readonly run: bigint | undefined
 }
 
 /**
- * The fields of an incoming `start` frame that identify the peer's run and the last bond it accepted from this node.
+ * The fields of an incoming `start` frame that show whether the peer has restarted (`run`), and which dial it last
+ * accepted from this node (`seen`).
  */
 export interface IncomingStart {
   readonly run: bigint
@@ -21,9 +22,10 @@ export interface IncomingStart {
 /**
  * Decides whether an incoming dial replaces the existing bond (`accept`) or is rejected (`refuse`).
  *
- * A peer dials only while it has no bond with this node, so it has normally given up the existing bond. The exception
- * is a simultaneous dial: the peer has not restarted, and had not yet received this node's `start` frame when it sent
- * its own. In that case both sides keep the bond that the lower peer id dialled.
+ * A peer dials only while it has no bond with this node. An incoming dial therefore normally means that the peer has
+ * given up the existing bond. The exception is a simultaneous dial: the peer has not restarted, and it sent its `start`
+ * frame before it received this node's. In that case both sides keep the bond that was dialled by the node with the
+ * lower peer id.
  */
 export function resolveSimultaneousDial(
   existing: ExistingBond | undefined,

@@ -4,18 +4,22 @@ import type { CloseReason } from '@mosaik/core'
 /** Protocol id of bonds. Two peers share one stream of this protocol for all groups that they have in common. */
 export const BOND_PROTOCOL = '/mosaik/groups/1'
 
-/** Size of the pieces into which bulk frames are split, so that urgent frames can be sent between them. */
+/**
+ * Size of the fragments into which large (bulk) frames are split, so that urgent frames can be sent between the
+ * fragments.
+ */
 export const PIECE_BYTES: number = 64 * 1024
-/** Maximum size of a group's control frame, which must fit into one piece. */
+/** Maximum size of a group's control (high-priority) frame. Control frames are never split into fragments. */
 export const MAX_GROUP_CONTROL_BYTES: number = PIECE_BYTES
 /** Maximum size of a group's bulk frame: the largest message of any protocol, plus room for the group's own framing. */
 export const MAX_BULK_BYTES: number = MAX_MESSAGE_BYTES + PIECE_BYTES
-/** Size of a piece's header: the frame kind and the channel number. */
+/** Size of the header that precedes a group's data in each frame: the frame kind and the channel number. */
 export const PIECE_HEADER_BYTES = 5
 /** Maximum size of a message on the stream. */
 export const MAX_FRAME_BYTES: number = PIECE_BYTES + PIECE_HEADER_BYTES
 /**
- * Maximum number of bulk frames that are partly sent at the same time. It limits the receiver's memory for reassembly.
+ * Maximum number of large (bulk) frames that may be partly sent on one bond at the same time. This limits the memory
+ * that the receiver needs for reassembly.
  */
 export const MAX_PARTIAL = 4
 /** Maximum size of the message that a group sends to a peer during the handshake. */
@@ -57,7 +61,7 @@ export const GroupCloseReasons: Readonly<Record<GroupReason, CloseReason>> = Obj
   BothObserve: reason(30406, 'BothObserve'),
   /** Both sides dialled at the same time, and the other bond is kept. */
   AlreadyBonded: reason(30429, 'AlreadyBonded'),
-  /** The peer has given up this bond and dialled a new one. */
+  /** The peer has abandoned this bond and dialled a new one, which replaces it. */
   Replaced: reason(30430, 'Replaced'),
   /** No group has used this bond for a while. */
   NothingInCommon: reason(30204, 'NothingInCommon'),

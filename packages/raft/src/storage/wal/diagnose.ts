@@ -23,7 +23,10 @@ export function isBlank({ bytes, marks }: Pick<SegmentBytes, 'bytes' | 'marks'>,
   return areZero(bytes, at, bytes.length) && (marks === undefined || areZero(marks, sectorOf(at), marks.length))
 }
 
-/** Returns true if every sector that ends between `from` and `to` has its mark, and so was written completely. */
+/**
+ * Returns true if every disk sector that ends between `from` and `to` was written completely. Such a sector ends with
+ * the marker byte `SECTOR_MARK`.
+ */
 export function isMarked({ marks }: SegmentBytes, from: number, to: number): boolean {
   if (marks === undefined) return true
   for (let sector = sectorOf(from); sectorEnd(sector) <= to; sector++) if (marks[sector] !== SECTOR_MARK) return false
@@ -31,16 +34,16 @@ export function isMarked({ marks }: SegmentBytes, from: number, to: number): boo
 }
 
 /**
- * Decides whether the unreadable frame at `at` is torn or corrupt. Preallocated space is zero, so a part that never
- * reached the disk is still zero up to the end of its sector, of the frame or of the file. Once written, each of these
- * ends with a non-zero byte.
+ * Decides whether the unreadable frame at `at` is torn (partly written before a crash) or corrupt. Preallocated space
+ * is filled with zeros, whereas a completely written sector or frame always ends with a non-zero byte. The frame is
+ * therefore torn if it or one of its sectors ends with a zero, or if the file ends inside it.
  */
 export function diagnoseFrame(segment: SegmentBytes, at: number, expected: number): Diagnosis {
   const { bytes, marks, salt } = segment
   const head = readHead(bytes, at, salt)
   if (head !== undefined && head.sequence !== expected) return corrupt(`expected frame ${expected}, found frame ${head.sequence}`)
   const later = laterFrame(segment, head === undefined ? at + 1 : head.end, expected)
-  if (later !== undefined) return corrupt(`the frame is unreadable, and a later one follows at ${later}`)
+  if (later !== undefined) return corrupt(`the frame is unreadable, and a later one follows at offset ${later}`)
   if (marks === undefined) return diagnoseFirstFormat(bytes, at, head, expected)
   if (head === undefined) return diagnoseHead(bytes, marks, at, FRAME_HEAD)
   if (head.end > bytes.length) return torn('the file ends within a frame')
@@ -51,41 +54,43 @@ export function diagnoseFrame(segment: SegmentBytes, at: number, expected: numbe
 }
 
 /**
- * Decides whether a segment with an unreadable header is torn or corrupt. `raw` is the file's content. Its format is
- * unknown, so both formats are tried.
+ * Decides whether a segment file with an unreadable header is torn (partly written before a crash) or corrupt. `raw` is
+ * the file's content. Without the header the file's format is unknown, so formats 1 and 2 are both tried.
  */
 export function diagnoseSegment(raw: Buffer, expected: number): Diagnosis {
   const gathered = stripMarks(raw)
   for (const layout of [{ bytes: raw, marks: undefined }, gathered]) {
     const later = laterFrame({ ...layout, salt: undefined }, 0, expected)
-    if (later !== undefined) return corrupt(`the beginning is unreadable, and a later frame follows at ${later}`)
+    if (later !== undefined) return corrupt(`the start of the file is unreadable, and a later frame follows at offset ${later}`)
   }
   return diagnoseHead(gathered.bytes, gathered.marks, 0, SEGMENT_HEADER_BYTES)
 }
 
 /**
- * Decides whether an unreadable segment header or frame head is torn or corrupt. More data always follows a head, so
- * the head was written completely if any later byte of its sector, or that sector's mark, is non-zero.
+ * Decides whether an unreadable header, of a segment or of a frame, is torn (partly written before a crash) or corrupt.
+ * A header is always followed by more data. So if any later byte in the same sector is non-zero, including the sector's
+ * final marker byte, the header was written completely and is corrupt.
  */
 function diagnoseHead(bytes: Buffer, marks: Uint8Array, at: number, length: number): Diagnosis {
-  const cut = torn('the file ends within a head')
+  const cut = torn('the file ends within a header')
   const end = at + length
   if (end > bytes.length) return cut
   const last = sectorOf(end - 1)
   if (sectorOf(at) !== last && marks[sectorOf(at)] === 0) return cut
   const isCut = (marks[last] ?? 0) === 0 && areZero(bytes, end, Math.min(sectorEnd(last), bytes.length))
-  return isCut ? cut : corrupt('the head of a frame does not match its checksum')
+  return isCut ? cut : corrupt('the header of a frame does not match its checksum')
 }
 
 /**
- * Decides whether an unreadable frame of format 1 is torn or corrupt. That format has no sector marks, so a sector of
- * zeros may be an unwritten one or part of an entry. A frame that one flipped bit would repair was written completely.
- * If more bits are corrupt in a frame with a sector of zeros, that cannot be told apart from a crash.
+ * Decides whether an unreadable frame in the old file format 1 is torn (partly written before a crash) or corrupt. That
+ * format has no marker byte at the end of each sector, so an all-zero sector may be either unwritten or real data. If
+ * flipping one bit would make the frame valid, it counts as corrupt. A frame that has several corrupt bits and also an
+ * all-zero sector cannot be told apart from a torn one.
  */
 function diagnoseFirstFormat(bytes: Buffer, at: number, head: FrameHead | undefined, expected: number): Diagnosis {
   if (hasFlippedBit(bytes, at, expected)) return corrupt('one bit of the frame has changed')
   const end = head?.end ?? at + FRAME_HEAD
-  if (head === undefined && areZero(bytes, end, bytes.length)) return torn('the file ends within the head of a frame')
+  if (head === undefined && areZero(bytes, end, bytes.length)) return torn('the file ends within the header of a frame')
   if (end > bytes.length) return torn('the file ends within a frame')
   if (head !== undefined && bytes[end - 1] === 0) return torn('the end of the frame is missing')
   if (hasLostSector(bytes, at, end)) return torn('a part of the frame is missing')
@@ -93,8 +98,8 @@ function diagnoseFirstFormat(bytes: Buffer, at: number, head: FrameHead | undefi
 }
 
 /**
- * Returns the offset of a frame whose sequence number is above `expected`, if there is one. With a salt, a valid head
- * is proof enough; without one, the whole frame must be valid.
+ * Searches for a frame whose sequence number is above `expected`, and returns its offset if there is one. If the
+ * segment's checksum seed (`salt`) is known, a valid frame header is enough. Otherwise the whole frame must be valid.
  */
 function laterFrame(
   segment: Pick<SegmentBytes, 'bytes' | 'marks'> & { readonly salt: number | undefined },
@@ -129,8 +134,9 @@ function areZero(bytes: Uint8Array, from: number, to: number): boolean {
 }
 
 /**
- * Maximum size of a record that is checked for a flipped bit. A longer torn record would be mistaken for a flipped bit
- * too often. At this size, that happens for one in 8 000 crashes that interrupt the record.
+ * Maximum size of a record that is tested for a single flipped bit. The longer a record, the more likely it is that a
+ * partly written one passes this test by chance, and is wrongly reported as corrupt. At this size, that happens in one
+ * of 8 000 crashes that interrupt the record.
  */
 const MAX_BYTES = 64 * 1024
 
@@ -175,7 +181,7 @@ function changeOf(bytes: Buffer, at: number, length: number, end: number): numbe
 
 function isOfOneBit(change: number, length: number): boolean {
   if (isBit(change)) return true // The flipped bit is in the stored checksum itself.
-  // For each value, how XORing it into the last byte changes a CRC-32.
+  // Lookup table: entry `b` is the change in a CRC-32 that results from XORing the last byte of its input with `b`.
   const changes = Array.from({ length: 256 }, (_, byte) => (crc32(Buffer.of(byte)) ^ crc32(Buffer.of(0))) >>> 0)
   const states = [1, 2, 4, 8, 16, 32, 64, 128].map((bit) => changes[bit] as number)
   for (let i = 0; i < length; i++) {

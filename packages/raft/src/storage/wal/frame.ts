@@ -46,8 +46,8 @@ function putHead(frame: Buffer, sequence: number, length: number, salt: number):
 }
 
 /**
- * Parses the frame head at `at`, or returns undefined if there is no valid one. Without `salt`, the checksum is not
- * verified.
+ * Parses the frame header at `at`, or returns undefined if there is no valid one. `salt` is the seed of the header's
+ * checksum; if it is omitted, the checksum is not verified.
  */
 export function readHead(bytes: Buffer, at: number, salt?: number): FrameHead | undefined {
   if (at + FRAME_HEAD > bytes.length || bytes.compare(MAGIC, 0, MAGIC.length, at, at + MAGIC.length) !== 0) return undefined
@@ -56,27 +56,35 @@ export function readHead(bytes: Buffer, at: number, salt?: number): FrameHead | 
   return { sequence, end: at + FRAME_HEAD + bytes.readUInt32BE(at + 4) + 1 }
 }
 
-/** Format of the segments that this version writes. Format 1 has neither a header nor sector marks. */
+/**
+ * Format version of the segment files that this release writes. The older format 1 has no file header, and no marker
+ * byte at the end of each sector.
+ */
 const FORMAT = 2
 export const SEGMENT_FORMAT: number = FORMAT
 /**
- * Size of a segment's header, whose layout all later formats keep: magic: 4 bytes · format: u32 · salt of the frames:
- * u32 · crc32 of these: u32.
+ * Size of a segment file's header. Future formats must keep its layout: magic (4 bytes), format (u32), seed for the
+ * frames' checksums (u32), and the CRC-32 of these fields (u32).
  */
 export const SEGMENT_HEADER_BYTES = 16
 const HEADER_MAGIC = Buffer.from('MSKL')
 
-/** The content of a segment file. All offsets are logical: they do not count sector marks. */
+/**
+ * The content of a segment file, without the marker byte that ends each disk sector. Offsets into this content are
+ * called logical offsets.
+ */
 export interface SegmentBytes {
   readonly format: number
   readonly bytes: Buffer
-  /** The mark (last byte) of each sector. Undefined in format 1. */
+  /**
+   * The last byte of each disk sector, which shows whether the sector was written completely. Undefined in format 1.
+   */
   readonly marks: Uint8Array | undefined
   /** Offset of the first frame. */
   readonly begin: number
   /**
-   * Seed for the checksums of frame heads. It prevents frames of another log, stored inside an entry, from being
-   * mistaken for frames of this one.
+   * Seed for the checksums of this segment's frame headers. If an entry happens to contain frames of another log, the
+   * seed prevents them from being mistaken for frames of this log.
    */
   readonly salt: number
 }
@@ -89,8 +97,8 @@ function putHeader(into: Buffer, at: number, salt: number): void {
 }
 
 /**
- * Parses a segment file's header and strips its sector marks. Returns undefined if the header is unreadable. Throws for
- * a later format.
+ * Parses a segment file's header, and removes the marker byte at the end of each sector. Returns undefined if the
+ * header is unreadable. Throws if the file has a newer format than this version can read.
  */
 export function openSegment(path: string, raw: Buffer): SegmentBytes | undefined {
   if (raw.length >= MAGIC.length && raw.compare(MAGIC, 0, MAGIC.length, 0, MAGIC.length) === 0) {
@@ -103,7 +111,9 @@ export function openSegment(path: string, raw: Buffer): SegmentBytes | undefined
   return { format, ...stripMarks(raw), begin: SEGMENT_HEADER_BYTES, salt: raw.readUInt32BE(8) }
 }
 
-/** The records of one write. Its control records take effect before its entries. */
+/**
+ * The records of one write. The control records (all records other than log entries) take effect before the entries.
+ */
 export interface FramePart {
   readonly controls: readonly ControlRecord[]
   readonly entries: readonly LogEntry[]
@@ -112,22 +122,26 @@ export interface FramePart {
 /** The place in a segment at which a frame is appended. */
 export interface FramePosition {
   /**
-   * Logical offset at which the segment's data currently ends. At 0, the segment header is written before the frame.
+   * Offset at which the segment's data currently ends, not counting the sectors' marker bytes. If it is 0, the
+   * segment's header is written before the frame.
    */
   readonly end: number
-  /** The segment's salt. Ignored for the first frame, from which the salt is derived. */
+  /**
+   * Seed for the checksum of the frame's header. Ignored for a segment's first frame, because the seed is derived from
+   * that frame.
+   */
   readonly salt: number
 }
 
 export interface EncodedFrame {
-  /** The bytes to write to the file, including sector marks. */
+  /** The bytes to write to the file, including the marker byte that ends each disk sector. */
   readonly block: Buffer
   readonly salt: number
-  /** Logical offset at which the frame ends. */
+  /** Offset at which the frame ends, not counting the sectors' marker bytes. */
   readonly end: number
 }
 
-/** Receives the logical offset of each entry's record in the segment. */
+/** Receives the offset of each entry's record in the segment, not counting the sectors' marker bytes. */
 export type EntryOffsetListener = (at: number) => void
 
 /** Encodes a frame into a buffer obtained from `allocate`. */

@@ -10,12 +10,15 @@ import { newSegment, type Segment } from './segment.ts'
 import type { LogState } from './state.ts'
 
 /**
- * Zeros with which a file is extended ahead of small frames, because a file that does not grow syncs faster. Large
- * frames get no preallocation, since their space would be written twice.
+ * Block of zeros used to preallocate file space for small frames, because a sync is faster when the file does not grow.
+ * Space for large frames is not preallocated, since it would then be written twice.
  */
 const PREALLOCATION = Buffer.alloc(512 * 1024)
 const SMALL_FRAME_BYTES = 64 * 1024
-/** Maximum size of the reusable frame buffer. It fits every frame except that of a single very large write. */
+/**
+ * Maximum size of the buffer that is reused for encoding frames. Only the frame of a single very large write needs
+ * more.
+ */
 const MAX_KEPT_BYTES = WAL_BATCH_BYTES + 512 * 1024
 /** Approximate overhead of one entry or control record, on disk and in the queue, in bytes. */
 const RECORD_BYTES = 64
@@ -43,7 +46,7 @@ interface ActiveSegment {
   readonly segment: Segment
   readonly file: DiskFile
   salt: number
-  /** Logical offset for the next frame; 0 before the first frame. */
+  /** Offset at which the next frame is written, not counting the sectors' marker bytes. 0 before the first frame. */
   end: number
   /** Size of the file, including preallocated space. */
   size: number
@@ -170,8 +173,8 @@ export class Journal {
   }
 
   /**
-   * Appends a `sealed` record and closes the file. With the seal, the next `open` can tell that unreadable bytes are
-   * corruption and not a torn write.
+   * Appends a `sealed` record, which marks a clean shutdown, and closes the file. If the next `open` finds this record,
+   * it knows that any unreadable bytes are corruption and not a write that a crash interrupted.
    */
   async close(): Promise<void> {
     await this.idle()
@@ -207,8 +210,9 @@ export class Journal {
   }
 
   /**
-   * Writes and syncs one frame, then applies it to the state. With `isAcknowledged`, a caller relies on the frame, so
-   * this also verifies that the store's files are still in place.
+   * Writes and syncs one frame, then applies it to the in-memory state. `isAcknowledged` means that a caller will be
+   * told that the frame is durable. In that case this also checks that the store's files have not been deleted, moved
+   * or replaced.
    */
   async #commit(given: readonly FramePart[], isAcknowledged = true): Promise<void> {
     const { state, segmentBytes, disk, directory } = this.#options
@@ -219,8 +223,8 @@ export class Journal {
     const sequence = this.#sequence + 1
     const offsets: number[] = []
     const { block, salt, end } = encodeWalFrame(sequence, parts, active, (at) => offsets.push(at), this.#allocate)
-    const verified = isAcknowledged ? this.#verify() : undefined // Runs concurrently with the write, which takes longer.
-    verified?.catch(() => {}) // Awaited below, unless the write fails first.
+    const verified = isAcknowledged ? this.#verify() : undefined // The check of the files runs concurrently with the write, which takes longer anyway.
+    verified?.catch(() => {}) // Avoids an unhandled rejection if the write fails first.
     await this.#write(active, block)
     if (verified !== undefined) await verified
     if (isNew) await disk.syncDirectory(directory)
@@ -236,7 +240,10 @@ export class Journal {
     }
   }
 
-  /** Checks that the store's files are still in place. Returns undefined on a disk that cannot check this. */
+  /**
+   * Checks that the store's files have not been deleted, moved or replaced. Returns undefined if the disk does not
+   * support this check.
+   */
   #verify(): Promise<void> | undefined {
     const { verify, snapshotPaths, state } = this.#options
     if (verify === undefined) return undefined
@@ -281,7 +288,7 @@ export class Journal {
 
   async #roll(): Promise<ActiveSegment> {
     const { disk, directory } = this.#options
-    await this.#verify() // Never create a file in a directory that has replaced the store's.
+    await this.#verify() // Check first that the store's directory has not been replaced, so that the file is not created in another one.
     const previous = this.#segments.at(-1)
     const segment = newSegment(directory, this.nextSegment, SEGMENT_FORMAT)
     const file = await disk.open(segment.path, 'create')
@@ -293,8 +300,8 @@ export class Journal {
   }
 
   /**
-   * Deletes the oldest segments as long as they have no live entries, and any segment that had none when its successor
-   * was started.
+   * Deletes segment files that are no longer needed. These are the oldest segments, up to the first that still holds an
+   * entry of the log, and any segment that held no such entry when the next segment was started.
    */
   async #removeEmpty(): Promise<void> {
     const segments = this.#segments

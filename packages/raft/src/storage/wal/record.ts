@@ -8,7 +8,7 @@ export type ControlRecord =
   | { readonly type: 'start'; readonly start: SegmentStart }
   | { readonly type: 'owner'; readonly owner: string }
   | { readonly type: 'group'; readonly group: string }
-  /** Marks the ended lineage in this directory as handed over. */
+  /** Records that the ended lineage archived in `directory` has no commands left to resubmit. */
   | { readonly type: 'handedOver'; readonly directory: string }
   | { readonly type: 'reset'; readonly at: Cursor }
   | { readonly type: 'truncate'; readonly from: Index }
@@ -39,8 +39,8 @@ export const TAG = {
 } as const
 
 /**
- * Size of a record's head: length: u32 · crc32 of tag and body: u32 · tag: u8. The body follows. Numbers are
- * big-endian.
+ * Size of a record's header: length (u32), CRC-32 of tag and body (u32), and tag (u8). The body follows the header.
+ * Numbers are big-endian.
  */
 export const RECORD_HEAD = 9
 /** Size of the fields before an entry's bytes: index: u64 · term: u64. */
@@ -53,7 +53,7 @@ export interface RawRecord {
   readonly body: Buffer
 }
 
-/** Encodes a record with its head. */
+/** Encodes a record: its header, followed by `body`. */
 export function encodeStoredRecord(tag: number, body: Uint8Array): Buffer {
   const record = Buffer.allocUnsafe(RECORD_HEAD + body.length)
   record.set(body, RECORD_HEAD)
@@ -127,7 +127,7 @@ export function decodeControlRecord({ tag, body }: RawRecord): ControlRecord | U
   const control = tag === TAG.hardState ? ({ type: 'hardState', bytes: new Uint8Array(body) } as const) : controlOf(tag, valueOf(body))
   return (
     control ?? {
-      unknown: Object.values<number>(TAG).includes(tag) ? `a record of kind ${tag} with other fields` : `a record of kind ${tag}`,
+      unknown: Object.values<number>(TAG).includes(tag) ? `a record of kind ${tag} with unexpected fields` : `a record of kind ${tag}`,
     }
   )
 }
@@ -187,8 +187,8 @@ function getNumber(from: Buffer, at: number): number {
 }
 
 /**
- * The first record of every segment. It repeats all state of the earlier segments except their entries, so that they
- * can be deleted.
+ * The first record of every segment file. It repeats the store's whole state except the log entries, so that an earlier
+ * segment can be deleted once its entries are no longer needed.
  */
 export interface SegmentStart {
   readonly segment: number
@@ -215,7 +215,7 @@ export interface ArchivedLineage {
   readonly snapshot: number
   readonly first: Index
   readonly last: Cursor
-  /** True once all of the lineage's commands have been handed over. */
+  /** True once the lineage has no commands left to resubmit to the current lineage. */
   readonly isHandedOver: boolean
 }
 
@@ -269,7 +269,10 @@ function startOf(value: unknown): { readonly type: 'start'; readonly start: Segm
   return { type: 'start', start }
 }
 
-/** Returns true if `value` has the first `needed` of `fields`, and no field outside that list. */
+/**
+ * Returns true if `value` has at least the first `needed` fields listed in `fields`, and no field that is not listed
+ * there.
+ */
 function hasFields(value: unknown, fields: readonly string[], needed: number): boolean {
   if (typeof value !== 'object' || value === null) return false
   return fields.slice(0, needed).every((name) => Object.hasOwn(value, name)) && Object.keys(value).every((name) => fields.includes(name))

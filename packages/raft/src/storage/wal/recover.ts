@@ -12,7 +12,7 @@ import type { LogState } from './state.ts'
 /** The result of reading all segments of a log. */
 export interface Recovered {
   readonly segments: Segment[]
-  /** Logical offset at which the frames of the last segment end. */
+  /** Offset at which the frames of the last segment end, not counting the sectors' marker bytes. */
   readonly end: number
   /** File size of the last segment. */
   readonly size: number
@@ -25,7 +25,9 @@ export interface Recovered {
 export interface RecoverOptions {
   /** True for an archived lineage. Its files are never changed, and a torn write in them counts as corruption. */
   readonly isEnded?: boolean
-  /** Called after all segments have been read and before anything is changed. It can reject the store by throwing. */
+  /**
+   * Called after all segments have been read and before any file is changed. It may throw to abort opening the store.
+   */
   readonly accept?: () => void
 }
 
@@ -43,7 +45,7 @@ export async function recover(
   const { segments, end, size, salt, sequence, cut } = reader
   if (state.window.before > state.boundary.index) {
     const lost = `entries up to ${state.window.before} are missing (pruned up to ${state.boundary.index})`
-    throw corrupt(segments[0]?.path ?? directory, 0, `${lost}: a segment before it has been removed`)
+    throw corrupt(segments[0]?.path ?? directory, 0, `${lost}: an earlier segment file has been removed`)
   }
   return { segments, end, size, salt, sequence, cut }
 }
@@ -84,7 +86,8 @@ class SegmentReader {
     const offset = read === undefined ? 0 : fileOffsetIn(read.reading, read.end)
     if (diagnosis?.torn === false) throw corrupt(path, offset, diagnosis.detail)
     const isWhole = diagnosis === undefined && read?.lastFrame !== undefined
-    if (!isWhole && !mayBeCut) throw corrupt(path, offset, `${diagnosis?.detail ?? 'it is empty'}, though it had been written whole`)
+    if (!isWhole && !mayBeCut)
+      throw corrupt(path, offset, `${diagnosis?.detail ?? 'it is empty'}, although the file had been written completely`)
     if (diagnosis !== undefined) this.cut = { file: path, offset, bytes: length - offset }
     if (mayBeCut) this.#accept()
     // A segment whose first frame is torn contains nothing, so it is deleted.
@@ -113,7 +116,8 @@ class SegmentReader {
     const head = readHead(bytes, at, salt)
     const items = head === undefined ? undefined : readItems(bytes, at, head)
     const expected = this.sequence + 1
-    // Sequence numbers may jump here if the previous segment was deleted for having no live entries.
+    // Frame sequence numbers may have a gap here, if the previous segment was deleted because none of its entries was
+    // needed any more.
     const skips = at === begin && this.segments.at(-1)?.number !== segment.number - 1
     const isNext = head !== undefined && (skips ? head.sequence >= expected : head.sequence === expected)
     if (items === undefined || !isNext || !isMarked(reading, at, head.end)) {
@@ -153,9 +157,9 @@ class SegmentReader {
   }
 
   /**
-   * Rewrites and syncs the last frame, and truncates any torn write after it. The frame may have been read from the
-   * page cache only: its sync may never have been requested, or may have failed, and after a failed sync another sync
-   * alone does nothing.
+   * Rewrites and syncs the last frame, and truncates any torn write after it. The frame may exist only in the page
+   * cache, because its sync was never requested or has failed. It must be written again, because repeating a failed
+   * sync without a new write has no effect.
    */
   async #settle(reading: Reading, lastFrame: number, end: number): Promise<void> {
     const at = lastFrame === reading.begin ? 0 : lastFrame // The segment header is written together with the first frame.

@@ -1,8 +1,8 @@
 /** Size of the unit that a disk writes atomically. */
 const SECTOR_BYTES = 512
 /**
- * Bytes of log data in each sector. The sector's last byte is its mark. Offsets that count only log data are called
- * logical.
+ * Bytes of log data in each disk sector. The remaining, last byte holds the marker `SECTOR_MARK`. An offset that counts
+ * only log data, and not these markers, is called a logical offset.
  */
 const LOG_BYTES = SECTOR_BYTES - 1
 /**
@@ -12,24 +12,25 @@ const LOG_BYTES = SECTOR_BYTES - 1
  */
 export const SECTOR_MARK = 0xa5
 
-/** Converts a logical offset, which does not count sector marks, into a file offset. */
+/** Converts a logical offset, which does not count the marker byte at the end of each sector, into a file offset. */
 export function fileOffset(offset: number): number {
   return offset + Math.floor(offset / LOG_BYTES)
 }
 
-/** Returns the number of the sector that contains this logical offset. */
+/** Returns the number of the sector that contains this offset into the log data (marker bytes not counted). */
 export function sectorOf(offset: number): number {
   return Math.floor(offset / LOG_BYTES)
 }
 
-/** Returns the logical offset at which a sector ends. */
+/** Returns the offset into the log data (marker bytes not counted) at which a sector ends. */
 export function sectorEnd(sector: number): number {
   return (sector + 1) * LOG_BYTES
 }
 
 /**
- * Inserts sector marks in place. On entry, `block` holds `marks` spare bytes followed by the log data for logical
- * offset `at`. On return, the data and its marks fill the whole block.
+ * Inserts the marker byte at the end of each sector, in place. Before the call, `block` holds `marks` spare bytes
+ * followed by the log data, which belongs at the logical offset `at`. Afterwards, the data and the marker bytes fill
+ * the whole block.
  */
 export function insertMarks(block: Buffer, marks: number, at: number): void {
   let [from, to, length] = [marks, 0, LOG_BYTES - (at % LOG_BYTES)]
@@ -42,8 +43,8 @@ export function insertMarks(block: Buffer, marks: number, at: number): void {
 }
 
 /**
- * Separates bytes read at file offset `at` into log data and sector marks. Does not change `bytes`, which may be the
- * disk's own memory.
+ * Splits bytes that were read at file offset `at` into the log data and the marker byte that ends each sector. Does not
+ * change `bytes`, because the `Disk` implementation may still own that memory.
  */
 export function stripMarks(bytes: Buffer, at: number = 0): { readonly bytes: Buffer; readonly marks: Uint8Array } {
   const log = Buffer.allocUnsafe(bytes.length)

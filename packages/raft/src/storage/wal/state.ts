@@ -26,7 +26,7 @@ export interface EntrySlot {
   /** Size of the entry, in bytes. */
   readonly length: number
   readonly segment: Segment
-  /** Logical offset of the entry's record in the segment. */
+  /** Offset of the entry's record in the segment, not counting the sectors' marker bytes. */
   readonly offset: number
   /** The entry's bytes, while they are cached in memory. */
   bytes: Uint8Array | undefined
@@ -63,7 +63,7 @@ export class LogState {
     return { term: this.window.get(last)?.term ?? this.boundary.term, index: last }
   }
 
-  /** Returns the start record for a new segment. */
+  /** Returns the first record for a new segment file, which repeats the current state except the log entries. */
   start(segment: number): SegmentStart {
     const { owner, group, since, ended, hardState, snapshot, boundary, window } = this
     return { segment, owner, group, since, ended, hardState, snapshot, boundary, last: window.last }
@@ -117,8 +117,9 @@ export class LogState {
   }
 
   /**
-   * Applies a segment's start record. Earlier segments without live entries may have been deleted, so the record may
-   * move the end of the log backwards, or skip over pruned entries.
+   * Applies the first record of a segment, which holds the state at the time when the segment was started. Earlier
+   * segments may have been deleted since. The record may therefore move the end of the replayed log backwards, or
+   * forwards over pruned entries.
    */
   #begin({ owner, group, since, ended, hardState, snapshot, boundary, last }: SegmentStart): void {
     this.owner = owner
@@ -151,7 +152,7 @@ export class LogState {
   }
 }
 
-/** Maximum span of the entries that are fetched with one read, in bytes. */
+/** Maximum number of bytes that one disk read covers when it fetches several neighbouring entries. */
 const READ_BYTES = 2 ** 20
 
 /** Neighbouring entries of one segment that are fetched with one read. */
