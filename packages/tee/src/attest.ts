@@ -8,21 +8,24 @@ import { copyOfEvidence } from './wire/copies.ts'
 
 export interface AttestOptions extends WaitOptions {
   provider: QuoteProvider
-  /** Lifetime of a ticket, which is renewed after half of it. Default '720m', at least '1s'. */
+  /** Lifetime of each ticket. A ticket is renewed halfway through its lifetime. Default '720m', at least '1s'. */
   lifetime?: Duration
-  /** Source of the collateral to include in tickets, for verifiers without their own. Default: tickets include none. */
+  /**
+   * Source of collateral (the vendor's certificates and revocation lists) to include in tickets, for verifiers that
+   * have no source of their own. Default: tickets include no collateral.
+   */
   collateral?: CollateralStore
   /** Clock for renewals, for example `endpoint.clock`. Default: the system clock. */
   clock?: Pick<Clock, 'now' | 'after'>
   logger?: Logger
-  /** Counts `mosaik.tee.renewals{result}`. */
+  /** Registry in which renewals are counted, as `mosaik.tee.renewals{result}`. */
   metrics?: Metrics
 }
 
 /** This node's attestation ticket, renewed until it is closed. */
 export interface Attestation extends AsyncDisposable {
   readonly ticket: Watch<Ticket>
-  /** Evidence in the current ticket. */
+  /** The hardware's attestation report in the current ticket. */
   readonly evidence: Evidence
   /** Stops renewal and removes the ticket from this node's entry. Idempotent. */
   close(): Promise<void>
@@ -39,11 +42,12 @@ const OPTIONS = [
 ] as const satisfies readonly (keyof AttestOptions)[]
 
 /**
- * Produces evidence for this node, adds it to the node's entry as a ticket, and renews it until closed. Renewal does not interrupt peers that accepted
- * the previous ticket.
+ * Obtains an attestation report (evidence) from the hardware, adds it to this node's entry as a ticket, and renews the
+ * ticket until closed. A renewal does not interrupt peers that accepted the previous ticket.
  *
- * Rejects if the first evidence cannot be produced (`ERR_TEE_UNAVAILABLE`). Later failures are logged, counted, and retried with increasing delays.
- * If the ticket's collateral is missing or expires before the ticket, it is fetched again with increasing delays, and the ticket is replaced.
+ * Rejects if the first evidence cannot be produced (`ERR_TEE_UNAVAILABLE`). Later failures are logged, counted, and
+ * retried with increasing delays. A ticket may include collateral (the vendor's certificates and revocation lists). If
+ * that is missing or expires before the ticket, it is fetched again with increasing delays, and the ticket is replaced.
  */
 export async function attest(board: TicketBoard, options: AttestOptions): Promise<Attestation> {
   checkNames('options', options, OPTIONS)

@@ -10,10 +10,11 @@ import type { CcaPolicy, CcaVerdict } from './types.ts'
 import { type CcaPlatform, readCcaToken } from './wire/cca-token.ts'
 
 /**
- * Verifies an Arm CCA token: the platform's claims with a key from the policy, the realm's claims with the key that the platform attests. Synchronous; makes no
- * requests.
+ * Verifies an Arm CCA attestation token. The platform's claims must be signed by a key from the policy. The claims of
+ * the realm (the confidential VM) must be signed by the key that the platform attests. Synchronous; makes no requests.
  *
- * Throws `ERR_ATTESTATION` whose value is a {@link TeeRefusal}, and `ERR_INVALID_OPTION` for options that cannot be used.
+ * Throws `ERR_ATTESTATION` whose value is a {@link TeeRefusal}, and `ERR_INVALID_OPTION` for options that cannot be
+ * used.
  */
 export function verifyCcaToken(token: Uint8Array, options: { readonly policy: CcaPolicy }): CcaVerdict {
   if (!(token instanceof Uint8Array)) throw new MosaikError('ERR_INVALID_OPTION', 'token is not a Uint8Array')
@@ -27,7 +28,7 @@ export function verifyCcaWithRules(bytes: Uint8Array, rules: CcaRules): CcaVerdi
   checkPlatformSignature(platform, rules)
   const key = realmKey(realm)
   if (key === undefined || !isRawSignature(realm.sign.signature, realm.sign.signed, key, realm.sign.hash)) {
-    refuseCca('bad-signature', "the realm's claims are not signed by the key in them")
+    refuseCca('bad-signature', "the realm's claims are not signed by the key that they contain")
   }
   if (compareBytes(realmKeyHash(realm), platform.challenge) !== 0)
     refuseCca('bad-signature', "the platform attests a key other than the realm's")
@@ -55,6 +56,6 @@ function checkPlatformSignature({ sign, instanceId, implementationId }: CcaPlatf
     refuseCca('untrusted-root', `the policy has no key for instance ${instanceId} of implementation ${implementationId}`)
   }
   if (!candidates.some(({ key }) => isRawSignature(sign.signature, sign.signed, platformKey('key', key), sign.hash))) {
-    refuseCca('bad-signature', `none of ${candidates.length} keys has signed the platform's claims`)
+    refuseCca('bad-signature', `none of the policy's ${candidates.length} matching keys has signed the platform's claims`)
   }
 }

@@ -3,7 +3,7 @@ import { sha384 } from './pki/signature.ts'
 import { readEventLog } from './wire/event-log.ts'
 import { hex } from './wire/hex.ts'
 
-/** An event that extended a register. */
+/** An event in the boot log. Its digest was hashed into ("extended") one of the guest's measurement registers. */
 export interface LoggedEvent {
   /** Number of the register, from 0 for RTMR0 to 3 for RTMR3. */
   readonly register: number
@@ -14,7 +14,7 @@ export interface LoggedEvent {
   readonly data: Uint8Array
 }
 
-/** Registers computed from an event log. */
+/** Values of the measurement registers, computed by replaying an event log. */
 export interface ReplayedLog {
   readonly rtmr0: string
   readonly rtmr1: string
@@ -28,8 +28,8 @@ const NO_ACTION = 3
 const REGISTERS = 4
 
 /**
- * Computes the registers from the event log of a TDX guest (`/sys/firmware/acpi/tables/data/CCEL`). If they equal those of a verified quote, all digests in the
- * log are authentic.
+ * Computes the measurement registers by replaying the event log of a TDX guest (`/sys/firmware/acpi/tables/data/CCEL`).
+ * If the results equal the registers in a verified quote, all digests in the log are authentic.
  *
  * Throws `ERR_ATTESTATION` (`malformed`) for an invalid log.
  */

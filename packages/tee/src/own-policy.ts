@@ -13,7 +13,10 @@ import type {
   TdxPolicy,
 } from './types.ts'
 
-/** The registers to compare, and any other fields of a policy for this guest's platform. CCA requires `keys`. */
+/**
+ * Options of `ownPolicy`: the measurement registers to compare, plus any other policy fields for this guest's platform.
+ * On Arm CCA, `keys` is required.
+ */
 export type OwnPolicyOptions = WaitOptions &
   (
     | (Omit<TdxPolicy, 'measurements'> & { readonly registers?: readonly (keyof TdxMeasurements)[] })
@@ -36,12 +39,15 @@ const PROGRAM_REGISTERS: Readonly<Record<Platform, readonly string[]>> = {
 }
 
 /**
- * Creates a policy that accepts peers that run the same program as this guest: `teeValidator({ ...(await ownPolicy(provider)), collateral })`.
+ * Creates a policy that accepts peers that run the same program as this guest:
+ * `teeValidator({ ...(await ownPolicy(provider)), collateral })`.
  *
- * `registers` defaults to `mrtd`, `rtmr1` and `rtmr2` for TDX, `measurement` for SNP, and `rim`, `rem1` and `rem2` for CCA. `vmpl` defaults to this
- * guest's. Nothing else is inherited: a guest in debug mode accepts its equals only with `allow: ['debug']`.
+ * `registers` defaults to `mrtd`, `rtmr1` and `rtmr2` for TDX, `measurement` for SNP, and `rim`, `rem1` and `rem2` for
+ * CCA. `vmpl` defaults to this guest's privilege level. Nothing else is copied from this guest. For example, even a
+ * guest in debug mode needs `allow: ['debug']` to accept other guests in debug mode.
  *
- * Rejects as `provider.quote` does, and with `ERR_INVALID_OPTION` for unknown registers. `teeValidator` checks the other fields.
+ * Rejects with the errors of `provider.quote`, and with `ERR_INVALID_OPTION` for unknown registers. `teeValidator`
+ * checks the other fields.
  */
 export async function ownPolicy(provider: QuoteProvider, options: OwnPolicyOptions = {}): Promise<OwnPolicy> {
   if (check.having('provider', provider, ['quote']) === undefined)

@@ -19,11 +19,13 @@ import { readSnpReport, type SnpReport } from './wire/snp-report.ts'
 type SnpChain = readonly [key: Certificate, authority: Certificate, root: Certificate]
 
 /**
- * Verifies an SEV-SNP report: certificates up to AMD's root, revocation list, firmware versions, and properties of the guest. Synchronous; makes no requests.
+ * Verifies an SEV-SNP report: certificates up to AMD's root, revocation list, firmware versions, and properties of the
+ * guest. Synchronous; makes no requests.
  *
- * `now` is in ms since the epoch. Without a `policy`, any guest passes that the host can neither debug nor migrate.
+ * `now` is in ms since the epoch. Without a `policy`, every guest is accepted unless the host can debug or migrate it.
  *
- * Throws `ERR_ATTESTATION` whose value is a {@link TeeRefusal}, and `ERR_INVALID_OPTION` for options that cannot be used.
+ * Throws `ERR_ATTESTATION` whose value is a {@link TeeRefusal}, and `ERR_INVALID_OPTION` for options that cannot be
+ * used.
  */
 export function verifySnpReport(
   report: Uint8Array,
@@ -90,7 +92,7 @@ function checkRevocation([, authority, root]: SnpChain, { crl }: ReadSnpCollater
 function checkChip({ tcb, chipId, signer }: SnpReport, key: Certificate): void {
   const chip = snpChipOf(key) ?? refuseSnp('bad-certificate', `${key.name} does not describe a chip`)
   if (!sameTcb(chip.tcb, tcb)) refuseSnp('wrong-collateral', `${key.name} is for ${tcbText(chip.tcb)}; the report has ${tcbText(tcb)}`)
-  if (signer === 'vlek' || isZero(chipId)) return // A VLEK is not bound to a chip, and a masked (zero) chip id cannot be compared.
+  if (signer === 'vlek' || isZero(chipId)) return // There is no chip id to compare if the signing key is a VLEK, which is not bound to one chip, or if the platform hides the id by reporting zeros.
   const { chipId: certified = new Uint8Array() } = chip
   if (certified.length === 0 || compareBytes(certified, chipId.subarray(0, certified.length)) !== 0) {
     refuseSnp('wrong-collateral', `${key.name} is for the chip ${hex(certified)}, not for ${hex(chipId)}`)

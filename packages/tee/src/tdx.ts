@@ -20,12 +20,14 @@ import type { TdxCollateral, TdxPolicy, TdxVerdict } from './types.ts'
 import { readTdxQuote } from './wire/tdx-quote.ts'
 
 /**
- * Verifies a TDX quote: certificates up to Intel's root, revocation lists, firmware status, and properties of the guest. The steps follow Intel's
- * verification library. Synchronous; makes no requests.
+ * Verifies a TDX quote: certificates up to Intel's root, revocation lists, firmware status, and properties of the
+ * guest. The steps follow Intel's verification library. Synchronous; makes no requests.
  *
- * `now` is in ms since the epoch. Without a `policy`, any guest passes whose platform is up to date and which the host cannot debug.
+ * `now` is in ms since the epoch. Without a `policy`, a guest is accepted if its platform is up to date and the host
+ * cannot debug it.
  *
- * Throws `ERR_ATTESTATION` whose value is a {@link TeeRefusal}, and `ERR_INVALID_OPTION` for options that cannot be used.
+ * Throws `ERR_ATTESTATION` whose value is a {@link TeeRefusal}, and `ERR_INVALID_OPTION` for options that cannot be
+ * used.
  */
 export function verifyTdxQuote(
   quote: Uint8Array,
@@ -38,9 +40,9 @@ export function verifyTdxQuote(
 }
 
 /**
- * Verifies a quote against an already validated policy, using the newest parts of all collateral. Stops at the first
- * step that fails. `collateralOf` is called only for machines that the vendor has certified, because it may start
- * network requests, which an untrusted peer must not be able to trigger.
+ * Verifies a quote against an already validated policy, using the newest version of each collateral document. Stops at
+ * the first step that fails. `collateralOf` may start network requests, which an untrusted peer must not be able to
+ * trigger. It is therefore called only for machines that the vendor has certified.
  */
 export function verifyTdxWithRules(
   bytes: Uint8Array,

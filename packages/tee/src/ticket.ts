@@ -6,15 +6,15 @@ import { withoutPadding } from './wire/tdx-quote.ts'
 import { readTicket, writeTicket } from './wire/ticket.ts'
 import type { TicketContent } from './wire/ticket.ts'
 
-/** Class of all attestation tickets. */
+/** Id that all attestation tickets have as their `class`, to distinguish them from other kinds of ticket. */
 export const TEE_CLASS: UniqueId = uniqueId('mosaik.tee.ticket.v1')
 
 const FIRST_LINE = 'mosaik.tee.ticket.v1'
 
 /**
- * Returns the report data that binds evidence to these claims: the SHA-512 of `mosaik.tee.ticket.v1`, peer id, network
- * id, `quotedAt` and `expiresAt`, each as text followed by a line feed. Throws `ERR_INVALID_OPTION` for malformed
- * claims.
+ * Returns the 64 bytes (report data) that the hardware includes in its signed report, binding the report to these
+ * claims. They are the SHA-512 of `mosaik.tee.ticket.v1`, peer id, network id, `quotedAt` and `expiresAt`, each as text
+ * followed by a line feed. Throws `ERR_INVALID_OPTION` for malformed claims.
  */
 export function reportDataOf(claims: TeeClaims): Uint8Array {
   const { peerId, networkId, quotedAt, expiresAt } = checkedClaims(claims)

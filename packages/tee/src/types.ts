@@ -3,7 +3,10 @@ import type { Clock, Logger, Metrics, NetworkId, PeerId, Ticket, UniqueId, WaitO
 /** Kinds of trusted execution environments: Intel TDX, AMD SEV-SNP, Arm CCA. */
 export type Platform = 'tdx' | 'snp' | 'cca'
 
-/** Evidence about a guest, exactly as its platform produced it: a TDX quote (version 4 or 5), an SNP report (1184 bytes), or a CCA token. */
+/**
+ * Hardware-signed evidence about a guest (a confidential VM), exactly as its platform produced it: a TDX quote (version
+ * 4 or 5), an SNP report (1184 bytes), or a CCA token.
+ */
 export interface Evidence {
   readonly platform: Platform
   readonly report: Uint8Array
@@ -11,7 +14,7 @@ export interface Evidence {
   readonly certificates?: readonly Uint8Array[]
 }
 
-/** Registers of a TDX guest, 96 lower-case hex digits each. */
+/** Measurement registers of a TDX guest: hashes of its software and configuration, 96 lower-case hex digits each. */
 export interface TdxMeasurements {
   /** Measurement of the guest's initial memory, which contains only the firmware. */
   readonly mrtd: string
@@ -21,25 +24,31 @@ export interface TdxMeasurements {
   readonly rtmr1: string
   /** Measurement of the kernel command line and the initrd. */
   readonly rtmr2: string
-  /** Register for use by the guest; zeros unless the guest extends it. */
+  /**
+   * Measurement register that the guest may use for its own purposes. All zeros until the guest hashes something into
+   * it.
+   */
   readonly rtmr3: string
   /** Measurement of the TDX module. */
   readonly mrSeam: string
-  /** A value that the host sets at launch, as are the next two fields. */
+  /** `mrConfigId` and the two fields after it are values that the host sets when it launches the guest. */
   readonly mrConfigId: string
   readonly mrOwner: string
   readonly mrOwnerConfig: string
 }
 
-/** Registers of an SNP guest as lower-case hex: 96 digits, but 64 for `hostData` and 32 for `familyId` and `imageId`. */
+/**
+ * Measurements and launch values of an SNP guest, as lower-case hex. Each has 96 digits, except `hostData` (64),
+ * `familyId` (32) and `imageId` (32).
+ */
 export interface SnpMeasurements {
   /** Measurement of the guest's initial memory: the firmware, and anything that the launcher adds to it. */
   readonly measurement: string
   /** A value that the host sets at launch. */
   readonly hostData: string
   /**
-   * A value from the identity block that the guest's owner has signed, as are the next three fields. All are zero
-   * without such a block.
+   * `familyId`, `imageId`, `idKeyDigest` and `authorKeyDigest` come from an optional identity block that the guest's
+   * owner signs. Without that block, all four are zero.
    */
   readonly familyId: string
   readonly imageId: string
@@ -47,11 +56,14 @@ export interface SnpMeasurements {
   readonly authorKeyDigest: string
 }
 
-/** Registers of a CCA realm as lower-case hex; their length depends on the realm's hash algorithm. */
+/**
+ * Measurement registers of a realm (an Arm CCA guest), as lower-case hex. Their length depends on the realm's hash
+ * algorithm.
+ */
 export interface CcaMeasurements {
   /** Measurement of the realm's initial contents. */
   readonly rim: string
-  /** A register that the realm can extend, as are the next three fields. */
+  /** `rem0` to `rem3` are registers into which the realm can hash further measurements while it runs. */
   readonly rem0: string
   readonly rem1: string
   readonly rem2: string
@@ -60,14 +72,17 @@ export interface CcaMeasurements {
   readonly personalization: string
 }
 
-/** Expected registers: every register named must be equal. In a list, one item must match. `'any'` accepts every guest. */
+/**
+ * Expected values of a guest's measurement registers. Every register that is listed must have the given value. If an
+ * array is given, the guest must match one of its elements. `'any'` accepts every guest.
+ */
 export type Criteria<M> = Partial<M> | readonly Partial<M>[] | 'any'
 
 /** Contents of evidence that has not been verified. */
 export type Inspection = {
   /** Version of the format. For CCA: 1 for tokens of earlier drafts, 2 for current ones. */
   readonly version: number
-  /** 64 bytes that the guest chose. */
+  /** The 64 bytes that the guest asked the hardware to include in the signed report. */
   readonly reportData: Uint8Array
   /** True when the host can read and change the guest's memory. */
   readonly debug: boolean
@@ -82,7 +97,7 @@ export type Inspection = {
       readonly platform: 'snp'
       readonly measurements: SnpMeasurements
       readonly tcb: SnpTcb
-      /** Undefined for version 2 reports, which do not contain it. */
+      /** The processor generation, such as `Milan`. Undefined for version 2 reports, which do not contain it. */
       readonly product: string | undefined
       readonly vmpl: number
     }
@@ -97,34 +112,34 @@ export type Inspection = {
 
 /** Reason of a refusal, for programs, logs and metric labels. */
 export type TeeRefusalReason =
-  // Format and collateral.
+  // Problems with the format of the evidence, or with the vendor's collateral.
   | 'malformed'
   | 'unsupported'
   | 'no-collateral'
   | 'bad-collateral'
   | 'stale-collateral'
   | 'wrong-collateral'
-  // Certificates and revocation lists.
+  // Problems with certificates and revocation lists.
   | 'untrusted-root'
   | 'bad-certificate'
   | 'expired-certificate'
   | 'bad-crl'
   | 'revoked'
-  // Signatures, and the software that made them.
+  // Problems with signatures, or with the software that made them.
   | 'bad-signature'
   | 'wrong-enclave'
   | 'wrong-module'
-  // Firmware status.
+  // Problems with the patch status of the firmware.
   | 'no-tcb-level'
   | 'tcb-status'
   | 'open-advisory'
   | 'old-evaluation'
   | 'old-tcb'
-  // The guest.
+  // Problems with the guest's settings or measurements.
   | 'debug'
   | 'attributes'
   | 'wrong-measurement'
-  // The ticket.
+  // Problems with the ticket that carries the evidence.
   | 'wrong-platform'
   | 'wrong-report-data'
   | 'wrong-peer'
@@ -134,18 +149,27 @@ export type TeeRefusalReason =
   | 'expired'
   | 'lifetime-too-long'
 
-/** `error.value` of an `ERR_ATTESTATION`, and of the `ERR_INVALID_TICKET` of a refused ticket. */
+/**
+ * Details of a refusal. This is the `value` of an `ERR_ATTESTATION` error, and of the `ERR_INVALID_TICKET` error for a
+ * refused attestation ticket.
+ */
 export interface TeeRefusal {
   /** Undefined if the platform could not be read. */
   readonly platform: Platform | undefined
   readonly reason: TeeRefusalReason
-  /** The platform's status. Set for `tcb-status` and `open-advisory`. */
+  /** The platform's patch status. Set if the reason is `tcb-status` or `open-advisory`. */
   readonly status?: TcbStatus
-  /** Open advisories of the platform, like `INTEL-SA-01036`; with `tcb-status` and `open-advisory`. */
+  /**
+   * Security advisories that still affect the platform, such as `INTEL-SA-01036`. Set if the reason is `tcb-status` or
+   * `open-advisory`.
+   */
   readonly advisories?: readonly string[]
 }
 
-/** Intel's status of a platform's firmware. `TDRelaunch…`: the platform was updated after the guest had started. */
+/**
+ * Patch status of a platform's firmware, as defined by Intel. The `TDRelaunch…` values mean that the platform was
+ * updated after the guest had started.
+ */
 export type TcbStatus =
   | 'UpToDate'
   | 'SWHardeningNeeded'
@@ -158,8 +182,9 @@ export type TcbStatus =
   | 'Revoked'
 
 /**
- * Responses of Intel's service, unchanged because signatures cover their bytes: `tcbInfo` and `qeIdentity` are complete bodies
- * (`{"tcbInfo":{…},"signature":"…"}`), chains are PEM, revocation lists DER.
+ * The documents from Intel's service that are needed to verify a TDX quote. They are kept unchanged, because signatures
+ * cover their exact bytes. `tcbInfo` and `qeIdentity` are complete response bodies (`{"tcbInfo":{…},"signature":"…"}`),
+ * certificate chains are PEM, and revocation lists are DER.
  */
 export interface TdxCollateral {
   readonly tcbInfo: string
@@ -167,7 +192,10 @@ export interface TdxCollateral {
   readonly qeIdentity: string
   readonly qeIdentityChain: string
   readonly pckCrl: Uint8Array
-  /** Unused: the list is checked with the CA certificate in the quote. Kept for other verifiers. */
+  /**
+   * Certificate chain of the issuer of `pckCrl`, kept for other verifiers. This package does not use it, and verifies
+   * `pckCrl` with the CA certificate in the quote instead.
+   */
   readonly pckCrlChain: string
   readonly rootCrl: Uint8Array
 }
@@ -175,7 +203,7 @@ export interface TdxCollateral {
 /** Data signed by a vendor about its machines: certificates, revocation lists, firmware status. */
 export type Collateral = TdxCollateral | SnpCollateral
 
-/** A TCB status or a property of the guest that is refused unless a policy allows it. */
+/** A firmware patch status or a property of the guest that is refused unless a policy lists it in `allow`. */
 export type TdxAllowance = Exclude<TcbStatus, 'UpToDate' | 'Revoked'> | 'debug' | 'sept-ve' | 'service-td' | 'perfmon'
 
 /** Which TDX guests are trusted. */
@@ -183,14 +211,27 @@ export interface TdxPolicy {
   /** To identify a program, set `mrtd`, `rtmr1` and `rtmr2`; `mrtd` alone covers only the firmware. */
   readonly measurements: Criteria<TdxMeasurements>
   /**
-   * Exceptions from the default. Statuses other than `UpToDate`; `debug`: the host can read the guest's memory; `sept-ve`: the host can unmap the
-   * guest's pages unnoticed; `service-td`: a service guest can migrate this guest or act for it; `perfmon`: the guest can use performance counters.
-   * Default: none. `Revoked` cannot be allowed.
+   * Conditions to accept that are refused by default. Default: none. Any patch status other than `UpToDate` can be
+   * listed, except `Revoked`. The other values are:
+   *
+   * - `debug`: the host can read the guest's memory.
+   *
+   * - `sept-ve`: the host can unmap the guest's pages unnoticed.
+   *
+   * - `service-td`: another guest (a service TD) can migrate this guest or act for it.
+   *
+   * - `perfmon`: the guest can use performance counters.
    */
   readonly allow?: readonly TdxAllowance[]
-  /** Advisories that may be open under a status in `allow`. Default: any. */
+  /**
+   * Ids of the Intel security advisories that may still affect a platform whose status is listed in `allow`. Default:
+   * all are tolerated.
+   */
   readonly advisories?: readonly string[]
-  /** Minimum `tcbEvaluationDataNumber` of TCB info and QE identity. Default: any. */
+  /**
+   * Minimum `tcbEvaluationDataNumber`, the revision number of Intel's TCB info and quoting enclave identity documents.
+   * Older documents are refused. Default: no minimum.
+   */
   readonly minEvaluation?: number
   /** DER certificates to trust in place of Intel's root, for use with mocks. */
   readonly roots?: readonly Uint8Array[]
@@ -200,22 +241,31 @@ export interface TdxPolicy {
 export interface TdxVerdict {
   readonly platform: 'tdx'
   readonly measurements: TdxMeasurements
-  /** 64 bytes that the guest chose. */
+  /** The 64 bytes that the guest asked the hardware to include in the signed quote. */
   readonly reportData: Uint8Array
   readonly status: TcbStatus
-  /** Date of the platform's TCB level, ms since the epoch. */
+  /** Date that Intel gives for the platform's patch level (TCB level), in ms since the epoch. */
   readonly tcbDate: number
-  /** Open advisories, sorted. */
+  /** Ids of the Intel security advisories that still affect the platform, sorted. */
   readonly advisories: readonly string[]
-  /** The lower `tcbEvaluationDataNumber` of TCB info and QE identity. */
+  /**
+   * Revision number (`tcbEvaluationDataNumber`) of Intel's TCB info and quoting enclave identity documents. If they
+   * differ, the lower one.
+   */
   readonly evaluation: number
   /** Machine type, 12 hex digits. */
   readonly fmspc: string
-  /** Earliest expiry of certificates, revocation lists, TCB info and QE identity, ms since the epoch. */
+  /**
+   * Time at which the first of the certificates, revocation lists and Intel documents used for verification expires, in
+   * ms since the epoch.
+   */
   readonly validUntil: number
 }
 
-/** Security versions of an SNP platform. Only Turin and later processors have `fmc`. */
+/**
+ * Security version numbers (patch levels) of the firmware components of an SNP platform. Only Turin and later
+ * processors have `fmc`.
+ */
 export interface SnpTcb {
   readonly bootloader: number
   readonly tee: number
@@ -224,11 +274,11 @@ export interface SnpTcb {
   readonly fmc?: number
 }
 
-/** Responses of AMD's service. */
+/** The certificates and revocation list from AMD's service that are needed to verify an SNP report. */
 export interface SnpCollateral {
-  /** Certificate of the key that signs reports, VCEK or VLEK, DER. */
+  /** DER certificate of the key that signs reports: the chip's own key (VCEK) or a cloud provider's key (VLEK). */
   readonly key: Uint8Array
-  /** PEM of the issuing key (ASK or ASVK) and the root key (ARK), in any order. */
+  /** PEM certificates of AMD's intermediate CA (ASK or ASVK) and of AMD's root (ARK), in any order. */
   readonly chain: string
   /** Revocation list of the root key, DER. */
   readonly crl?: Uint8Array
@@ -238,13 +288,19 @@ export interface SnpCollateral {
 export interface SnpPolicy {
   readonly measurements: Criteria<SnpMeasurements>
   /**
-   * Exceptions from the default. `debug`: the host can read the guest's memory; `migration`: a migration agent can move the guest; `no-crl`: the
-   * revocation list may be missing. Default: none.
+   * Conditions to accept that are refused by default. `debug`: the host can read the guest's memory. `migration`: a
+   * migration agent can move the guest. `no-crl`: the revocation list is missing. Default: none.
    */
   readonly allow?: readonly ('debug' | 'migration' | 'no-crl')[]
-  /** Highest VMPL at which the report may have been requested. Default 0. */
+  /**
+   * Highest privilege level number (VMPL) at which the report may have been requested. Default 0, the most privileged
+   * level.
+   */
   readonly vmpl?: number
-  /** Minimum for the reported and the committed versions, field by field. Default: any. */
+  /**
+   * Minimum security version of each firmware component. A report contains both "reported" and "committed" versions,
+   * and both must reach the minimum. Default: no minimum.
+   */
   readonly minTcb?: Partial<SnpTcb>
   /** DER certificates (ARK) to trust in place of AMD's roots, for use with mocks. */
   readonly roots?: readonly Uint8Array[]
@@ -254,7 +310,7 @@ export interface SnpPolicy {
 export interface SnpVerdict {
   readonly platform: 'snp'
   readonly measurements: SnpMeasurements
-  /** 64 bytes that the guest chose. */
+  /** The 64 bytes that the guest asked the hardware to include in the signed report. */
   readonly reportData: Uint8Array
   /** Security versions that the platform reports. */
   readonly tcb: SnpTcb
@@ -272,8 +328,8 @@ export interface CcaKey {
   /** Public key, PEM or JWK as text. */
   readonly key: string
   /**
-   * Restricts the key to the platform instance with this id (hex). `implementationId` restricts it to an
-   * implementation. Default: no restriction.
+   * If set, the key is trusted only for the platform instance with this id (hex). Likewise, `implementationId`
+   * restricts the key to one platform implementation. Default: no restriction.
    */
   readonly instanceId?: string
   readonly implementationId?: string
@@ -293,7 +349,7 @@ export interface CcaPolicy {
 export interface CcaVerdict {
   readonly platform: 'cca'
   readonly measurements: CcaMeasurements
-  /** 64 bytes that the realm chose. */
+  /** The 64 bytes that the realm (the guest) asked the platform to include in the signed token. */
   readonly reportData: Uint8Array
   /** Id of the platform instance, as hex. */
   readonly instanceId: string
@@ -302,7 +358,10 @@ export interface CcaVerdict {
   readonly software: readonly string[]
 }
 
-/** Claims of a ticket, bound by the evidence. Times are integers, in ms since the epoch. */
+/**
+ * The statements that an attestation ticket makes. The hardware's signed report contains a hash of them. Times are
+ * integers, in ms since the epoch.
+ */
 export interface TeeClaims {
   readonly peerId: PeerId
   readonly networkId: NetworkId
@@ -327,7 +386,9 @@ export interface TicketBoard {
   removeTicket(id: UniqueId): void
 }
 
-/** Synchronous lookup of collateral. */
+/**
+ * Synchronous lookup of collateral, the vendor's certificates and other signed data that are needed to verify evidence.
+ */
 export interface CollateralLookup {
   /** Returns the collateral for this evidence, or undefined if none is known. */
   find(evidence: Evidence): Collateral | undefined
@@ -340,7 +401,10 @@ export interface CollateralSource {
   fetch(evidence: Evidence, options?: WaitOptions): Promise<Collateral>
 }
 
-/** Collateral in memory, by machine type. Fetches what is missing, and refreshes an entry after half of its validity. */
+/**
+ * In-memory cache of collateral, with one entry per machine type. It fetches missing entries, and refreshes an entry
+ * halfway through its validity period.
+ */
 export interface CollateralStore extends CollateralLookup, AsyncDisposable {
   /**
    * Returns the collateral in memory for this evidence. If there is none, returns undefined, and starts a background
@@ -371,6 +435,6 @@ export interface CollateralStoreOptions {
   /** Clock for expiry and refreshes. Default: the system clock. */
   readonly clock?: Pick<Clock, 'now' | 'after'>
   readonly logger?: Logger
-  /** Counts `mosaik.tee.collateral.fetches{result}`. */
+  /** Registry in which fetches are counted, as `mosaik.tee.collateral.fetches{result}`. */
   readonly metrics?: Metrics
 }

@@ -11,12 +11,18 @@ import type { CcaPolicy, CollateralLookup, Platform, SnpPolicy, TdxPolicy, TeeRe
 import { readTicket } from './wire/ticket.ts'
 import type { TicketContent } from './wire/ticket.ts'
 
-/** Set a policy for at least one platform. In a list, one policy must accept the guest. */
+/**
+ * Options of `teeValidator`. Set a policy for at least one platform. If a platform has a list of policies, a guest must
+ * satisfy one of them.
+ */
 export interface TeeValidatorOptions {
   readonly tdx?: TdxPolicy | readonly TdxPolicy[]
   readonly snp?: SnpPolicy | readonly SnpPolicy[]
   readonly cca?: CcaPolicy | readonly CcaPolicy[]
-  /** Source of collateral. If the ticket also contains some, the newer parts are used. Default: only the ticket's. */
+  /**
+   * Source of collateral (the vendor's certificates and revocation lists). If the ticket also contains collateral, the
+   * newer version of each document is used. Default: only the ticket's collateral is used.
+   */
   readonly collateral?: CollateralLookup
   /** Maximum age of the evidence. Default '1440m'. */
   readonly maxAge?: Duration
@@ -54,13 +60,15 @@ const MAX_POLICIES = 16
 const DAY = '1440m'
 
 /**
- * Creates a validator for attestation tickets. It accepts a ticket that is bound to the peer presenting it, is within its time limits, and comes from a guest
- * that a policy accepts.
+ * Creates a validator for attestation tickets. It accepts a ticket that is bound to the peer presenting it, is within
+ * its time limits, and comes from a guest that a policy accepts.
  *
- * A refusal throws `ERR_INVALID_TICKET` whose value is a {@link TeeRefusal}; with several policies, that of the first one. `signature` covers all
- * options except `collateral` and `metrics`, independent of the order of lists, so groups with equal policies have the same id.
+ * A refusal throws `ERR_INVALID_TICKET` whose value is a {@link TeeRefusal}. If several policies refuse, the first
+ * policy's refusal is reported. The validator's `signature`, which becomes part of a group's id, depends on all options
+ * except `collateral` and `metrics`. The order within lists does not affect it, so equal policies result in the same
+ * group id.
  *
- * Throws `ERR_INVALID_OPTION` for invalid options and for unknown names.
+ * Throws `ERR_INVALID_OPTION` for invalid or unknown options.
  */
 export function teeValidator(options: TeeValidatorOptions): TicketValidator {
   checkNames('options', options, OPTIONS)

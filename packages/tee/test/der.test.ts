@@ -29,7 +29,7 @@ describe('only the one form that DER allows is read', () => {
   })
 
   it('something inside a value that holds nothing', () => {
-    expect(() => childrenOf(read(0x04, 2, 0x05, 0))).toThrow('not a sequence')
+    expect(() => childrenOf(read(0x04, 2, 0x05, 0))).toThrow('expected a DER sequence')
   })
 })
 
@@ -45,7 +45,7 @@ describe('values', () => {
   it('integers', () => {
     const values = [0, 1, 127, 128, 255, 256, 2 ** 32 - 1]
     expect(childrenOf(readDer(sequence(...values.map(integer)))).map(integerOf)).toEqual(values)
-    expect(() => integerOf(read(2, 6, 0, 1, 0, 0, 0, 0))).toThrow('not a small integer')
+    expect(() => integerOf(read(2, 6, 0, 1, 0, 0, 0, 0))).toThrow('expected a DER integer of at most 32 bits')
     // A serial number with a redundant leading zero must still match on a revocation list.
     expect([read(2, 2, 0, 0x9a), read(2, 3, 0, 0, 0x9a)].map(serialOf)).toEqual(['9a', '9a'])
   })
@@ -55,8 +55,8 @@ describe('values', () => {
     expect(time(0x17, '500101000000Z')).toBe(Date.UTC(1950, 0, 1))
     expect(time(0x18, '20501231235959Z')).toBe(Date.UTC(2050, 11, 31, 23, 59, 59))
     for (const text of ['20501331235959Z', '205012312359Z', '20501231235959+0100', '491231235959Z'])
-      expect(() => time(0x18, text)).toThrow('not a time')
-    expect(() => time(0x04, '491231235959Z')).toThrow('not a time')
+      expect(() => time(0x18, text)).toThrow('expected a DER timestamp')
+    expect(() => time(0x04, '491231235959Z')).toThrow('expected a DER timestamp')
   })
 })
 

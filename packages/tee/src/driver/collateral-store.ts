@@ -8,7 +8,7 @@ import { copyOfCollateral, copyOfEvidence, isUnchanged } from '../wire/copies.ts
 import { readDiskCache, writeDiskCache } from './disk-cache.ts'
 
 interface Entry {
-  /** The store's own copy. */
+  /** The store's private copy of the collateral, which is never handed to callers. */
   readonly collateral: Collateral
   /**
    * The copy that is returned to callers. It is reused until a caller changes it, because verification caches its
@@ -20,9 +20,12 @@ interface Entry {
   refreshAt: number
 }
 
-/** Maximum number of entries; the oldest are removed first. */
+/** Maximum number of entries in the store. Beyond that, the oldest are removed. */
 const MAX_ENTRIES = 1024
-/** Maximum number of background fetches at a time. Further ones start with a later `find`. */
+/**
+ * Maximum number of concurrent background fetches. A fetch beyond this limit is skipped, and a later call of `find`
+ * starts it.
+ */
 const MAX_FETCHING = 4
 /** Minimum time between two refreshes of an entry. */
 const RETRY_AFTER_MS = 60_000
@@ -65,7 +68,10 @@ class Store implements CollateralStore {
     this.#metrics = options.metrics ?? noMetrics
   }
 
-  /** Adds entries; for a known machine type the newer parts are kept. Throws `ERR_INVALID_OPTION` for invalid collateral. */
+  /**
+   * Adds the bundle's entries to the store. If the store already has collateral for a machine type, the newer version
+   * of each document is kept. Throws `ERR_INVALID_OPTION` for invalid collateral.
+   */
   merge(bundle: ReadonlyMap<string, Collateral>): void {
     for (const [key, collateral] of bundle) {
       try {
@@ -132,7 +138,7 @@ class Store implements CollateralStore {
     this.logger.warn('cannot fetch collateral for %s; retrying in %d ms at the earliest: %s', key, RETRY_AFTER_MS, String(error))
   }
 
-  /** Concurrent callers share one request. */
+  /** Fetches the collateral for this cache key. Concurrent callers share one request. */
   #fetch(key: string, evidence: Evidence): Promise<Entry> {
     const known = this.#fetching.get(key)
     if (known !== undefined) return known
@@ -164,7 +170,8 @@ class Store implements CollateralStore {
     }
     const now = this.#clock.now()
     if (entry === undefined) throw this.#failure(key, evidence, failures)
-    // A vendor may return the same collateral until shortly before it expires.
+    // Refresh halfway to the expiry, but not too often: a vendor may keep returning the same collateral until shortly
+    // before it expires.
     entry.refreshAt = now + Math.max(RETRY_AFTER_MS, (entry.ends - now) / 2)
     this.#keep()
     for (const error of failures) this.logger.warn('a source of collateral for %s has failed: %s', key, String(error))
@@ -173,7 +180,7 @@ class Store implements CollateralStore {
     return entry
   }
 
-  /** Delays the next refresh, and returns the error for the callers. */
+  /** Handles a failed fetch: postpones the next refresh, and returns the error to reject the callers with. */
   #failure(key: string, { platform }: Evidence, failures: readonly unknown[]): MosaikError {
     this.#retryAt.delete(key)
     this.#retryAt.set(key, this.#clock.now() + RETRY_AFTER_MS)
@@ -188,8 +195,8 @@ class Store implements CollateralStore {
   }
 
   /**
-   * Merges collateral into the store, keeping the newest parts, and returns the entry. Throws if the collateral cannot
-   * be parsed.
+   * Merges collateral into the store's entry for `key`, keeping the newer version of each document, and returns the
+   * entry. Throws if the collateral cannot be parsed.
    */
   #add(key: string, given: Collateral): Entry {
     const known = this.#entries.get(key)

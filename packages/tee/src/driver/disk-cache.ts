@@ -19,7 +19,7 @@ export async function readDiskCache(directory: string, logger: Logger): Promise<
   }
 }
 
-/** Replaces the file atomically. Logs a failure, since collateral can be fetched again. */
+/** Replaces the cache file atomically. A failure is only logged, because the collateral can be fetched again. */
 export async function writeDiskCache(directory: string, bundle: Uint8Array, logger: Logger): Promise<void> {
   const path = join(directory, FILE)
   try {

@@ -17,9 +17,9 @@ export interface AmdKdsOptions extends ServiceOptions {
 const AMD = 'https://kdsintf.amd.com'
 
 /**
- * Creates a source that fetches collateral from AMD's Key Distribution Service. Requests reveal the chip id to the
- * service. For a report signed by a VLEK, the evidence must include the VLEK's certificate, which the service does not
- * provide.
+ * Creates a source that fetches collateral (certificates and revocation lists) from AMD's Key Distribution Service.
+ * Requests reveal the chip id to the service. If a report is signed by a VLEK (a cloud provider's key rather than the
+ * chip's own), the evidence must include that key's certificate, because the service does not provide it.
  */
 export function amdKds(options: AmdKdsOptions = {}): CollateralSource {
   checkNames('options', options, ['url', ...SERVICE_OPTIONS])

@@ -9,7 +9,10 @@ import type { Document, ServiceOptions } from './service.ts'
 export interface IntelPcsOptions extends ServiceOptions {
   /** URL of a caching service (PCCS). Default: Intel's service. */
   readonly url?: string
-  /** URL of the root's revocation list, if the service at `url` does not provide it. Default: Intel's if `url` is not set. */
+  /**
+   * URL of the revocation list of Intel's root CA, for use when the service at `url` does not provide that list.
+   * Default: Intel's URL, but only if `url` is not set.
+   */
   readonly rootCrlUrl?: string
 }
 

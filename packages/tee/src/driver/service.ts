@@ -9,11 +9,13 @@ export interface ServiceOptions {
   readonly timeout?: Duration
   /** HTTP client. Default: the system's. */
   readonly http?: Http
-  /** Clock for the delays that a rate limit requires. Default: the system clock. */
+  /** Clock used to wait when the service rate-limits requests. Default: the system clock. */
   readonly clock?: Pick<Clock, 'now' | 'after'>
 }
 
-/** A response with status 200. Callers share its body, so they must copy what they hand out. */
+/**
+ * An HTTP response with status 200. Several callers may share its body, so each must copy any bytes that it passes on.
+ */
 export interface Document extends HttpAnswer {
   readonly url: string
 }
@@ -26,7 +28,10 @@ interface Request {
 
 /** The last result for a URL, and the time at which it expires. */
 interface Recent {
-  /** Undefined if the service has asked for a delay that is too long to wait for. */
+  /**
+   * The response, or undefined if the service has rate-limited the request for longer than this client is willing to
+   * wait.
+   */
   readonly document: Document | undefined
   readonly until: number
 }
@@ -34,17 +39,20 @@ interface Recent {
 export const SERVICE_OPTIONS: readonly (keyof ServiceOptions)[] = ['timeout', 'http', 'clock']
 
 const TIMEOUT = '10s'
-/** Minimum delay before the second attempt; it doubles with each further one. */
+/** Minimum delay before the first retry of a request, in ms. The delay doubles with each further retry. */
 const FIRST_DELAY_MS = 1000
-/** Maximum sum of the delays for one document. */
+/** Maximum total time to wait between the retries of one request, in ms. */
 const MAX_WAIT_MS = 30_000
-/** Maximum time for which `Retry-After` suspends the requests for a URL. */
+/** Maximum time for which requests to a URL are suspended because of a `Retry-After` header, in ms. */
 const MAX_SUSPENSION_MS = 3_600_000
 /** Maximum age of a cached document that is returned in place of a rate-limited request. */
 const MAX_REUSE_MS = 60_000
 const MAX_RECENT = 32
 
-/** Client of a vendor's service that respects its rate limit. AMD's service rejects a request that repeats one of the last 10 s. */
+/**
+ * HTTP client for a hardware vendor's service that respects the service's rate limit. For example, AMD's service
+ * rejects a request if the same one was made within the last 10 s.
+ */
 export class Service {
   readonly #http: Http
   readonly #clock: Pick<Clock, 'now' | 'after'>

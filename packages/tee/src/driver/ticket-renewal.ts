@@ -22,19 +22,22 @@ export interface IssuedTicket {
   readonly ticket: Ticket
   readonly claims: TeeClaims
   readonly evidence: Evidence
-  /** Expiry of the ticket's collateral: 0 if the fetch has failed, infinite if the ticket is not meant to contain any. */
+  /**
+   * Time at which the collateral in the ticket expires. It is 0 if fetching the collateral failed, and infinite if the
+   * ticket is not meant to contain any.
+   */
   readonly collateralEnds: number
 }
 
 /**
- * First and longest delay between renewal attempts, as fractions of the ticket's lifetime. At least eight attempts fit
- * into the second half of the lifetime.
+ * Initial and maximum delay between attempts to renew a ticket, as fractions of the ticket's lifetime. At least eight
+ * attempts fit into the second half of the lifetime.
  */
 const FIRST_RETRY = 1 / 256
 const LONGEST_RETRY = 1 / 16
 /**
- * Upper bounds on the first and longest delay when fetching collateral, because peers may refuse the current ticket
- * without it.
+ * Caps on the initial and the maximum delay between attempts to fetch collateral, in ms. They keep retries frequent,
+ * because peers may refuse the current ticket while it has no collateral.
  */
 const FIRST_FETCH_RETRY_MS = 10_000
 const LONGEST_FETCH_RETRY_MS = 300_000
@@ -60,8 +63,8 @@ async function withCollateral(
 }
 
 /**
- * Fetches the collateral to include in a ticket. On failure the ticket is created without it, since verifiers may have
- * their own.
+ * Fetches the collateral (the vendor's certificates and revocation lists) to include in a ticket. If that fails, the
+ * ticket is created without collateral, since verifiers may have their own source.
  */
 async function collateralFor(
   evidence: Evidence,
@@ -74,7 +77,10 @@ async function collateralFor(
     return { collateral, ends: lifetimeOf(collateral).ends }
   } catch (error) {
     options.signal?.throwIfAborted()
-    logger.warn('the attestation ticket contains no collateral; only verifiers with their own accept it: %s', String(error))
+    logger.warn(
+      'the attestation ticket contains no collateral; only verifiers that have their own collateral will accept it: %s',
+      String(error),
+    )
     return { ends: 0 }
   }
 }
@@ -93,7 +99,10 @@ export async function keepRenewed(
   }
 }
 
-/** Waits for half of the lifetime. While the ticket's collateral is missing or expires before the ticket, asks the store for newer collateral. */
+/**
+ * Waits until half of the ticket's lifetime has passed. Meanwhile, if the ticket's collateral is missing or expires
+ * before the ticket, keeps asking the store for newer collateral.
+ */
 async function awaitRenewal(
   settings: TicketSettings,
   issued: IssuedTicket,

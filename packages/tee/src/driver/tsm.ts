@@ -27,8 +27,8 @@ const DIRECTORY = '/sys/kernel/config/tsm/report'
 const REPORT_DATA_BYTES = 64
 const PLATFORMS: Readonly<Record<string, Platform>> = { tdx_guest: 'tdx', sev_guest: 'snp', arm_cca_guest: 'cca' }
 /**
- * A TDX or SNP report above this size is taken to be CBOR if its first byte has the high bit set, as that of a CBOR
- * list or map has.
+ * Size threshold for detecting a CBOR-encoded TDX or SNP report, which is not supported. A larger report counts as CBOR
+ * if its first byte has the high bit set, as in a CBOR list or map.
  */
 const MAX_RAW_BYTES = 8 * 1024
 const REASONS: Readonly<Record<string, string>> = {
@@ -56,7 +56,8 @@ export async function tsmProvider(options: TsmOptions = {}): Promise<QuoteProvid
         throw new MosaikError('ERR_INVALID_OPTION', `reportData must be ${REPORT_DATA_BYTES} bytes`)
       }
       const input = new Uint8Array(reportData)
-      // The kernel waits for the host and cannot cancel the request; the entry is removed when the host has responded.
+      // A request cannot be cancelled while the kernel waits for the host. Its configfs entry is therefore removed only
+      // after the host has responded.
       const evidence = withEntry(directory, files, async (entry) => readEvidence(platform, entry, files, input))
       return signal === undefined ? evidence : abortable(evidence, signal)
     },
@@ -101,11 +102,11 @@ async function readEvidence(platform: Platform, entry: string, files: TsmFiles, 
   const before = await generation()
   await files.writeFile(`${entry}/inblob`, reportData)
   const report = Uint8Array.from(await files.readFile(`${entry}/outblob`))
-  // The kernel applies the input when the file is closed, and reports no failure. Only the `generation` counter shows
-  // whether it did.
+  // The kernel accepts the report data when `inblob` is closed, and does not report a failure. Only the `generation`
+  // counter shows whether the write took effect.
   const written = (await generation()) - before
   if (written !== 1)
-    throw new MosaikError('ERR_TEE_UNAVAILABLE', `no attestation report: its input was written ${written} times instead of once`)
+    throw new MosaikError('ERR_TEE_UNAVAILABLE', `no attestation report: the report data was written ${written} times instead of once`)
   if (report.length === 0)
     throw new MosaikError('ERR_TEE_UNAVAILABLE', "no attestation report: the host's quoting service returned nothing")
   if (platform !== 'cca' && report.length > MAX_RAW_BYTES && (report[0] ?? 0) >= 0x80) {
@@ -115,7 +116,11 @@ async function readEvidence(platform: Platform, entry: string, files: TsmFiles, 
   return certificates.length === 0 ? { platform, report } : { platform, report, certificates }
 }
 
-/** A new entry requests VMPL 0, which the firmware refuses for a guest that runs at a higher VMPL, as under an SVSM. */
+/**
+ * Sets the privilege level (VMPL) at which an SEV-SNP report is requested. The default is level 0, the most privileged.
+ * The firmware refuses that level if the guest runs at a less privileged one, for example under a Secure VM Service
+ * Module (SVSM).
+ */
 async function setPrivilegeLevel(entry: string, files: TsmFiles): Promise<void> {
   // If `privlevel_floor` cannot be read, the default level is used. If that level is wrong, reading the report fails.
   const floor = await files.readFile(`${entry}/privlevel_floor`).then(text, () => '0')

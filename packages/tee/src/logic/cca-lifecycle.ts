@@ -1,4 +1,7 @@
-/** True for platforms in the state "secured" (0x30xx): not in development, recovery or debugging. */
+/**
+ * Returns true if an Arm CCA platform's lifecycle state is "secured" (0x30xx), rather than development, recovery or
+ * debugging.
+ */
 export function isSecured(lifecycle: number): boolean {
   return lifecycle >> 8 === 0x30
 }

@@ -11,7 +11,10 @@ export interface ClaimRules {
   readonly leeway: number
 }
 
-/** Refuses tickets of other peers and networks, and those outside the time limits. Returns the time at which the ticket ends. */
+/**
+ * Refuses a ticket that was issued for another peer or network, or that is outside the time limits. Otherwise returns
+ * the time at which the ticket stops being valid.
+ */
 export function checkClaims(claims: TeeClaims, rules: ClaimRules, holder: TicketHolder, refuse: Refuse): number {
   const { quotedAt, expiresAt } = claims
   const { now } = holder

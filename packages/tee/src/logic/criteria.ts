@@ -1,6 +1,9 @@
 import type { Refuse } from './refusal.ts'
 
-/** Accepted sets of register values, of which one must match. If undefined, any guest is accepted. */
+/**
+ * Alternative sets of expected measurement register values. A guest must match one of the sets. If undefined, any guest
+ * is accepted.
+ */
 export type CheckedCriteria = readonly Readonly<Record<string, string>>[] | undefined
 
 /** Refuses a guest whose registers match none of the criteria (`wrong-measurement`); the message names one differing register. */

@@ -3,15 +3,15 @@ import type { CanonicalValue } from '@mosaik/core'
 import type { Criteria } from '../types.ts'
 import type { CheckedCriteria } from './criteria.ts'
 
-/** Registers of a platform, with the lengths in bytes that they may have. */
+/** The measurement registers of a platform, each with its possible lengths in bytes. */
 export type RegisterSizes<M> = Readonly<Record<keyof M, readonly number[]>>
 
 const MAX_ITEMS = 256
 const MAX_ROOTS = 16
 
 /**
- * Throws `ERR_INVALID_OPTION` unless `options` is an object that has only known names. Ignoring a misspelled condition
- * would admit the guests that it was meant to exclude.
+ * Throws `ERR_INVALID_OPTION` unless `options` is an object whose keys are all in `known`. A misspelled policy option
+ * must not be ignored, because that would admit the guests that it was meant to exclude.
  */
 export function checkNames(name: string, options: object | undefined, known: readonly string[]): void {
   if (options === undefined) throw new MosaikError('ERR_INVALID_OPTION', `${name} is missing; it takes ${known.join(', ')}`)
@@ -61,7 +61,9 @@ export function checkHex(name: string, value: unknown, lengths?: readonly number
   throw new MosaikError('ERR_INVALID_OPTION', `${name} is ${JSON.stringify(value)}; it must be ${wanted}hex digits`, { value })
 }
 
-/** Validates and copies a policy's root certificates. An empty result stands for the vendor's roots. */
+/**
+ * Validates and copies a policy's root certificates. An empty result means that the vendor's built-in roots are used.
+ */
 export function checkRoots(name: string, roots: readonly Uint8Array[] | undefined): readonly Uint8Array[] {
   const rootOf = (itemName: string, root: unknown): Uint8Array => {
     if (root instanceof Uint8Array) return Uint8Array.from(root)

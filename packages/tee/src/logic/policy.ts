@@ -18,7 +18,9 @@ import type { RegisterSizes } from './options.ts'
 export interface TdxRules {
   readonly measurements: CheckedCriteria
   readonly allow: ReadonlySet<string>
-  /** Advisories that may be open. If undefined, any may be. */
+  /**
+   * Ids of the Intel security advisories that the platform may still be affected by. If undefined, all are tolerated.
+   */
   readonly advisories: ReadonlySet<string> | undefined
   readonly minEvaluation: number | undefined
   /** Trusted root certificates as DER. If empty, Intel's root is used. */

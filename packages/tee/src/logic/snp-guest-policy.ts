@@ -11,7 +11,10 @@ export function isSnpDebug({ policy }: Pick<SnpReport, 'policy'>): boolean {
   return (policy & DEBUG) !== 0n
 }
 
-/** Refuses guests that the host can debug (`debug`), that can be migrated, or whose report was requested at a higher VMPL than allowed (`attributes`). */
+/**
+ * Refuses a guest that the host can debug (reason `debug`). Also refuses a guest that can be migrated, or whose report
+ * was requested at a higher privilege level number (VMPL) than the policy allows (reason `attributes`).
+ */
 export function checkGuestPolicy(report: SnpReport, { allow, vmpl }: SnpRules): void {
   if (isSnpDebug(report) && !allow.has('debug')) {
     refuseSnp('debug', `the host can read the guest's memory (policy 0x${report.policy.toString(16)}); to accept this, allow 'debug'`)

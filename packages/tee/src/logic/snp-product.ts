@@ -14,7 +14,10 @@ export function productOf(family: number, model: number): SnpProduct | undefined
   return family === 0x1a && model <= 0x11 ? 'Turin' : undefined
 }
 
-/** Unpacks the security versions from their 8 bytes in a report. Turin uses a different layout. */
+/**
+ * Unpacks the security version numbers of the firmware components from their 8 bytes in an SNP report. Turin processors
+ * use a different layout from earlier ones.
+ */
 export function tcbOf([a = 0, b = 0, c = 0, d = 0, , , snp = 0, microcode = 0]: Uint8Array, product: SnpProduct | undefined): SnpTcb {
   if (product === 'Turin') return { fmc: a, bootloader: b, tee: c, snp: d, microcode }
   return { bootloader: a, tee: b, snp, microcode }

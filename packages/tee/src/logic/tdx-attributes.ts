@@ -4,16 +4,19 @@ import { refuseTdx } from './refusal.ts'
 
 const bit = (...positions: readonly number[]): bigint => positions.reduce((sum, position) => sum | (1n << BigInt(position)), 0n)
 
-/** DEBUG and the profiling attributes: each of them lets the host observe the guest. */
+/** Mask of the TDX attribute bits for debugging and profiling. Each of them lets the host observe the guest. */
 const DEBUG = 0xffn
 const SEPT_VE_DISABLE = bit(28)
 const MIGRATABLE = bit(29)
 const PERFMON = bit(63)
-/** Attributes that only add protection, and are always accepted: LASS, PKS and key locker. */
+/**
+ * TDX attribute bits that only add protection, and are therefore always accepted. They enable the processor features
+ * LASS, PKS and Key Locker.
+ */
 const HARMLESS = bit(27, 30, 31)
 /**
- * The XFAM (processor state) bits that a guest must use, followed by those that it may use: the TDX module's fixed
- * bits, and APX (bit 19).
+ * Masks for XFAM, the field that lists the extended processor features of a guest. `XFAM_NEEDED` has the bits that must
+ * be set. `XFAM_KNOWN` has the bits that may be set: those that the TDX module defines, plus APX (bit 19).
  */
 const XFAM_NEEDED = 0x3n
 const XFAM_KNOWN = 0x6dbe7n | bit(19)

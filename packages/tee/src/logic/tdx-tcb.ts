@@ -4,7 +4,10 @@ import type { EnclaveReport, TdReport } from '../wire/tdx-quote.ts'
 import type { TdxRules } from './policy.ts'
 import { refuseTdx } from './refusal.ts'
 
-/** Intel's table for the status of a platform whose TDX module or quoting enclave is out of date. */
+/**
+ * Maps a platform's patch status to the status that applies if its TDX module or quoting enclave is out of date. The
+ * mapping is Intel's.
+ */
 const WITH_OLD_COMPONENT: Readonly<Record<PublishedStatus, PublishedStatus>> = {
   UpToDate: 'OutOfDate',
   SWHardeningNeeded: 'OutOfDate',
@@ -15,7 +18,10 @@ const WITH_OLD_COMPONENT: Readonly<Record<PublishedStatus, PublishedStatus>> = {
   Revoked: 'Revoked',
 }
 
-/** Combines the status of a machine with those of its components. */
+/**
+ * Combines the patch status of a machine with the statuses of its components (TDX module and quoting enclave) into one
+ * overall status.
+ */
 export function converge(machine: PublishedStatus, components: readonly TcbLevel[]): PublishedStatus {
   const has = (status: PublishedStatus): boolean => components.some((one) => one.status === status)
   if (has('Revoked')) return 'Revoked'
@@ -25,8 +31,8 @@ export function converge(machine: PublishedStatus, components: readonly TcbLevel
 const NO_ATTRIBUTES = '0000000000000000'
 
 /**
- * Returns the TDX module's major version, which is the second byte of its security versions. Each version above 0 has
- * its own identity in the TCB info.
+ * Returns the TDX module's major version, which is the second byte of `tcb`. Intel's TCB info document has a separate
+ * module description for each major version above 0.
  */
 function moduleVersion(tcb: Uint8Array): number {
   return tcb[1] ?? 0
@@ -41,7 +47,7 @@ function moduleIdentity(info: TcbInfo, version: number): ModuleIdentity | undefi
 export function checkModule({ tcb, moduleSigner, moduleAttributes }: TdReport, info: TcbInfo): void {
   const version = moduleVersion(tcb)
   const expected = version === 0 ? info.module : moduleIdentity(info, version)
-  if (expected === undefined) return refuseTdx('wrong-module', `the TCB info names no module ${moduleId(version)}`)
+  if (expected === undefined) return refuseTdx('wrong-module', `Intel's TCB info does not list the TDX module ${moduleId(version)}`)
   if (moduleSigner !== expected.signer) refuseTdx('wrong-module', `the TDX module's signer is ${moduleSigner}, expected ${expected.signer}`)
   if (moduleAttributes !== expected.attributes || moduleAttributes !== NO_ATTRIBUTES) {
     refuseTdx('wrong-module', `the TDX module has the attributes ${moduleAttributes}, expected ${NO_ATTRIBUTES}`)
@@ -52,7 +58,9 @@ function moduleId(version: number): string {
   return `TDX_${version.toString(16).toUpperCase().padStart(2, '0')}`
 }
 
-/** Security versions of a machine and its quoting enclave. */
+/**
+ * Security version numbers (patch levels) of a machine and of its quoting enclave, the Intel enclave that signs quotes.
+ */
 interface PlatformTcb {
   readonly svns: readonly number[]
   readonly pceSvn: number
@@ -60,12 +68,13 @@ interface PlatformTcb {
 }
 
 /**
- * Returns the TCB level of a platform with these TDX components, combined from the first matching levels of machine, TDX module and quoting enclave. Refuses a
- * platform without a matching level (`no-tcb-level`).
+ * Returns the platform's patch status (TCB level), given the versions `tdx` of its TDX components. Looks up the first
+ * matching level in Intel's lists for the machine, the TDX module and the quoting enclave, and combines the three.
+ * Refuses the platform if a list has no matching level (`no-tcb-level`).
  */
 export function levelOf(platform: PlatformTcb, tdx: Uint8Array, info: TcbInfo, enclave: EnclaveIdentity): TcbLevel {
   const version = moduleVersion(tdx)
-  const first = version > 0 ? 2 : 0 // For module versions above 0, the first two components belong to the module, and are checked against its own levels.
+  const first = version > 0 ? 2 : 0 // If the TDX module's major version is above 0, the first two version numbers describe the module. They are skipped here, and checked against the module's own list of levels.
   const machine = info.levels.find(
     (level) =>
       platform.pceSvn >= level.pce &&
@@ -95,7 +104,10 @@ function svnLevelOf(what: string, svn: number, levels: readonly SvnLevel[]): Tcb
 
 const FINE: readonly TcbStatus[] = ['UpToDate', 'SWHardeningNeeded', 'ConfigurationNeeded', 'ConfigurationAndSWHardeningNeeded']
 
-/** Returns the TCB level at the guest's launch, with a status that takes later updates of the platform into account. */
+/**
+ * Returns the patch status (TCB level) that the platform had when the guest was launched, adjusted for any later update
+ * of the platform.
+ */
 export function guestLevel(
   platform: PlatformTcb,
   { tcb, currentTcb }: TdReport,
@@ -108,8 +120,8 @@ export function guestLevel(
 }
 
 /**
- * Returns the status of a guest whose platform was updated after its launch. If the platform is now up to date, a
- * relaunch is enough.
+ * Returns the patch status of a guest whose platform was updated after the guest was launched. If the platform is now
+ * up to date, the status says that relaunching the guest is enough.
  */
 export function relaunched(atLaunch: PublishedStatus, today: PublishedStatus): TcbStatus {
   const wasOld = atLaunch === 'OutOfDate' || atLaunch === 'OutOfDateConfigurationNeeded'
@@ -118,7 +130,7 @@ export function relaunched(atLaunch: PublishedStatus, today: PublishedStatus): T
   return needsConfiguration ? 'TDRelaunchAdvisedConfigurationNeeded' : 'TDRelaunchAdvised'
 }
 
-/** Refuses the quotes of any enclave but Intel's quoting enclave for TDX. */
+/** Refuses a quote unless it was produced by Intel's own quoting enclave for TDX. */
 export function checkEnclave(report: EnclaveReport, identity: EnclaveIdentity): void {
   const { miscSelectMask, attributesMask } = identity
   const fields: readonly (readonly [name: string, value: bigint | string | number, expected: bigint | string | number])[] = [
@@ -140,7 +152,10 @@ function shown(value: bigint | string | number): string {
   return typeof value === 'bigint' ? `0x${value.toString(16)}` : String(value)
 }
 
-/** Refuses a TCB status (`tcb-status`) or open advisories (`open-advisory`) that the policy does not allow. */
+/**
+ * Refuses a platform whose patch status the policy does not allow (`tcb-status`), or that is affected by a security
+ * advisory that the policy does not accept (`open-advisory`).
+ */
 export function checkStatus(status: TcbStatus, advisories: readonly string[], { allow, advisories: accepted }: TdxRules): void {
   const detail = { status, advisories }
   const open = advisories.length === 0 ? '' : `, with open advisories ${advisories.join(', ')}`
@@ -150,7 +165,7 @@ export function checkStatus(status: TcbStatus, advisories: readonly string[], { 
     refuseTdx('tcb-status', `the platform is ${status}${open}; ${advice}`, detail)
   }
   const other = accepted === undefined ? undefined : advisories.find((advisory) => !accepted.has(advisory))
-  if (other !== undefined) refuseTdx('open-advisory', `the platform is ${status}, and ${other} is not in advisories`, detail)
+  if (other !== undefined) refuseTdx('open-advisory', `the platform is ${status}, and ${other} is not in the policy's advisories`, detail)
 }
 
 /**

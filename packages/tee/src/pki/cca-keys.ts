@@ -16,7 +16,10 @@ export function platformKey(name: string, text: string): KeyObject {
   }
 }
 
-/** Returns the key with which a realm signs, or undefined if the claim is not a valid key. */
+/**
+ * Returns the public key with which a realm (an Arm CCA guest) signs its claims, or undefined if the token holds no
+ * valid key.
+ */
 export function realmKey({ key }: CcaRealm): KeyObject | undefined {
   try {
     const [curve, x, y] = key[0] === 4 ? pointOf(key) : coseKeyOf(key)

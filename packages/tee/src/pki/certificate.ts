@@ -23,8 +23,8 @@ export interface Certificate {
 const MAX_CERTIFICATES = 8
 const MAX_BYTES = 16 * 1024
 /**
- * Size of the certificate caches. Parsing a certificate takes longer than verifying it, and a machine presents the same
- * certificates with each ticket.
+ * Maximum number of entries in each cache of parsed certificates. Caching pays off because parsing a certificate takes
+ * longer than verifying it, and a machine presents the same certificates with each ticket.
  */
 const MAX_REMEMBERED = 256
 const EXTENSIONS = 0xa3
@@ -38,7 +38,10 @@ export function readCertificate(der: Uint8Array): Certificate | undefined {
   return der.length > MAX_BYTES ? undefined : remembered(certificates, textOf(der), () => parse(Buffer.from(der)))
 }
 
-/** Reads a chain: PEM, or concatenated DER. Returns undefined for invalid certificates and for more than 8. */
+/**
+ * Parses a certificate chain given as PEM or as concatenated DER. Returns undefined if a certificate is invalid, or if
+ * there are more than 8.
+ */
 export function readCertificates(chain: Uint8Array | string): readonly Certificate[] | undefined {
   const text = typeof chain === 'string' ? chain : textOf(chain)
   const read = (): readonly Certificate[] | undefined => {
@@ -61,7 +64,10 @@ function remembered<T>(known: Map<string, T>, text: string, read: () => T | unde
   return value
 }
 
-/** Compares names and key identifiers, not the signature. */
+/**
+ * Returns whether `certificate` names `issuer` as its issuer, by name and key identifier. Does not verify the
+ * signature.
+ */
 export function isNamedIssuer(issuer: Certificate, certificate: Certificate): boolean {
   const known = issuers.get(certificate) ?? new WeakMap<Certificate, boolean>()
   if (!known.has(issuer)) issuers.set(certificate, known.set(issuer, certificate.x509.checkIssued(issuer.x509)))
@@ -73,7 +79,7 @@ export function isSignedBy(certificate: Certificate, issuer: Certificate): boole
     try {
       return certificate.x509.verify(issuer.key)
     } catch {
-      return false // The issuer's key is of a different type.
+      return false // Verification throws if the issuer's key is of the wrong type.
     }
   })
 }
@@ -98,7 +104,10 @@ function parse(der: Buffer): Certificate | undefined {
   }
 }
 
-/** Parses a certificate's extensions. They are its last field, if that field has the tag for extensions. */
+/**
+ * Parses a certificate's extensions. `field` is the certificate's last field, which holds extensions only if it has the
+ * matching tag.
+ */
 function extensionsOf(field: DerValue | undefined): ReadonlyMap<string, Uint8Array> {
   if (field?.tag !== EXTENSIONS) return new Map()
   return new Map(

@@ -5,7 +5,10 @@ import type { Certificate } from './certificate.ts'
 /** Common names that the certificates of a chain must have, from the leaf to the last CA below the root. */
 export type ChainNames = readonly RegExp[]
 
-/** Trust anchors, time, and how to report a refusal. */
+/**
+ * Inputs for verifying a certificate chain: the trusted roots, the current time, and the function that throws a
+ * refusal.
+ */
 export interface Trust {
   readonly roots: readonly Certificate[]
   readonly now: number
@@ -13,9 +16,12 @@ export interface Trust {
 }
 
 /**
- * Returns the chain from the leaf to a trusted root. The certificates may be in any order, and need not include the root.
- * Refuses a chain that does not end at a root (`untrusted-root`), has broken signatures, other names, or a signer that is not an authority
- * (`bad-certificate`), or is not valid now (`expired-certificate`).
+ * Verifies a certificate chain, and returns it ordered from the leaf to a trusted root. The certificates may be given
+ * in any order, and need not include the root.
+ *
+ * Refuses with `untrusted-root` if the chain does not end at a trusted root. Refuses with `bad-certificate` for an
+ * invalid signature, an unexpected name, or a signer that is not a CA. Refuses with `expired-certificate` if a
+ * certificate is not valid now.
  */
 export function checkChain(certificates: readonly Certificate[], names: ChainNames, { roots, now, refuse }: Trust): readonly Certificate[] {
   const chain =
@@ -28,7 +34,7 @@ export function checkChain(certificates: readonly Certificate[], names: ChainNam
     if (x509.ca !== i > 0)
       refuse(
         'bad-certificate',
-        `${name} ${x509.ca ? 'is a CA certificate and signs evidence' : 'is not a CA certificate and signs others'}`,
+        `${name} ${x509.ca ? 'is a CA certificate, so it must not sign evidence' : 'is not a CA certificate, so it must not sign other certificates'}`,
       )
   })
   if (chain.length !== names.length + 1 || !names.every((name, i) => name.test(chain[i]?.name ?? ''))) {

@@ -32,7 +32,8 @@ export function tdxMachineType(report: Uint8Array): TdxMachineType {
   const certificates = readCertificates(readTdxQuote(report).certificates) ?? []
   const machine = certificates.map(sgxMachineOf).find((one) => one !== undefined)
   const authority = certificates.find(({ name }) => /PCK (?:Platform|Processor) CA/.test(name))
-  if (machine === undefined || authority === undefined) return refuseTdx('bad-certificate', 'it does not identify its machine')
+  if (machine === undefined || authority === undefined)
+    return refuseTdx('bad-certificate', 'the certificates in the quote do not identify the machine type')
   return { fmspc: machine.fmspc, ca: authority.name.includes('Platform') ? 'platform' : 'processor' }
 }
 
@@ -53,7 +54,8 @@ export function collateralKey({ platform, report }: Evidence): string {
     const { fmspc, ca } = tdxMachineType(report)
     return `tdx ${fmspc} ${ca}`
   }
-  if (platform === 'cca') return refuserOf('cca', 'CCA token')('unsupported', 'it needs no collateral')
+  if (platform === 'cca')
+    return refuserOf('cca', 'CCA token')('unsupported', 'CCA tokens are verified without collateral, so there is none to fetch')
   const { product = 'unknown', signer, chipId, packedTcb } = readSnpReport(report)
   return `snp ${product} ${signer} ${hex(chipId)} ${hex(packedTcb)}`
 }
@@ -70,7 +72,10 @@ export function lifetimeOf(collateral: Collateral): { readonly issued: number; r
   return { issued: list?.thisUpdate ?? key.notBefore, ends: Math.min(key.notAfter, list?.nextUpdate ?? Infinity) }
 }
 
-/** Combines the newer parts of both. Returns `known` itself if no part of `fetched` is newer, and `fetched` itself if no part is older. */
+/**
+ * Merges two sets of collateral, taking the newer version of each document. Returns `known` itself if nothing in
+ * `fetched` is newer, and `fetched` itself if nothing in it is older.
+ */
 export function newerOf(known: Collateral, fetched: Collateral): Collateral {
   if (!isTdxCollateral(known) || !isTdxCollateral(fetched)) {
     const [old, next] = [lifetimeOf(known), lifetimeOf(fetched)]

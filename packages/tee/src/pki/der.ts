@@ -16,15 +16,15 @@ const UTC_TIME = 0x17
 const GENERALIZED_TIME = 0x18
 const CONSTRUCTED = 0x20
 /**
- * If all these bits are set, the tag number continues in the next byte. Certificates and revocation lists never use
- * such tags.
+ * If all these bits of a DER identifier byte are set, the tag number continues in the next byte. Certificates and
+ * revocation lists never use such tags.
  */
 const LONG_TAG = 0x1f
 
 /** Parses a DER value. Throws an `Error` unless the bytes are exactly one value. */
 export function readDer(bytes: Uint8Array): DerValue {
   const node = nodeAt(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length), 0, bytes.length)
-  if (node.end !== bytes.length) throw new Error(`${bytes.length - node.end} bytes follow the value`)
+  if (node.end !== bytes.length) throw new Error(`${bytes.length - node.end} unexpected bytes follow the DER value`)
   return node
 }
 
@@ -48,13 +48,13 @@ export function childrenOf(parent: DerValue | undefined): readonly DerValue[] {
 
 /** Returns the whole encoding of a value: tag, length and content. */
 export function bytesOf(node: DerValue | undefined): Uint8Array {
-  if (node === undefined) throw new Error('a value is missing')
+  if (node === undefined) throw new Error('a required DER value is missing')
   return node.source.subarray(node.start, node.end)
 }
 
 /** Returns the content of a value, without its tag and length. */
 export function derContentOf(node: DerValue | undefined): Uint8Array {
-  if (node === undefined) throw new Error('a value is missing')
+  if (node === undefined) throw new Error('a required DER value is missing')
   return node.source.subarray(node.contentStart, node.end)
 }
 
@@ -77,13 +77,14 @@ export function oidOf(node: DerValue | undefined): string {
 export function integerOf(node: DerValue | undefined): number {
   const content = derContentOf(node)
   const value = content.reduce((sum, byte) => sum * 256 + byte, 0)
-  if (node?.tag !== INTEGER || content.length === 0 || content.length > 5 || value >= 2 ** 32) throw new Error('not a small integer')
+  if (node?.tag !== INTEGER || content.length === 0 || content.length > 5 || value >= 2 ** 32)
+    throw new Error('expected a DER integer of at most 32 bits')
   return value
 }
 
 /** Returns an integer of any size as hex, without leading zero bytes. */
 export function serialOf(node: DerValue | undefined): string {
-  if (node?.tag !== INTEGER) throw new Error('not an integer')
+  if (node?.tag !== INTEGER) throw new Error('expected a DER integer')
   let start = node.contentStart
   while (start < node.end && node.source[start] === 0) start++
   return node.source.toString('hex', start, node.end)
@@ -99,12 +100,12 @@ export function derTimeOf(node: DerValue | undefined): number {
   const time = parseTimestamp(
     `${all.slice(0, 4)}-${all.slice(4, 6)}-${all.slice(6, 8)}T${all.slice(8, 10)}:${all.slice(10, 12)}:${all.slice(12)}`,
   )
-  if (time === undefined) throw new Error('not a time')
+  if (time === undefined) throw new Error('expected a DER timestamp')
   return time
 }
 
 function constructed(node: DerValue | undefined): DerValue {
-  if (node === undefined || (node.tag & CONSTRUCTED) === 0) throw new Error('not a sequence')
+  if (node === undefined || (node.tag & CONSTRUCTED) === 0) throw new Error('expected a DER sequence')
   return node
 }
 

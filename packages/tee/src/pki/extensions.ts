@@ -8,9 +8,9 @@ import type { DerValue } from './der.ts'
 export interface SgxMachine {
   /** Machine type, 12 hex digits. */
   readonly fmspc: string
-  /** Id of the provisioning enclave, 4 hex digits. */
+  /** Id of Intel's Provisioning Certification Enclave (PCE), 4 hex digits. */
   readonly pceId: string
-  /** Security versions of the machine's 16 components. */
+  /** Security version numbers (patch levels) of the 16 platform components that Intel tracks. */
   readonly svns: readonly number[]
   readonly pceSvn: number
 }
@@ -19,7 +19,7 @@ const SGX = '1.2.840.113741.1.13.1'
 const TCB = `${SGX}.2`
 const COMPONENTS = 16
 
-/** Cache: parsing the extension takes longer than verifying the certificate. */
+/** Cache of parsed SGX extensions, because parsing one takes longer than verifying its certificate. */
 const machines = new WeakMap<Certificate, SgxMachine>()
 
 /** Reads Intel's SGX extension. Returns undefined if the certificate does not describe a machine. */
@@ -52,7 +52,7 @@ function fieldsOf(node: DerValue | undefined): ReadonlyMap<string, DerValue> {
   return new Map(
     childrenOf(node).map((pair) => {
       const [name, value] = childrenOf(pair)
-      if (value === undefined) throw new Error('a field without a value')
+      if (value === undefined) throw new Error('a field of the certificate extension has no value')
       return [oidOf(name), value]
     }),
   )
@@ -67,12 +67,12 @@ function hexOf(node: DerValue | undefined, bytes: number): string {
 /** Properties of a chip that AMD certifies. */
 export interface SnpChip {
   readonly tcb: SnpTcb
-  /** Undefined for keys that are not bound to a chip (VLEK). */
+  /** Id of the chip. Undefined if the certificate is for a VLEK, a signing key that is not bound to one chip. */
   readonly chipId: Uint8Array | undefined
 }
 
 const AMD = '1.3.6.1.4.1.3704.1'
-/** Possible sizes of a chip id, in bytes. Turin uses the short form. */
+/** Possible sizes of a chip id, in bytes. AMD's Turin processors use the 8-byte form. */
 const CHIP_ID_BYTES = [64, 8]
 
 /** Reads AMD's extensions. Returns undefined if the certificate does not describe a chip. */

@@ -18,7 +18,7 @@ export interface RevocationList {
 
 /** Parses a revocation list. Throws an `Error` unless the bytes are exactly one list with a `nextUpdate` time. */
 export function readRevocationList(der: Uint8Array): RevocationList {
-  const [list, , signature] = childrenOf(readDer(Buffer.from(der))) // The bytes are copied, because the signature is checked only once while serial numbers are read later.
+  const [list, , signature] = childrenOf(readDer(Buffer.from(der))) // Copy the bytes so that the caller cannot change them later. The signature is checked only once, but serial numbers are read from these bytes on every lookup.
   const fields = childrenOf(list)
   const first = fields[0]?.tag === INTEGER ? 1 : 0 // The leading version field is optional.
   const [, issuer, thisUpdate, nextUpdate, entries] = fields.slice(first)
@@ -31,8 +31,8 @@ export function readRevocationList(der: Uint8Array): RevocationList {
     thisUpdate: derTimeOf(thisUpdate),
     nextUpdate: derTimeOf(nextUpdate),
     revokes: (serial) => {
-      // Compare the last byte first, which rules out nearly all entries. Converting every serial number to hex would
-      // cost a fifth of a signature check.
+      // Compare the last byte of each serial number first, which rules out nearly all entries. Converting every serial
+      // number to hex would take about a fifth as long as verifying a signature.
       const last = Number.parseInt(serial.slice(-2) || '0', 16)
       return serials.some((node) => node.source[node.end - 1] === last && serialOf(node) === serial)
     },

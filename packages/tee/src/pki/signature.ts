@@ -54,7 +54,7 @@ export function isRawSignature(
   }
 }
 
-/** An encoded public key that is used only once, and is parsed at that time. */
+/** A public key that is still encoded. It is used only once, so it is parsed only at that point. */
 export interface EncodedKey {
   readonly key: Buffer
   readonly format: 'der'

@@ -7,7 +7,7 @@ import type { RevocationList } from './revocation.ts'
 
 /** Parsed `SnpCollateral`, combined with the certificates that came with a report. */
 export interface ReadSnpCollateral {
-  /** The certificates, starting with that of the key that signs reports. */
+  /** The certificates. The first one certifies the key that signs attestation reports. */
   readonly certificates: readonly Certificate[]
   readonly crl: RevocationList | undefined
 }
@@ -18,8 +18,9 @@ const REPORT_KEY = /^SEV-V[CL]EK$/
 const remembered = new WeakMap<Uint8Array, { readonly copy: Uint8Array; readonly list: RevocationList }>()
 
 /**
- * Combines all certificates with the newest revocation list. Collateral may be for another chip, so of several report keys the one that `signs` accepts is used.
- * Refuses if there is none (`no-collateral`) or something cannot be read (`bad-collateral`, `bad-crl`).
+ * Parses the given collateral, and returns all its certificates with the newest revocation list. Some collateral may be
+ * for another chip, so if there are several report-signing keys, the `signs` callback selects the right one. Refuses if
+ * there is no such key (`no-collateral`), or if a certificate or list cannot be parsed (`bad-collateral`, `bad-crl`).
  */
 export function readSnpCollateral(
   given: readonly (SnpCollateral | undefined)[],
@@ -30,7 +31,9 @@ export function readSnpCollateral(
   const certificates = [...all.map(({ key }) => key), ...withReport].map(
     (der) => readCertificate(der) ?? refuseSnp('bad-collateral', 'a certificate cannot be read'),
   )
-  const chains = all.flatMap(({ chain }) => readCertificates(chain) ?? refuseSnp('bad-collateral', 'chain is not PEM certificates'))
+  const chains = all.flatMap(
+    ({ chain }) => readCertificates(chain) ?? refuseSnp('bad-collateral', "the collateral's chain is not a list of PEM certificates"),
+  )
   const keys = certificates.filter(({ name }) => REPORT_KEY.test(name))
   const key = keys.length > 1 ? (keys.find(signs) ?? keys[0]) : keys[0]
   if (key === undefined) return refuseSnp('no-collateral', "no certificate for the platform's key; add a source or a bundle")

@@ -24,12 +24,16 @@ export interface ReadTdxCollateral {
 const PARTS = ['tcbInfo', 'tcbInfoChain', 'qeIdentity', 'qeIdentityChain', 'pckCrl', 'rootCrl'] as const satisfies (keyof TdxCollateral)[]
 const MAX_CHARACTERS = 2 ** 20
 
-/** Cache: parsing collateral takes longer than verifying a quote. The copy shows whether the caller has changed the object since. */
+/**
+ * Cache of parsed collateral, because parsing takes longer than verifying a quote. `copy` is used to detect whether the
+ * caller has changed the object since it was parsed.
+ */
 const remembered = new WeakMap<TdxCollateral, { readonly copy: TdxCollateral; readonly read: ReadTdxCollateral }>()
 
 /**
- * Combines the newest parts, so that old collateral cannot hide a revocation. Refuses if there is none (`no-collateral`) or one cannot be read
- * (`bad-collateral`, `bad-crl`).
+ * Merges several sets of collateral, taking the newest version of each document, so that old collateral cannot hide a
+ * revocation. Refuses if no collateral is given (`no-collateral`), or if a document cannot be parsed (`bad-collateral`,
+ * `bad-crl`).
  */
 export function newestTdxCollateral(given: readonly (TdxCollateral | undefined)[]): ReadTdxCollateral {
   const [first, ...others] = given.filter((one) => one !== undefined).map(readTdxCollateral)

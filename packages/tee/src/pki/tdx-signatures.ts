@@ -17,7 +17,7 @@ const MACHINE = [/^Intel SGX PCK Certificate$/, /^Intel SGX PCK (?:Platform|Proc
 const TCB_SIGNER = [/^Intel SGX TCB Signing$/]
 const HASH_BYTES = 32
 
-/** Certificates of the machine, its authority and the root. */
+/** A certificate chain: the machine's certificate, that of the CA that issued it, and the root certificate. */
 export type MachineChain = readonly [machine: Certificate, authority: Certificate, root: Certificate]
 
 export function checkMachineChain(quote: TdxQuote, trust: Trust): MachineChain {
@@ -35,7 +35,10 @@ export function checkRevocations([machine, authority, root]: MachineChain, colla
   if (revoked !== undefined) refuseTdx('revoked', `${revoked.name} (serial number ${revoked.serial}) has been revoked`)
 }
 
-/** Refuses TCB info or an enclave identity that is not signed by Intel, not for TDX, or not valid now. Returns the signer's chain. */
+/**
+ * Verifies one of Intel's signed JSON documents (TCB info or enclave identity), and returns the signer's certificate
+ * chain. Refuses a document that is not signed by Intel, is not for TDX, or is not valid now.
+ */
 export function checkSigned(signed: Attributed<Dated>, id: string, version: number, trust: Trust): readonly Certificate[] {
   const chain = checkChain(signed.chain, TCB_SIGNER, trust)
   const { value } = signed
@@ -53,8 +56,8 @@ export function checkSigned(signed: Attributed<Dated>, id: string, version: numb
 }
 
 /**
- * Checks that the machine's key has signed the enclave's report, and that this report contains a hash of the key that
- * signs the quote.
+ * Checks that the key that signs the quote belongs to this machine. The machine's key must have signed the quoting
+ * enclave's report, and that report must contain a hash of the quote's signing key.
  */
 export function checkEnclaveSignature(quote: TdxQuote, machine: Certificate): void {
   const { bytes, reportData } = quote.enclave
@@ -63,7 +66,7 @@ export function checkEnclaveSignature(quote: TdxQuote, machine: Certificate): vo
   }
   const expected = sha256(quote.key, quote.authData)
   if (compareBytes(reportData.subarray(0, HASH_BYTES), expected) !== 0 || !isZero(reportData.subarray(HASH_BYTES))) {
-    refuseTdx('bad-signature', `the quoting enclave attests another key: ${hex(reportData)}`)
+    refuseTdx('bad-signature', `the quoting enclave attests a key other than the quote's signing key: ${hex(reportData)}`)
   }
 }
 
@@ -71,7 +74,10 @@ export function checkQuoteSignature({ signature, signed, key }: TdxQuote): void 
   if (!isRawSignature(signature, signed, p256Key(key))) refuseTdx('bad-signature', 'the quote is not signed by its attestation key')
 }
 
-/** Reads the machine's properties from its certificate. Its type must match the TCB info. */
+/**
+ * Reads the machine's properties from its certificate. Refuses if Intel's TCB info document (`info`) is for a different
+ * machine type.
+ */
 export function checkMachine(certificate: Certificate, info: TcbInfo): SgxMachine {
   const machine = sgxMachineOf(certificate) ?? refuseTdx('bad-certificate', `${certificate.name} does not describe a machine`)
   if (machine.fmspc !== info.fmspc || machine.pceId !== info.pceId) {

@@ -1,6 +1,9 @@
 import { formatTimestamp } from '../wire/timestamps.ts'
 
-/** One TCB level of a TCB info or an enclave identity, in the JSON format of Intel's service. */
+/**
+ * One patch level (TCB level), in the JSON format that Intel's service uses in its TCB info and enclave identity
+ * documents.
+ */
 export interface LevelJson {
   tcb: {
     isvsvn?: number

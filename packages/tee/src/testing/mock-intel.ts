@@ -188,8 +188,8 @@ function tdReport(reportData: Uint8Array, measurements: Partial<TdxMeasurements>
   tcb[1] = MODULE_VERSION
   tcb.copy(report, 0)
   if (size > BODY_BYTES[2]) tcb.copy(report, BODY_BYTES[2])
-  report.writeUInt32LE(1 << 28, 120) // SEPT_VE_DISABLE
-  report.writeUInt32LE(0xe7, 128) // XFAM
+  report.writeUInt32LE(1 << 28, 120) // Guest attributes: only SEPT_VE_DISABLE is set.
+  report.writeUInt32LE(0xe7, 128) // Extended processor features of the guest (XFAM).
   for (const [register, value] of Object.entries(measurements)) report.write(value, OFFSETS[register as keyof TdxMeasurements], 'hex')
   report.set(reportData, 520)
   return report

@@ -15,9 +15,12 @@ export interface MockTee {
   readonly collateral: CollateralLookup
   /** The mock vendor's root certificates, for the `roots` of a policy. */
   readonly roots: readonly Uint8Array[]
-  /** The vendor's keys, for other processes: `createMockTee({ vendor })`. */
+  /** The mock vendor's keys. Pass them to `createMockTee({ vendor })` in another process to share the same root. */
   readonly vendor: Uint8Array
-  /** Adds this machine to the vendor's revocation list. For SNP it adds the CA of all machines, as AMD does. */
+  /**
+   * Adds this machine to the vendor's revocation list. For SNP it revokes the CA that certifies all machines instead,
+   * because AMD's lists do not name single chips.
+   */
   revoke(): void
 }
 
@@ -26,7 +29,10 @@ export interface MockTeeOptions {
   readonly platform?: 'tdx' | 'snp'
   /** Registers of the guest. Default: zeros. */
   readonly measurements?: Partial<TdxMeasurements> | Partial<SnpMeasurements>
-  /** `vendor` of another mock of the same platform, to share its root. Default: a new vendor. */
+  /**
+   * The `vendor` property of another mock of the same platform, so that both mocks share one root certificate. Default:
+   * a new vendor.
+   */
   readonly vendor?: Uint8Array
   /**
    * The current time, in ms since the epoch. Collateral is valid for 30 days, starting one day earlier. Default: the
@@ -67,7 +73,7 @@ export function createMockTee(options: MockTeeOptions = {}): MockTee {
     vendor: machine.vendor,
     revoke: () => {
       machine.revoke()
-      issued = Math.round((issued + now) / 2) // The new collateral must be newer than that in existing tickets, including those of mocks that were created later.
+      issued = Math.round((issued + now) / 2) // Advance the issue time, so that the collateral with the revocation is newer than that in any existing ticket, even a ticket of a mock that was created after this one.
       collateral = undefined
     },
   }
@@ -102,6 +108,8 @@ function readVendor<const K extends string>(bytes: Uint8Array, names: readonly K
     const all = names.map((name) => [name, keyFrom(keys[name] ?? new Uint8Array())] as const)
     return { root, keys: Object.fromEntries(all) as Vendor<K>['keys'] }
   } catch (cause) {
-    throw new MosaikError('ERR_INVALID_OPTION', 'vendor is not that of a mock of this platform', { cause })
+    throw new MosaikError('ERR_INVALID_OPTION', 'vendor is invalid; pass the vendor property of another mock of the same platform', {
+      cause,
+    })
   }
 }

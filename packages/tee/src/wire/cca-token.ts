@@ -10,7 +10,10 @@ import { hex } from './hex.ts'
  * key.
  */
 export interface CcaToken {
-  /** 1 for the collection format of earlier drafts (tag 399), and 2 for the current one (tag 907). */
+  /**
+   * Version of the token format: 1 for earlier drafts of the specification (CBOR tag 399), and 2 for the current one
+   * (CBOR tag 907).
+   */
   readonly version: 1 | 2
   readonly platform: CcaPlatform
   readonly realm: CcaRealm
@@ -33,7 +36,7 @@ export interface CcaRealm {
   readonly measurements: CcaMeasurements
   /** The realm's public key as encoded in the token: a COSE_Key or, in earlier drafts, a bare point. */
   readonly key: Uint8Array
-  /** The hash algorithm with which the platform's challenge is computed from the key. */
+  /** The hash algorithm that is applied to the realm's key to get the platform's `challenge` claim. */
   readonly keyHash: 'sha256' | 'sha384' | 'sha512'
 }
 
@@ -48,7 +51,7 @@ export function readCcaToken(bytes: Uint8Array): CcaToken {
   try {
     const collection = readCbor(bytes, ...Object.keys(COLLECTIONS).map(Number))
     const version = collection instanceof Tagged ? COLLECTIONS[collection.tag] : undefined
-    if (version === undefined) return refuseCca('unsupported', 'it is not a collection of platform and realm (tags 907 and 399)')
+    if (version === undefined) return refuseCca('unsupported', 'expected a platform token and a realm token under CBOR tag 907 or 399')
     const parts = new Claims((collection as Tagged).value)
     const part = (key: number): Uint8Array => (version === 1 ? parts.bytes(key) : bytesOf((parts.get(key) as readonly unknown[])[1]))
     return { version, platform: platformOf(readCoseSign1(part(PLATFORM))), realm: realmOf(readCoseSign1(part(REALM))) }
@@ -122,5 +125,5 @@ class Claims {
 
 function bytesOf(value: unknown, key?: number): Uint8Array {
   if (value instanceof Uint8Array) return value
-  throw new Error(key === undefined ? 'a part is not bytes' : `the claim ${key} is not bytes`)
+  throw new Error(key === undefined ? 'a part of the token is not a byte string' : `the claim ${key} is not bytes`)
 }

@@ -7,10 +7,10 @@ const MAX_ENTRIES = 8
  * the host.
  */
 const CERTIFICATE_IDS: ReadonlySet<string> = new Set([
-  '63da758de6644564adc5f4b93be8accd', // VCEK
-  'a8074bc2a25a483eaae639c045a0b8a1', // VLEK
-  '4ab7b379bbac4fe4a02f05aef327c782', // ASK
-  'c0b406a4a803495297433fb6014cd0ae', // ARK
+  '63da758de6644564adc5f4b93be8accd', // VCEK: the chip's signing key
+  'a8074bc2a25a483eaae639c045a0b8a1', // VLEK: a cloud provider's signing key
+  '4ab7b379bbac4fe4a02f05aef327c782', // ASK: AMD's intermediate CA
+  'c0b406a4a803495297433fb6014cd0ae', // ARK: AMD's root CA
 ])
 
 /**
@@ -25,7 +25,7 @@ export function readCertificateTable(table: Uint8Array): readonly Uint8Array[] {
     if (/^0+$/.test(id)) break
     const [offset, length] = [bytes.readUInt32LE(at + 16), bytes.readUInt32LE(at + 20)]
     if (offset + length > bytes.length)
-      refuseSnp('malformed', `a certificate of the host ends at byte ${offset + length} of ${bytes.length}`)
+      refuseSnp('malformed', `a certificate in the host's table ends at byte ${offset + length}, but the table has ${bytes.length} bytes`)
     if (CERTIFICATE_IDS.has(id)) certificates.push(Uint8Array.from(bytes.subarray(offset, offset + length)))
   }
   return certificates

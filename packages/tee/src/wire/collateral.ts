@@ -14,14 +14,17 @@ const SNP: Readonly<Record<keyof SnpCollateral, Kind>> = { key: 'bytes', chain: 
 
 type Kind = 'text' | 'bytes' | 'bytes or nothing'
 
-/** Converts collateral into a canonical value, omitting any unknown fields. */
+/** Converts collateral into a value that can be encoded as canonical CBOR, omitting any unknown fields. */
 export function collateralValue(collateral: Collateral): CanonicalValue {
   const names = Object.keys('tcbInfo' in collateral ? TDX : SNP)
   const fields = collateral as unknown as Readonly<Record<string, CanonicalValue | undefined>>
   return Object.fromEntries(names.flatMap((name) => (fields[name] === undefined ? [] : [[name, fields[name]]])))
 }
 
-/** Converts a canonical value back into collateral. Returns undefined if it has the wrong shape. */
+/**
+ * Converts a value decoded from canonical CBOR back into collateral. Returns undefined if the value has the wrong
+ * shape.
+ */
 export function collateralFrom(value: CanonicalValue | undefined): Collateral | undefined {
   if (typeof value !== 'object' || value === null) return undefined
   const fields = new Map<string, unknown>(Object.entries(value))
@@ -51,11 +54,11 @@ export function writeBundle(bundle: Bundle): Uint8Array {
 export function readBundle(bytes: Uint8Array): Bundle {
   try {
     const [format, entries] = decodeCanonical(bytes) as [unknown, Record<string, never>]
-    if (format !== FORMAT) throw new Error(`its format is ${JSON.stringify(format)}`)
+    if (format !== FORMAT) throw new Error(`its format is ${JSON.stringify(format)}, which is not supported`)
     return new Map(
       Object.entries(entries).map(([key, value]) => {
         const collateral = collateralFrom(value)
-        if (collateral === undefined) throw new Error(`${JSON.stringify(key)} is not collateral`)
+        if (collateral === undefined) throw new Error(`the entry ${JSON.stringify(key)} is not valid collateral`)
         return [key, collateral]
       }),
     )

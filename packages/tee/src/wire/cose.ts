@@ -29,7 +29,7 @@ export function readCoseSign1(bytes: Uint8Array): CoseSign1 {
   const value = readCbor(bytes, SIGN1)
   const [header, , payload, signature] = (value instanceof Tagged ? value.value : []) as readonly unknown[]
   if (!(header instanceof Uint8Array) || !(payload instanceof Uint8Array) || !(signature instanceof Uint8Array))
-    throw new Error('not a COSE_Sign1')
+    throw new Error('expected a COSE_Sign1 message')
   const algorithm = (readCbor(header) as ReadonlyMap<unknown, unknown>).get(ALGORITHM)
   const hash = HASHES[Number(algorithm)]
   if (hash === undefined)

@@ -5,8 +5,8 @@ import { Reader } from './reader.ts'
 /** An event of a TCG log (PC Client Platform Firmware Profile, section 10). Only its SHA-384 digest is kept. */
 export interface TcgEvent {
   /**
-   * The register that the event extends. For a TPM it is a PCR number; for a confidential guest, 0 is MRTD and 1 to 4
-   * are RTMR0 to RTMR3.
+   * Number of the measurement register into which the event's digest is hashed. For a TPM it is a PCR number. For a TDX
+   * guest, 0 is MRTD, and 1 to 4 are RTMR0 to RTMR3.
    */
   readonly index: number
   readonly type: number
@@ -19,7 +19,10 @@ const MAX_BYTES = 2 ** 20
 const SHA384 = 0x0c
 const SHA1_BYTES = 20
 const MAX_ALGORITHMS = 8
-/** Values that mark the end of the log: the content of erased flash memory, and of fresh memory. */
+/**
+ * Values that mark the end of the log, because unused space contains them: all ones in erased flash memory, and zeros
+ * in fresh RAM.
+ */
 const ENDS: ReadonlySet<number> = new Set([0xffff_ffff, 0])
 const refuse = refuserOf(undefined, 'event log')
 

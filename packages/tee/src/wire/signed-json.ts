@@ -9,17 +9,23 @@ export interface SignedJson<T> {
   readonly signature: Uint8Array
 }
 
-/** The statuses that Intel publishes. The two relaunch statuses are derived by comparing two levels. */
+/**
+ * The patch statuses that appear in Intel's documents. The two `TDRelaunch…` statuses do not: the verifier derives them
+ * by comparing the status at the guest's launch with the current one.
+ */
 export type PublishedStatus = Exclude<TcbStatus, 'TDRelaunchAdvised' | 'TDRelaunchAdvisedConfigurationNeeded'>
 
-/** A TCB level: the patch status of a component that has at least this level's security versions. */
+/**
+ * One patch level (TCB level) in Intel's documents. It gives the status of a component whose security version numbers
+ * are at least those of the level.
+ */
 export interface TcbLevel {
   readonly status: PublishedStatus
   readonly date: number
   readonly advisories: readonly string[]
 }
 
-/** A level of an enclave or a TDX module. */
+/** A patch level of an enclave or a TDX module, which is identified by a single security version number. */
 export interface SvnLevel extends TcbLevel {
   readonly svn: number
 }
@@ -31,7 +37,7 @@ export interface PlatformLevel extends TcbLevel {
   readonly pce: number
 }
 
-/** The fields that TCB info and enclave identities have in common. */
+/** The fields common to Intel's two kinds of signed document, TCB info and enclave identity. */
 export interface Dated {
   readonly id: string
   readonly version: number
@@ -50,7 +56,7 @@ export interface ModuleIdentity {
 export interface TcbInfo extends Dated {
   readonly fmspc: string
   readonly pceId: string
-  /** Identity of TDX modules with major version 0. */
+  /** Expected properties, such as the signer, of a TDX module whose major version is 0. */
   readonly module: Omit<ModuleIdentity, 'id' | 'levels'>
   readonly modules: readonly ModuleIdentity[]
   /** The platform's TCB levels, highest first, as Intel lists them. */

@@ -75,6 +75,6 @@ export function readSnpReport(bytes: Uint8Array): SnpReport {
 
 /** Converts r or s from the report's little-endian form to big-endian. */
 function numberAt(bytes: Uint8Array): Uint8Array {
-  if (!isZero(bytes.subarray(USED_BYTES))) refuseSnp('malformed', 'its signature is larger than the curve')
+  if (!isZero(bytes.subarray(USED_BYTES))) refuseSnp('malformed', 'its signature has a value that is too large for the curve P-384')
   return bytes.subarray(0, USED_BYTES).toReversed()
 }

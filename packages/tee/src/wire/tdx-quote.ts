@@ -11,7 +11,7 @@ export interface TdxQuote {
   readonly report: TdReport
   /** The quote's ECDSA signature: r and s, 32 bytes each. */
   readonly signature: Uint8Array
-  /** Attestation key: x and y, 32 bytes each. */
+  /** Public key that signs the quote (the attestation key): the coordinates x and y, 32 bytes each. */
   readonly key: Uint8Array
   readonly enclave: EnclaveReport
   /** Signature of the enclave's report, made with the machine's key. */
@@ -36,7 +36,10 @@ export interface TdReport {
   readonly moduleAttributes: string
   readonly attributes: bigint
   readonly xfam: bigint
-  /** Measurements of the service guests bound to this one; zeros where there are none. */
+  /**
+   * Measurements of the service TDs (helper guests, for example for migration) that are bound to this guest. Zeros if
+   * there are none.
+   */
   readonly serviceTds: readonly string[]
 }
 
@@ -59,7 +62,10 @@ const TEE_TDX = 0x81
 const VENDOR_INTEL = '939a7233f79c4ca9940a0db3957f0607'
 const CERTIFIED_BY_ENCLAVE_REPORT = 6
 const CERTIFICATE_CHAIN = 5
-/** Sizes of bodies by their type: TDX 1.0, 1.5, and 1.5 with service guests. */
+/**
+ * Size of a quote's body in bytes, by body type: 2 is TDX 1.0, 3 is TDX 1.5, and 4 is TDX 1.5 with extra fields for
+ * service TDs (helper guests).
+ */
 const BODIES: Readonly<Record<number, number>> = { 2: 584, 3: 648, 4: 885 }
 
 /** Parses a quote's header and report, but not its signature data. */
@@ -101,7 +107,7 @@ function readHeader(reader: Reader): number {
   if (keyType !== TYPE_ECDSA_P256)
     refuseTdx('unsupported', `the attestation key has type ${keyType}; expected ${TYPE_ECDSA_P256} (ECDSA P-256)`)
   const tee = header.uint(4, 'TEE type')
-  if (tee !== TEE_TDX) refuseTdx('unsupported', `a TEE of type 0x${tee.toString(16)}; TDX is 0x${TEE_TDX.toString(16)}`)
+  if (tee !== TEE_TDX) refuseTdx('unsupported', `the quote is from a TEE of type 0x${tee.toString(16)}; TDX is 0x${TEE_TDX.toString(16)}`)
   header.skip(4, 'versions of the enclaves')
   const vendor = header.hex(16, 'vendor')
   if (vendor !== VENDOR_INTEL) refuseTdx('unsupported', `the quoting enclave's vendor is ${vendor}; expected Intel (${VENDOR_INTEL})`)
@@ -128,7 +134,8 @@ function readReport(bytes: Uint8Array): TdReport {
 }
 
 /**
- * Parses the extra fields of a type 4 body. Returns only the measurements of the first and the current service guest.
+ * Parses the extra fields of a quote body of type 4, which describe the service TD (helper guest) bound to this guest.
+ * Returns only two of them: the measurements of the initial and of the current service TD.
  */
 function readServiceTds(reader: Reader): string[] {
   reader.skip(1 + 32 + 48, 'ids and devices')

@@ -38,7 +38,7 @@ export function readTicket(data: Uint8Array): TicketContent {
   const fields = readFields(data)
   if (!Array.isArray(fields) || fields.length !== 8) return refuse('malformed', 'its content is not a list of 8 fields')
   const [peerId, networkId, quotedAt, expiresAt, platform, report, certificates, shown] = fields as readonly CanonicalValue[]
-  if (!isPeerId(peerId) || !isUniqueId(networkId)) return refuse('malformed', 'it names no peer or no network')
+  if (!isPeerId(peerId) || !isUniqueId(networkId)) return refuse('malformed', 'its peer id or network id is missing or invalid')
   if (!isTime(quotedAt) || !isTime(expiresAt)) return refuse('malformed', 'its times are not whole numbers of ms')
   if (typeof platform !== 'string') return refuse('malformed', 'it names no platform')
   if (!PLATFORMS.includes(platform as Platform)) return refuse('unsupported', `its platform is ${JSON.stringify(platform.slice(0, 20))}`)
@@ -55,7 +55,8 @@ function readFields(data: Uint8Array): CanonicalValue {
   try {
     const options = { maxOutputLength: MAX_CONTENT_BYTES, info: true }
     const { buffer, engine } = zstdDecompressSync(data, options) as unknown as { buffer: Uint8Array; engine: { bytesWritten: number } }
-    // zstd ignores bytes after a frame; accepting them would allow any number of ids for one ticket.
+    // zstd ignores bytes after the end of a frame. They are refused here, because appending bytes would give the same
+    // ticket any number of different ids.
     if (engine.bytesWritten !== data.length) refuse('malformed', `${data.length - engine.bytesWritten} bytes follow its content`)
     return decodeCanonical(buffer)
   } catch (error) {
