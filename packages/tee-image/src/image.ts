@@ -25,9 +25,15 @@ export interface ImageOptions extends WaitOptions {
   entry: string
   /** Directory to write to; created if needed. */
   output: string
-  /** Linux with the EFI stub. Default: the distribution's; required with `rootfs`. */
+  /**
+   * Path of a Linux kernel that was built with the EFI stub. Default: the distribution's kernel. Required if `base` is
+   * a `rootfs`.
+   */
   kernel?: string
-  /** OVMF with TDX support. Default: the distribution's; required with `rootfs`. */
+  /**
+   * Path of an OVMF (UEFI firmware) file with TDX support. Default: the distribution's firmware. Required if `base` is
+   * a `rootfs`.
+   */
   firmware?: string
   args?: readonly string[]
   env?: Readonly<Record<string, string>>
@@ -50,8 +56,9 @@ export interface ImageOptions extends WaitOptions {
   /** Public keys (RSA, PEM) that sign the repositories' indexes. Default: the distribution's. */
   repositoryKeys?: readonly string[]
   /**
-   * For Ubuntu: the time of the archive's snapshot, like `20260301T030000Z`. It also replaces Ubuntu's current archive in `repositories` and in a lock
-   * file. Default: the last full hour, for the distribution's own repositories.
+   * For Ubuntu only: the time of the archive snapshot to download packages from, like `20260301T030000Z`. URLs of
+   * Ubuntu's current archive, in `repositories` and in a lock file, are redirected to this snapshot too. Default: the
+   * last full hour, if the distribution's own repositories are used.
    */
   snapshot?: string
   /** Lock file that pins the packages; created if it does not exist. Default: `image.lock.json` in `output`. */
@@ -62,13 +69,19 @@ export interface ImageOptions extends WaitOptions {
   cpus?: number
   /** Memory of the guest, in bytes. Default 2 GiB. */
   memory?: number
-  /** How QEMU and the firmware measure the guest. Default: as QEMU 10 with the distribution's firmware does. */
+  /**
+   * Describes how the versions of QEMU and the firmware in use measure the guest at boot. Default: the behaviour of
+   * QEMU 10 with the distribution's firmware.
+   */
   profile?: MachineProfile
   /** Receives progress messages about downloads. Default: nothing is logged. */
   logger?: Logger
 }
 
-/** Paths of the files written, and the guest's registers for a policy: `tdx: { measurements: image.measurements }`. */
+/**
+ * The paths of the written files, and the measurements that a guest booted from them will have. Use the measurements in
+ * a policy: `tdx: { measurements: image.measurements }`.
+ */
 export interface Image {
   readonly kernel: string
   readonly initrd: string
@@ -184,7 +197,8 @@ async function filesOf(
     throw new MosaikError('ERR_INVALID_OPTION', `env has the name ${JSON.stringify(wrong)}, which is not a variable name`)
   const program = await readProgram(check.text('entry', entry))
   for (const [path, file] of program.files) put(tree, path, file)
-  // Libraries that the image already has are kept: its own programs need them, and those of this machine may be older.
+  // Do not overwrite libraries that the image already has. The image's own programs need them, and the build machine's
+  // copies may be older.
   for (const [path, file] of program.libraries) putIfAbsent(tree, path, file)
   for (const [path, source] of Object.entries(files)) put(tree, path, fileOf(await readInput(`files[${path}]`, source)))
   put(tree, DHCP_SCRIPT, fileOf(Buffer.from(dhcpScript), 0o755))

@@ -33,8 +33,8 @@ const BOOTING = [
 ] as const
 
 /**
- * Computes MRTD of a guest with this firmware (an OVMF file), as the TDX module does when the guest's initial memory is added. Throws `ERR_INVALID_OPTION` for
- * firmware without TDX support.
+ * Computes MRTD, the TDX measurement of a guest's initial memory, for a guest that boots this firmware (an OVMF file).
+ * Throws `ERR_INVALID_OPTION` for firmware without TDX support.
  */
 export function measureFirmware(firmware: Uint8Array, profile?: MachineProfile): string {
   const { mrtd } = checkProfile(profile)
@@ -59,7 +59,8 @@ export function measureFirmware(firmware: Uint8Array, profile?: MachineProfile):
 }
 
 /**
- * Computes RTMR1 and RTMR2 of a guest that QEMU boots with `-kernel`, `-initrd` and `-append`. Throws `ERR_INVALID_OPTION` for a kernel without the EFI stub.
+ * Computes the TDX measurement registers RTMR1 (kernel) and RTMR2 (command line and initrd) of a guest that QEMU boots
+ * with `-kernel`, `-initrd` and `-append`. Throws `ERR_INVALID_OPTION` for a kernel without the EFI stub.
  */
 export function measureBoot({ kernel, initrd, commandLine }: Boot, profile?: MachineProfile): BootMeasurements {
   const machine = checkProfile(profile)
@@ -76,7 +77,7 @@ export function measureBoot({ kernel, initrd, commandLine }: Boot, profile?: Mac
   }
 }
 
-/** Returns the value of a register after it has been extended with these digests. */
+/** Returns the value of a measurement register after these digests have been hashed into it, one after another. */
 function registerOf(digests: readonly Uint8Array[]): string {
   const register = digests.reduce<Uint8Array>((value, digest) => sha384(value, digest), new Uint8Array(REGISTER_BYTES))
   return Buffer.from(register).toString('hex')

@@ -1,6 +1,6 @@
 import { check, MosaikError } from '@mosaik/core'
 
-/** Differences between versions of QEMU and OVMF in how they extend the registers of a TDX guest. */
+/** Describes how a TDX guest is measured at boot, which differs between versions of QEMU and of the OVMF firmware. */
 export interface MachineProfile {
   /** Order in which pages are measured: `two-pass` (QEMU 8) or `interleaved` (QEMU 9 and newer). Default `interleaved`. */
   readonly mrtd?: 'two-pass' | 'interleaved'
@@ -9,9 +9,12 @@ export interface MachineProfile {
    * `as-is` (QEMU 10).
    */
   readonly kernel?: 'as-is' | 'patched'
-  /** Whether the firmware extends RTMR1 with a separator event, as edk2 from 2025 does. Default true. */
+  /**
+   * Whether the firmware hashes a separator event into the register RTMR1, as OVMF (edk2) has done since 2025. Default
+   * true.
+   */
   readonly separator?: boolean
-  /** Memory of the guest in bytes, which affects a patched kernel header. Default 2 GiB. */
+  /** Memory of the guest, in bytes. It affects the measurement only with `kernel: 'patched'`. Default 2 GiB. */
   readonly memory?: number
 }
 

@@ -31,8 +31,8 @@ const link = (target: string): FileEntry => ({ kind: 'link', mode: 0o777, data: 
 const text = (content: string): FileEntry => ({ kind: 'file', mode: 0o644, data: Buffer.from(content) })
 
 /**
- * The directory layout for programs that every image has, regardless of its distribution. The shell's other tools are
- * linked when the guest starts.
+ * The directories and symlinks for programs that every image has, regardless of its distribution. Symlinks for the
+ * shell's other commands are created when the guest starts.
  */
 const SKELETON: readonly (readonly [string, FileEntry])[] = [
   ['bin', link('usr/bin')],
@@ -59,7 +59,7 @@ export async function readDistribution(options: DistributionOptions): Promise<Ba
   for (const unpacked of await collectPackages({ ...options, names: options.hasSsh ? [...packages, ssh] : packages })) {
     const image = unpacked.files.get(FIRMWARE)
     firmware ??= image?.data
-    if (image !== undefined) continue // The package's other files are firmware for other machines.
+    if (image !== undefined) continue // Take nothing else from the firmware package: its other files are firmware for other kinds of machine.
     for (const [path, file] of unpacked.files) {
       if (KERNEL.test(path) || MODULES.test(path)) kernelFiles.set(path, file)
       else if (file.kind !== 'directory' && !path.startsWith('boot/') && !NOT_NEEDED.test(path)) put(files, path, file)

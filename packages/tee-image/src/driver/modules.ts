@@ -12,7 +12,10 @@ interface Module {
 const MODULE = /^((?:usr\/)?lib\/modules\/[^/]+)\/(.*?([^/]+)\.ko)(?:\.\w+)?$/
 const NEEDS = /\0depends=([^\0]*)\0/
 
-/** Modules that a guest needs for its network and for evidence. Kernels have some of them built in. */
+/**
+ * Kernel modules that a guest needs for networking and for attestation reports. A kernel may have some of them built
+ * in.
+ */
 const USUAL = ['virtio_pci', 'virtio_net', 'af_packet', 'tdx_guest']
 
 export interface SelectedModules {

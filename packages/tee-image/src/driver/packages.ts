@@ -23,7 +23,10 @@ export interface PackageOptions {
   readonly cacheDirectory: string
   readonly names: readonly string[]
   readonly repositories: readonly string[]
-  /** Snapshot that replaces Ubuntu's current archive in `repositories` and in the lock. */
+  /**
+   * Timestamp of an Ubuntu archive snapshot. If set, URLs of Ubuntu's current archive, in `repositories` and in the
+   * lock file, are redirected to that snapshot.
+   */
   readonly snapshot: string | undefined
   readonly archive: Archive
   readonly logger: Logger
@@ -43,8 +46,8 @@ interface PackageFile {
 const PACKAGE = /\.(?:deb|apk)$/
 
 /**
- * Returns the packages of an image. They are those in the lock file if it exists, and otherwise the current ones in the
- * package directory or the repositories.
+ * Returns the packages of an image. If the lock file exists, these are the packages that it lists. Otherwise they are
+ * taken from the package directory, or in their current versions from the repositories.
  */
 export async function collectPackages(options: PackageOptions): Promise<readonly Unpacked[]> {
   const lock = await readLockFile(options)

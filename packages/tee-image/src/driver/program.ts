@@ -29,7 +29,7 @@ export async function readProgram(entry: string): Promise<GuestProgram> {
   const program = script === undefined ? data : await readNode()
   if (script !== undefined) files.set(NODE, { kind: 'file', mode: 0o755, data: program })
   if (isForeign(program)) {
-    const what = script === undefined ? 'entry' : 'the Node.js that runs this'
+    const what = script === undefined ? 'entry' : 'the Node.js binary that runs this build'
     throw new MosaikError('ERR_INVALID_OPTION', `${what} is not a program for x86-64, the architecture of TDX guests`)
   }
   const libraries = new Map<string, FileEntry>()

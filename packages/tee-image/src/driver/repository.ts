@@ -59,7 +59,8 @@ export async function download(url: string, { http, signal }: Archive): Promise<
 export function isListed({ format, checksum }: Listed, file: Uint8Array): boolean {
   if (format === 'deb') return sha256Hex(file) === checksum
   try {
-    // An apk's checksum covers only its control part, which in turn contains the checksum of the files.
+    // For an Alpine package, the index has only the checksum of the metadata part. That part in turn contains the
+    // checksum of the files.
     const control = readGzipMembers(file).at(-2)
     return control !== undefined && createHash('sha1').update(control.bytes).digest('hex') === checksum
   } catch {
@@ -94,7 +95,7 @@ async function readApkRepository(url: string, archive: Archive): Promise<readonl
   const bytes = await download(address, archive)
   try {
     const [signatures, index] = readGzipMembers(bytes)
-    if (signatures === undefined || index === undefined) throw new Error('it is not an index')
+    if (signatures === undefined || index === undefined) throw new Error('it is not an Alpine package index')
     const isSigned = Array.from(await readTar(signatures.content)).some(([name, { data }]) => {
       const hash = { RSA: 'sha1', RSA256: 'sha256' }[SIGNATURE.exec(name)?.[1] ?? '']
       return hash !== undefined && archive.keys.some((key) => verify(hash, index.bytes, key, data))

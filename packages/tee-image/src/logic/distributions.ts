@@ -14,7 +14,7 @@ export interface Distribution {
   readonly packages: readonly string[]
   /** Package of the SSH server, which is added if `sshKeys` is set. */
   readonly ssh: string
-  /** How the distribution's firmware extends the measurement registers. */
+  /** Describes how the distribution's firmware measures the guest at boot. */
   readonly profile: MachineProfile
 }
 
@@ -32,7 +32,7 @@ export const distributions: Readonly<Record<'debian' | 'ubuntu' | 'alpine', Dist
     keys: ubuntuKeys,
     packages: ['busybox-static', 'linux-image-generic', 'ovmf'],
     ssh: 'dropbear-bin',
-    profile: { separator: false }, // Ubuntu's OVMF dates from 2024, and adds no separator.
+    profile: { separator: false }, // Ubuntu's firmware (OVMF) dates from 2024, so it does not yet hash a separator event into the register RTMR1.
   },
   // Alpine's kernels cannot run as a TDX guest, so the kernel and the firmware come from Debian.
   alpine: {

@@ -8,12 +8,15 @@ export interface LaunchSettings {
   readonly memory: number
 }
 
-/** Address of Intel's quoting service on the host. Without this service, the guest cannot obtain evidence. */
+/**
+ * Address of Intel's quoting service on the host. Without this service, the guest cannot obtain a signed attestation
+ * report.
+ */
 const QUOTING_SERVICE = { type: 'vsock', cid: '2', port: '4050' }
 
 /**
- * Generates a script that boots the image in its own directory as a TDX guest. The script passes its arguments on to
- * QEMU.
+ * Generates a shell script that boots the image as a TDX guest. The script expects the image's files in its own
+ * directory, and passes its arguments on to QEMU.
  */
 export function launcherScript({ commandLine, cpus, memory }: LaunchSettings): string {
   const guest = { 'qom-type': 'tdx-guest', id: 'tdx0', 'quote-generation-socket': QUOTING_SERVICE }
@@ -25,7 +28,7 @@ export function launcherScript({ commandLine, cpus, memory }: LaunchSettings): s
     '-machine q35,kernel-irqchip=split,confidential-guest-support=tdx0',
     '-bios firmware.fd -kernel kernel -initrd initrd',
     `-append ${shellQuote(commandLine)}`,
-    // The network card gets no boot ROM, because the firmware would measure that too.
+    // The network card gets no boot ROM, because the firmware would include the ROM in the guest's measurements.
     '-netdev user,id=net0 -device virtio-net-pci,netdev=net0,romfile=',
     '-nographic -no-reboot "$@"',
   ]

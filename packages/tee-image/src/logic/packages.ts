@@ -7,8 +7,8 @@ export interface Listed {
   readonly version: string
   readonly url: string
   /**
-   * Checksum as hex. For `deb`, the SHA-256 of the file. For `apk`, the SHA-1 of the control part, which contains the
-   * checksum of the rest.
+   * Checksum as hex. For `deb`, it is the SHA-256 of the package file. For `apk`, it is the SHA-1 of the package's
+   * metadata part, which in turn contains the checksum of the files.
    */
   readonly checksum: string
   /** Virtual names under which other packages can depend on this one. */
@@ -25,8 +25,9 @@ const KERNEL = /^linux-/
 const KERNEL_PART = /^linux-(?:image|modules)/
 
 /**
- * Returns the named packages with all their dependencies, each in its newest version. A package of another format is
- * used only if no earlier repository has that name. Throws `ERR_INVALID_OPTION` for a package that no repository has.
+ * Returns the named packages with all their dependencies, each in its newest version. If a name exists in both package
+ * formats (`deb` and `apk`), the format of the first repository that lists it is used. Throws `ERR_INVALID_OPTION` for
+ * a package that no repository has.
  */
 export function choosePackages(names: readonly string[], listed: readonly Listed[]): readonly Listed[] {
   const known = new Map<string, Listed>()

@@ -53,8 +53,8 @@ export function readControl(text: string): { readonly name: string; readonly ver
 }
 
 /**
- * Returns one field of a stanza. It searches for the name instead of parsing each line, because the lists have two
- * million lines.
+ * Returns one field of a stanza (one block of `Name: value` lines). Searches for the name instead of parsing each line,
+ * because the package lists have two million lines.
  */
 function fieldOf(stanza: string, name: string): string | undefined {
   const key = `${name}: `

@@ -11,7 +11,7 @@ const HASHES: Readonly<Record<number, string>> = { 8: 'sha256', 9: 'sha384', 10:
 
 interface Signature {
   readonly hash: string
-  /** The signature's own fields, which are signed together with the text and follow it. */
+  /** The signature packet's own signed fields. They are appended to the text when the signature is verified. */
   readonly suffix: Buffer
   readonly value: Buffer
 }

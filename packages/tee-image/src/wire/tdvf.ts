@@ -7,7 +7,10 @@ export interface FirmwareSection {
   readonly address: number
   /** Size of the section in memory, in bytes. Any space after the data is filled with zeros. */
   readonly size: number
-  /** Whether the section's content is measured, and not only its presence. */
+  /**
+   * True if the guest's measurement covers the section's content. Otherwise it covers only the fact that the section
+   * exists.
+   */
   readonly isMeasured: boolean
 }
 
