@@ -1,15 +1,9 @@
 import type { PeerId } from '@mosaik/core'
 import type { Role } from './effects.ts'
-import { electionDelayFactor } from './options.ts'
+import { FAST_ELECTIONS, resetElectionTimer } from './election-timeout.ts'
 import { requeueReads } from './read-index.ts'
-import { standingOf } from './state.ts'
 import type { State } from './state.ts'
 import type { Term } from './types.ts'
-
-/** Delay between two voters' first attempts in a fast election, in ms. It doubles with each attempt. */
-const SLOT_MS = 8
-/** Number of fast election attempts that a voter makes after losing its leader. */
-const FAST_ELECTIONS = 6
 
 /** Moves to `term`, and clears the vote if that is a new term. */
 export function setTerm(s: State, term: Term): void {
@@ -40,22 +34,6 @@ export function setRole(s: State, role: Role): void {
   s.out.emit({ type: 'role', role, term: s.term })
 }
 
-/** Restarts the election timer with a new random timeout, so that voters do not all campaign at once. */
-export function resetElectionTimer(s: State): void {
-  s.lastContactAt = s.now
-  randomizeElectionTimeout(s)
-}
-
-export function randomizeElectionTimeout(s: State): void {
-  const { electionTimeout, electionJitter } = s.options.timing
-  s.randomizedElectionTimeout = (electionTimeout + Math.floor(s.prng.float() * electionJitter)) * electionDelayFactor(s.options.preference)
-  // A candidate always waits for the full timeout, because voters write their vote to disk before they respond.
-  if (s.fastElectionsLeft === 0 || s.role === 'candidate' || standingOf(s) !== 'voter') return
-  const before = s.log.configuration.voters.filter(({ peerId }) => campaignsBefore(s, peerId)).length
-  s.randomizedElectionTimeout = SLOT_MS * 2 ** (FAST_ELECTIONS - s.fastElectionsLeft--) * (before + s.prng.float() / 2)
-  s.out.emit({ type: 'tick-in', ms: s.randomizedElectionTimeout })
-}
-
 /**
  * Starts a fast election after the connection to the leader broke, which usually means that its process has died.
  * Instead of waiting for the election timeout, the voters request pre-votes in turn. If the leader is alive, its other
@@ -65,16 +43,6 @@ export function startFastElection(s: State): void {
   setLeader(s, undefined)
   s.fastElectionsLeft = FAST_ELECTIONS
   resetElectionTimer(s)
-}
-
-/**
- * Whether a peer campaigns before this member: it has a higher preference, or the same preference and a lower peer id.
- */
-export function campaignsBefore({ peers, options }: State, peerId: PeerId): boolean {
-  const other = peers.get(peerId)?.introduction?.preference
-  if (other === undefined) return false
-  const [theirs, ours] = [electionDelayFactor(other), electionDelayFactor(options.preference)]
-  return theirs < ours || (theirs === ours && peerId < options.me.peerId)
 }
 
 /**

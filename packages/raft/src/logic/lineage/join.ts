@@ -1,5 +1,5 @@
 import type { Peer } from '../peer.ts'
-import { resetElectionTimer } from '../role.ts'
+import { resetElectionTimer } from '../election-timeout.ts'
 import type { State } from '../state.ts'
 import { bareLineage, type Lineage } from './lineage.ts'
 import { isRecoveryDue, needsRecovery } from './recovery-timing.ts'

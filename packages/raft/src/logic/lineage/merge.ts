@@ -9,7 +9,8 @@ import { everyVoterKnows, MERGE_VERSION, STAMPS_VERSION } from '../versions.ts'
 import type { LineageSummary } from './lineage.ts'
 import { endLineage, ensureSnapshot } from './merge-handoff.ts'
 import { MAX_KNOWN_LINEAGES } from './state.ts'
-import { awaitsUpgrade, lineageSummaryOf, outranks, prevails } from './summary.ts'
+import { awaitsUpgrade, outranks, prevails } from './precedence.ts'
+import { lineageSummaryOf } from './summary.ts'
 
 // The protocol that merges two lineages. Their leaders exchange summaries. The lineage that prevails commits a `meet`
 // entry, which binds it to absorb the other. Only then does the other commit a `yield` entry, its last. A bound lineage

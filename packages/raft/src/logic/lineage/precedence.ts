@@ -1,0 +1,50 @@
+import type { LineageSummary } from './lineage.ts'
+import { sharedIndex } from './summary.ts'
+
+/**
+ * A leader of protocol version 2 does not report how far back its log reaches. With at most this many commands, it
+ * cannot have pruned any.
+ */
+const UNPRUNED_COMMANDS = 4_096
+
+/** Whether `b` would get everything that `a` holds if `a` yielded to it. */
+export function canHandOver(a: LineageSummary, b: LineageSummary): boolean {
+  if (a.handover === undefined) return a.commands <= UNPRUNED_COMMANDS
+  if (a.handover.mergesStates && b.handover?.mergesStates === true) return true
+  return a.handover.first <= 1 + sharedIndex({ ...a, forks: a.handover.forks }, { ...b, forks: b.handover?.forks ?? [] })
+}
+
+/**
+ * Whether lineage `a` survives a merge and `b` yields. If neither outranks the other, the one with more commands
+ * prevails, then the one with the lower id.
+ */
+export function prevails(a: LineageSummary, b: LineageSummary): boolean {
+  if (outranks(a, b) || outranks(b, a)) return outranks(a, b)
+  return a.commands === b.commands ? a.id < b.id : a.commands > b.commands
+}
+
+/**
+ * Whether lineage `a` takes precedence over `b` on facts that, unlike the number of commands, rarely change during a
+ * merge. The first rule that separates them decides:
+ * 1. A lineage that cannot hand over all its commands outranks one that can, if both leaders know this rule.
+ * 2. An ancestor, or a lineage that has absorbed the ancestor, outranks its descendant.
+ * 3. A lineage with commands outranks an empty one.
+ * 4. A lineage on disk outranks one in memory.
+ */
+export function outranks(a: LineageSummary, b: LineageSummary): boolean {
+  if (a.handover !== undefined && b.handover !== undefined && canHandOver(a, b) !== canHandOver(b, a)) return canHandOver(b, a)
+  const [older, younger] = [coversAncestorOf(a, b), coversAncestorOf(b, a)]
+  if (older !== younger) return older
+  if (a.commands > 0 !== b.commands > 0) return a.commands > 0
+  return a.durable && !b.durable
+}
+
+/** Whether a merge must wait for an upgrade: one side merges states, and the side that would yield could hand over only some commands. */
+export function awaitsUpgrade(a: LineageSummary, b: LineageSummary): boolean {
+  if (a.handover?.mergesStates !== true && b.handover?.mergesStates !== true) return false
+  return prevails(a, b) ? !canHandOver(b, a) : !canHandOver(a, b)
+}
+
+function coversAncestorOf(a: LineageSummary, b: LineageSummary): boolean {
+  return b.ancestors.some((each) => each === a.id || a.took.includes(each))
+}
