@@ -4,7 +4,7 @@ import type { Index, Term } from './types.ts'
 /** How far this member has applied the log, compared with how far the log is known to extend. */
 export interface ApplyPosition {
   readonly term: Term
-  /** Whether the member has applied an entry of the current term, and therefore all entries of earlier terms. */
+  /** Whether this member has applied an entry of the current term, and therefore all entries of earlier terms. */
   readonly isCurrent: boolean
   /** Highest index known to exist in this lineage's log, on this member or on the leader. */
   readonly reached: Index

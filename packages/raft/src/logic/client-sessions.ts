@@ -6,11 +6,14 @@ import { YoungMap } from './young-map.ts'
 /** Maximum number of client sessions in a group. Opening one more evicts the least recently used session. */
 export const MAX_SESSIONS = 4_096
 /**
- * Maximum number of cached outcomes per session, which equals a member's limit on pending calls. A session that exceeds
- * it is evicted.
+ * Maximum number of command results that are cached per client session. It equals a member's limit on pending calls. A
+ * session that exceeds it is evicted.
  */
 export const MAX_SESSION_OUTCOMES = 65_536
-/** Maximum number of cached outcomes in all sessions together. Exceeding it evicts the least recently used session. */
+/**
+ * Maximum number of command results that are cached across all client sessions. Exceeding it evicts the least recently
+ * used session.
+ */
 export const MAX_OUTCOMES: number = 4 * MAX_SESSION_OUTCOMES
 
 /** The result of applying a batch: its log index and the reply to each command. */
@@ -31,7 +34,7 @@ interface ClientSession {
   lastUsed: Index
   /** The client has received the replies to all batches with a lower number. */
   lowWater: number
-  /** Cached outcomes, keyed by the number of the batch's first command. */
+  /** The cached result of each applied batch of commands, keyed by the sequence number of the batch's first command. */
   readonly outcomes: YoungMap<number, BatchOutcome>
 }
 
@@ -102,8 +105,8 @@ export class ClientSessions {
   }
 
   /**
-   * Whether a batch resubmitted after a merge was applied before, either directly from its client or as an earlier
-   * resubmission.
+   * Whether a batch of commands that is resubmitted after a merge has already been applied. It may have arrived
+   * earlier, either directly from its client or as another resubmission.
    */
   hasHad({ session, number }: Caller): boolean {
     return [session, proxySessionOf(session)].some((name) => {
@@ -113,8 +116,8 @@ export class ClientSessions {
   }
 
   /**
-   * Records a resubmitted batch under its original client's session and number. Returns the sessions that were evicted,
-   * if any.
+   * Records that a batch resubmitted after a merge has been applied, under the session and number that its original
+   * client gave it. Returns the sessions that were evicted to make room, if any.
    */
   count({ session, number, lowWater }: Caller, index: Index): (string | undefined)[] {
     const proxy = proxySessionOf(session)
@@ -152,8 +155,9 @@ export class ClientSessions {
 }
 
 /**
- * Returns the name of the session that records a client's resubmitted batches. The client's own session is not reopened
- * for them: it may have been evicted, and reopening it would let its old commands be applied again.
+ * Returns the name of the stand-in session that records a client's batches when they are resubmitted after a merge. The
+ * client's own session is not used: it may have been evicted, and reopening it would let its old commands be applied
+ * again.
  */
 function proxySessionOf(session: string): string {
   return `~${session}`
@@ -165,7 +169,10 @@ function dropBetween(outcomes: YoungMap<number, BatchOutcome>, from: number, to:
   else for (const number of outcomes.keys()) if (number < to) outcomes.delete(number)
 }
 
-/** Number of most recently opened sessions that a leader remembers: 16 times `MAX_SESSIONS`. */
+/**
+ * Maximum number of session openings that a leader remembers (16 times `MAX_SESSIONS`). Beyond it, the oldest is
+ * forgotten.
+ */
 const MAX_OPENINGS = 65_536
 
 /**

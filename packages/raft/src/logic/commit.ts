@@ -50,7 +50,10 @@ export function commitTo(s: State, index: Index): void {
   applyCommitted(s)
 }
 
-/** Passes committed entries to the state machine, and carries out the entries that are addressed to the core itself. */
+/**
+ * Passes newly committed entries to the state machine. Also acts on the control entries among them: snapshot, merge and
+ * configuration entries.
+ */
 export function applyCommitted(s: State): void {
   let from = s.applying + 1
   for (let index = from; index <= s.commit; index++) {
@@ -62,8 +65,8 @@ export function applyCommitted(s: State): void {
     const { kind } = entry.data
     if (kind === 'commands' || kind === 'no-op' || kind === 'session-open') continue
     if (isLongWork(entry.data)) {
-      // A slow entry gets an `apply` effect of its own, because the driver may spread it over many event-loop
-      // iterations.
+      // An entry that is slow to apply gets an `apply` effect of its own, because the driver may spread that work over
+      // many event-loop iterations.
       emitApply(s, from, index - 1)
       from = index
     } else if (kind === 'session-expire') continue

@@ -28,9 +28,10 @@ import { initialReadState, type State } from './state.ts'
 import { onTick } from './tick.ts'
 import { onPeerVersion } from './versions.ts'
 
-// This folder is Raft as described in Ongaro's thesis. Start with `election.ts`, `replication.ts` and `follower.ts`.
-// `membership/` decides who votes, and how members leave. `lineage/` goes beyond Raft: it bootstraps a group without a
-// given configuration, recovers from the loss of a majority, and merges logs that have developed separately.
+// This folder implements Raft as described in Ongaro's thesis. Start with `election.ts`, `replication.ts` and
+// `follower.ts`. `membership/` decides who votes, and how members leave. `lineage/` goes beyond Raft: it bootstraps a
+// group without a given configuration, recovers from the loss of a majority, and merges logs that have developed
+// separately.
 
 /**
  * The Raft logic of one group member, as a deterministic state machine without I/O: it takes events and returns
@@ -145,7 +146,7 @@ function finishStep(s: State): void {
   if (s.mustReplicate) broadcastAppend(s)
   advanceTransfer(s)
   advanceDeparture(s)
-  // A step issues at most one write, which covers the log up to its current end.
+  // Each step issues at most one write to the store. That write covers the log up to its current end.
   const write = s.out.currentWrite
   if (write > s.lastWrite) {
     s.lastWrite = write

@@ -4,13 +4,18 @@ import type { MessageBody, Envelope } from './messages.ts'
 import type { Log } from './log.ts'
 import type { Index } from './types.ts'
 
-/** The part of the core's state from which message envelopes and writes are filled in. */
+/**
+ * The fields of the core's state that are copied into the envelope of each message and into each write to the store.
+ */
 export interface SenderState extends HardState {
   readonly options: { readonly me: { readonly incarnation: string } }
   readonly log: Log
 }
 
-/** What must be durable before a message is sent: all writes so far (`log`), the term and vote (`vote`), or nothing. */
+/**
+ * Which writes must be on disk before a message may be sent: all writes so far (`log`), only the term and vote
+ * (`vote`), or none (`nothing`).
+ */
 export type Durability = 'log' | 'vote' | 'nothing'
 
 /** Collects the effects of one step, and combines its changes to the log and the hard state into at most one write. */
@@ -27,7 +32,7 @@ export class EffectCollector {
     this.#sender = sender
   }
 
-  /** Number of the write that covers all changes made so far. */
+  /** Sequence number of the write to the store that includes all changes made so far. */
   get currentWrite(): number {
     return this.#isDirty ? this.#write + 1 : this.#write
   }
@@ -59,8 +64,8 @@ export class EffectCollector {
   }
 
   /**
-   * Queues a message. The envelope is added to `content` in place, because a copy would dominate the cost of sending.
-   * The caller must not reuse `content`.
+   * Queues a message for a peer. The envelope fields are added to the `content` object itself, because copying it would
+   * be the main cost of sending. The caller must therefore not reuse `content`.
    */
   send(to: PeerId, content: MessageBody, needs: Durability = 'vote'): void {
     const after = needs === 'log' ? this.currentWrite : needs === 'vote' ? this.#voteWrite : 0
@@ -76,7 +81,10 @@ export class EffectCollector {
     this.#effects.push(effect)
   }
 
-  /** Returns the effects of the step, with its write first, and resets the collector. */
+  /**
+   * Returns the effects collected during this step, and resets the collector. The `persist` effect, if any, comes
+   * first.
+   */
   flush(): Effect[] {
     const effects = this.#effects
     this.#effects = []

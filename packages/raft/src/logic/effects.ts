@@ -20,8 +20,9 @@ export type Standing = 'voter' | 'learner' | 'observer'
 export type RefusalReason = 'no-leader' | 'busy' | 'leaving' | 'yielded'
 
 /**
- * An action that the core asks the driver to perform, or a change that it reports. The driver executes effects in
- * order, except that a `send` waits for the write that it names.
+ * An action that the Raft core asks its driver (the layer that does the I/O) to perform, or a change that the core
+ * reports. The driver executes effects in order, except that a `send` is held back until the write that it depends on
+ * is durable.
  */
 export type Effect =
   | PersistEffect
@@ -38,14 +39,17 @@ export type Effect =
    * A majority of the voters agrees on this snapshot's root hash. Keep and serve it; older snapshots may be discarded.
    */
   | { readonly type: 'snapshot-settled'; readonly snapshot: SnapshotMeta }
-  /** The store may discard entries up to `upTo`, once the settled snapshot is stored. */
+  /**
+   * The store may discard the entries up to `upTo`, once it has saved the snapshot from the last `snapshot-settled`
+   * effect.
+   */
   | { readonly type: 'prune'; readonly upTo: Index }
   /** The read may now be served: the state machine has applied at least `index`. */
   | { readonly type: 'read-ready'; readonly id: number; readonly index: Index }
   | { readonly type: 'read-refused'; readonly id: number; readonly reason: RefusalReason }
   /** The leader has appended the proposal at `index`. It is not committed yet. */
   | { readonly type: 'accepted'; readonly id: number; readonly index: Index; readonly term: Term }
-  /** This attempt did not append the proposal. */
+  /** The proposal was not appended to the log in this attempt. */
   | { readonly type: 'refused'; readonly id: number; readonly reason: RefusalReason }
   | { readonly type: 'role'; readonly role: Role; readonly term: Term }
   | { readonly type: 'leader'; readonly leader: PeerId | undefined; readonly term: Term }
@@ -54,10 +58,14 @@ export type Effect =
   | { readonly type: 'membership'; readonly configuration: Configuration }
   | { readonly type: 'committed'; readonly index: Index }
   /**
-   * This lineage has committed its `yield` entry and will merge into `by`. The member keeps its log and state for now.
+   * This lineage has ended: it has committed its last entry (`yield`) and will merge into the lineage `by`. The member
+   * keeps its log and state for now.
    */
   | { readonly type: 'ended'; readonly by: LineageId }
-  /** This leader does not merge with `other` until the members of both lineages run a version that merges states. */
+  /**
+   * The leader has postponed the merge with lineage `other` until the members of both lineages are upgraded to a
+   * version that can merge states.
+   */
   | { readonly type: 'merge-postponed'; readonly other: LineageId }
   /**
    * This lineage has ended or lost its majority, and the member can move to the lineage that `by` describes. Fetch
@@ -94,7 +102,7 @@ export interface PersistEffect {
 export interface SendEffect {
   readonly type: 'send'
   readonly to: PeerId
-  /** Number of the write that must be durable before the message is sent. */
+  /** Sequence number of the write to the store that must be durable before the message is sent. */
   readonly after: number
   readonly message: Message
 }

@@ -3,9 +3,12 @@ import { electionDelayFactor } from './options.ts'
 import { standingOf } from './state.ts'
 import type { State } from './state.ts'
 
-/** Delay between two voters' first attempts in a fast election, in ms. It doubles with each attempt. */
+/**
+ * Delay in ms between the first election attempts of two successive voters after the connection to the leader broke (a
+ * fast election). It doubles with each attempt.
+ */
 const SLOT_MS = 8
-/** Number of fast election attempts that a voter makes after losing its leader. */
+/** Number of election attempts that a voter makes with a short timeout after the connection to its leader broke. */
 export const FAST_ELECTIONS = 6
 
 /** Restarts the election timer with a new random timeout, so that voters do not all campaign at once. */

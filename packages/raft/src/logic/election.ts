@@ -13,15 +13,15 @@ import { isVoterPeer, standingOf, type State } from './state.ts'
 import type { Cursor } from './types.ts'
 
 /**
- * Whether this member may start an election. It must be a voter in a configuration of this lineage, not merely of the
- * parent lineage.
+ * Whether this member may start an election. It must be a voter in a configuration written by its own lineage; a
+ * configuration inherited from the parent lineage is not enough.
  */
 export function canCampaign(s: State): boolean {
   if (s.lineage === undefined || s.installing !== undefined) return false
   if (s.log.configurationIndex <= (s.lineage.fork?.index ?? 0)) return false
   if (s.options.preference === 'observer' || !reachesEnoughMembers(s)) return false
-  // A member that the latest configuration removes may be the only one that has that entry, so it can still campaign
-  // until the entry is committed (Raft thesis, 4.2.2).
+  // A member that is being removed from the voters can still campaign until its removal is committed, because it may be
+  // the only member that has the new configuration entry (Raft thesis, 4.2.2).
   return standingOf(s) === 'voter' || (s.log.configurationIndex > s.commit && isVoter(s.log.formerConfiguration, s.options.me))
 }
 
@@ -115,8 +115,8 @@ export function onVote(s: State, peer: Peer, m: VoteRequest): void {
     becomeFollower(s, s.term, undefined)
   }
   s.out.send(peer.id.peerId, { type: 'vote-answer', pre: m.pre, campaign: m.campaign, verdict }, 'vote')
-  // The requester may have denied this member's pre-vote a moment ago, while it still trusted the leader. Its log is
-  // too short for it to win, so this member retries at once.
+  // The requester's log is behind this member's, so the requester cannot win. This member retries its own pre-vote at
+  // once, because the requester may have denied it a moment ago while still trusting the old leader.
   if (m.pre && s.role === 'pre-candidate' && s.fastElectionsLeft === 0 && !isUpToDate(m.last, s.log.last)) preCampaign(s)
 }
 

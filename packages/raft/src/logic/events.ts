@@ -30,8 +30,8 @@ export type Event =
   /** The state machine has applied everything up to `index`. */
   | { readonly type: 'applied'; readonly index: Index }
   /**
-   * A bond with this member is established and authenticated. Any earlier incarnation of the same peer counts as gone
-   * for good.
+   * A bond with `member` has been established and authenticated. Any earlier incarnation of the same peer counts as
+   * gone for good.
    */
   | { readonly type: 'bond-up'; readonly member: MemberId }
   /**
@@ -39,7 +39,7 @@ export type Event =
    * peer's process dies.
    */
   | { readonly type: 'bond-down'; readonly peerId: PeerId; readonly broken?: boolean }
-  /** The operating system reports that the process of this member has ended. */
+  /** The operating system reports that the process that ran `member` has ended. */
   | { readonly type: 'process-ended'; readonly member: MemberId }
   /** A bonded peer has announced the protocol version that it speaks. */
   | ({ readonly type: 'peer-version'; readonly peerId: PeerId } & PeerStatus)
@@ -53,7 +53,10 @@ export type Event =
   | { readonly type: 'snapshot-failed' }
   /** The fetch requested by `need-successor` has failed. */
   | { readonly type: 'successor-failed' }
-  /** The driver reports a change in what this member could bring into a merge. */
+  /**
+   * The driver reports a change in what this member could carry over to another lineage in a merge: its state or its
+   * commands.
+   */
   | { readonly type: 'holdings'; readonly holdings: Holdings }
   /** An operator declares that the missing voters will not return, even those with a log on disk. */
   | { readonly type: 'recover' }
@@ -68,8 +71,8 @@ export type Event =
    */
   | { readonly type: 'preference'; readonly preference: Preference }
   /**
-   * This node has been in the network for `bootstrapDelay` and is bonded with every known member of the group. If it
-   * has no lineage yet, it bootstraps one without further delay.
+   * This node has been in the network for `bootstrapDelay` and is bonded with every known member of the group. If this
+   * member has no lineage yet, it bootstraps one without further delay.
    */
   | { readonly type: 'all-met' }
   /**

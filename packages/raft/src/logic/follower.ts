@@ -33,8 +33,8 @@ export function onAppend(s: State, peer: Peer, m: AppendRequest): void {
   if (s.installing !== undefined) return
   const { previous, entries } = m
   const known = s.log.termAt(previous.index)
-  // Committed and pruned entries must match the leader's, so only a mismatch above the commit index is an ordinary
-  // rejection.
+  // A mismatch above the commit index is an ordinary rejection. A mismatch at or below it is a safety violation,
+  // because committed entries must match the leader's.
   if (previous.index > s.commit && known !== previous.term) return rejectAppend(s, peer, m)
   if (previous.index > s.log.base.index && known !== previous.term) return haltOnConflict(s, previous.index)
   let last = previous.index
@@ -94,8 +94,8 @@ function haltOnConflict(s: State, index: Index): void {
 export function onHeartbeat(s: State, peer: Peer, m: HeartbeatRequest): void {
   s.isQuiescent = m.idle && s.heard !== undefined && m.commit === s.log.lastIndex && m.commit === s.commit
   if (m.answer) s.out.send(peer.id.peerId, { type: 'heartbeat-answer', round: m.round, idle: s.isQuiescent })
-  // Repeat the snapshot report, which may have been lost. Heartbeats for reads carry no hash and are too frequent for
-  // this.
+  // Report this member's snapshot hash to the leader again, in case the first report was lost. Skip this for the
+  // heartbeats that confirm reads (they carry no log hash), because those are too frequent.
   if (m.hash !== undefined && s.taken.length > 0) reportSnapshot(s)
   if (s.installing !== undefined) return
   commitTo(s, Math.min(m.commit, s.log.lastIndex))
@@ -135,7 +135,7 @@ export function onSnapshotInstalled(s: State, snapshot: SnapshotMeta): void {
   const isAwaited = s.installing?.index === snapshot.index
   s.installing = undefined
   if (!isAwaited || snapshot.index <= s.commit) return
-  // The snapshot may come from the parent lineage, before the fork. The member then keeps its current lineage.
+  // A snapshot taken before the fork names the parent lineage. In that case the member keeps its current lineage.
   if (snapshot.lineage.id === s.lineage?.id) s.lineage = snapshot.lineage
   // Any existing entries conflict with the snapshot. The store has already discarded them.
   s.log.reset(snapshot)

@@ -2,7 +2,7 @@ import type { PeerId } from '@mosaik/core'
 import type { LineageFacts } from './lineage/lineage.ts'
 import { committedCursor, type State } from './state.ts'
 
-/** Returns this member's lineage together with its current statistics, for a `hello` message. */
+/** Returns this member's lineage together with statistics about its log, for a `hello` message. */
 export function factsOf(s: State): LineageFacts | undefined {
   if (s.lineage === undefined) return undefined
   return { ...s.lineage, commands: s.log.commandsUpTo(s.commit), entries: s.commit, quorum: isLed(s) }

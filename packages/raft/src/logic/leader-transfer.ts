@@ -45,7 +45,7 @@ export function advanceTransfer(s: State): void {
   if (s.leading === undefined || transfer === undefined) return
   if (s.now >= transfer.until || s.peers.get(transfer.to)?.isLeaving !== false) {
     s.leading.transfer = undefined
-    return reportSnapshot(s) // a majority may have agreed on a snapshot root during the transfer
+    return reportSnapshot(s) // A majority may have agreed on a snapshot's root hash during the transfer.
   }
   if (transfer.sent || s.peers.get(transfer.to)?.progress?.match !== s.log.lastIndex) return
   transfer.sent = true
@@ -57,15 +57,16 @@ export function onTimeoutNow(s: State): void {
 }
 
 /**
- * In election timeouts: how long a peer must be leaderless before a follower requests leadership, and the pause between
- * such requests.
+ * Number of election timeouts for which a peer must be without a leader before this follower asks to become the leader.
+ * It is also the minimum pause between two such requests.
  */
 const BRIDGE_DELAY = 16
 const BRIDGE_INTERVAL = 64
 
 /**
- * Requests leadership for this follower if one of its peers has long been without a leader. A leader replicates only to
- * members that it is bonded with, so when a firewall separates the two, a voter that reaches both should lead instead.
+ * Asks for leadership to be transferred to this follower if one of its peers has long been without a leader. A leader
+ * replicates only to members that it is bonded with. If a firewall separates the leader from a member, a voter that
+ * reaches both should lead instead.
  */
 export function tickBridgeTransfer(s: State): void {
   const { merge, options } = s
@@ -84,8 +85,8 @@ export function tickBridgeTransfer(s: State): void {
 const MIN_STALL_MS = 2_000
 
 /**
- * Reports a stalled store, once until all its writes have completed. A leader with a stalled store also transfers
- * leadership, provided that the other voters can commit without it.
+ * Reports that a write to the store has stalled. The report is not repeated until all pending writes have completed. A
+ * leader with a stalled store also transfers leadership, provided that the other voters can commit without it.
  */
 export function checkStoreStall(s: State): void {
   const [oldest] = s.writes

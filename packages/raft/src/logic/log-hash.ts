@@ -1,7 +1,7 @@
 import type { Entry, EntryData, EntryRun } from './entry.ts'
 
-// A running 32-bit hash of the log. It detects bugs, not attacks, so one rotation and one multiplication per word are
-// enough.
+// This file computes a running 32-bit hash of the log. The hash detects bugs, not attacks, so one rotation and one
+// multiplication per word are enough.
 
 const FACTOR = 0x9e3779b1
 const COMMANDS = 'commands'.charCodeAt(0)
@@ -37,7 +37,7 @@ export function hashAfter(hash: number, entry: Entry): number {
   return (h ^ (h >>> 15)) >>> 0
 }
 
-/** Like `hashAfter` for entry `i` of a run, but without allocating an object for that entry. */
+/** Like `hashAfter`, for entry `i` of a run of commands. It avoids allocating an object for that entry. */
 export function hashAfterCommand(hash: number, { term, data }: EntryRun, i: number): number {
   const { memory, bounds } = data
   const end = bounds[2 * i + 1] as number

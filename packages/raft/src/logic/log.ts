@@ -44,7 +44,10 @@ const EMPTY: LogBase = { index: 0, term: 0, hash: 0, commands: 0, configuration:
  */
 export class Log {
   #base: LogBase = EMPTY
-  /** One element per index. All entries of a run refer to the same object. */
+  /**
+   * One element per log index. The entries of a run (consecutive commands stored together) all refer to the same
+   * object.
+   */
   #entries: Span[] = []
   #hashes: number[] = []
   #sizes: number[] = []
@@ -92,7 +95,7 @@ export class Log {
     return (this.#configurations.at(-1) as ConfigurationAt).index
   }
 
-  /** The latest binding (ancestry and merge status) in the log, committed or not. */
+  /** This lineage's ancestry and merge status according to the whole log, including uncommitted entries. */
   get binding(): Binding {
     return this.#bindings.at(-1) as Binding
   }
@@ -133,7 +136,7 @@ export class Log {
     return this.#bytesUpTo(to) - this.#bytesUpTo(from)
   }
 
-  /** Returns the entry at `index`, or the run that contains it. */
+  /** Returns the entry at `index`, or the run of consecutive commands that contains that entry. */
   spanAt(index: Index): Span | undefined {
     return this.#entries[index - this.#base.index - 1]
   }
@@ -233,7 +236,7 @@ export class Log {
     return this.spans(from, to).flatMap(entriesOf)
   }
 
-  /** Like `slice`, but runs stay together. */
+  /** Like `slice`, but returns each run of consecutive commands as one object instead of expanding it into entries. */
   spans(from: Index, to: Index): Span[] {
     const spans: Span[] = []
     for (let index = from, last = Math.min(to, this.lastIndex); index <= last;) {
@@ -245,8 +248,8 @@ export class Log {
   }
 
   /**
-   * Returns the last index of a frame that starts at `from`. The frame holds as many entries as fit the limits, but at
-   * least one if any exists.
+   * Returns the index of the last entry to send in a frame that starts at index `from`. The frame holds as many entries
+   * as `maxEntries` and `maxBytes` allow, but at least one if any exists.
    */
   frameEnd(from: Index, maxEntries: number, maxBytes: number): Index {
     const limit = this.#bytesUpTo(from - 1) + maxBytes

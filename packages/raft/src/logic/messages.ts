@@ -54,7 +54,7 @@ export interface HelloMessage {
   readonly type: 'hello'
   readonly preference: Preference
   readonly durable: boolean
-  /** The sender's lineage with its origin, or undefined if it has none yet. */
+  /** The sender's lineage, with its parent and statistics about its log. Undefined if the sender has no lineage yet. */
   readonly origin: LineageFacts | undefined
   readonly last: Cursor
   readonly committed: Cursor
@@ -96,7 +96,10 @@ export interface AppendRequest {
   readonly previous: Cursor
   readonly entries: readonly Span[]
   readonly commit: Index
-  /** Kind of the entry that follows `entries`, when this version does not know it. Only the codec sets it. */
+  /**
+   * Set by the decoder if `entries` is followed by an entry that this version does not understand: the kind number of
+   * that entry.
+   */
   readonly unknown?: number
 }
 
@@ -155,8 +158,8 @@ export interface ForwardRequest {
 
 export interface Proposal {
   /**
-   * Identifies the proposal in the leader's response. The commands of a run have consecutive ids, starting with this
-   * one.
+   * Identifies the proposal in the leader's response. If the proposal is a run of several commands, they have
+   * consecutive ids that start with this one.
    */
   readonly id: number
   readonly data: ProposedData | RunData
@@ -201,33 +204,36 @@ export interface SnapshotReport {
 }
 
 /**
- * Sent to all peers by a member that leaves. With `isLeaving`, it asks to be removed from the voters and not to be
- * promoted. Without, it is the final goodbye.
+ * Sent to all peers by a member that leaves the group. If `isLeaving` is true, the sender asks to be removed from the
+ * voters and not to be promoted. If it is false, the message is the sender's final goodbye.
  */
 export interface DepartureMessage {
   readonly type: 'departure'
   readonly isLeaving: boolean
 }
 
-/** The leader's permission for a leaving member to go. Since protocol version 3. */
+/** The leader's confirmation that a leaving member may now shut down. Added in protocol version 3. */
 export interface DepartureResponse {
   readonly type: 'departure-answer'
 }
 
-/** Lists the voters that the sender knows to be absent. Since protocol version 3. */
+/** Lists the voters that the sender knows to be absent. Added in protocol version 3. */
 export interface AbsencesMessage {
   readonly type: 'absences'
   readonly voters: readonly AbsenceReport[]
 }
 
 export interface AbsenceReport extends MemberId {
-  /** Milliseconds since the voter's last contact that the sender knows of. */
+  /** Milliseconds since any member last had contact with the voter, as far as the sender knows. */
   readonly silence: number
   /** Whether there is proof that this incarnation will not return. */
   readonly isForGood: boolean
 }
 
-/** Asks a peer for consent to create a lineage. With `parent`, the new lineage is a child that recovers the parent. */
+/**
+ * Asks a peer for consent to create a lineage. If `parent` is set, the new lineage is a child that continues `parent`
+ * after the loss of its majority.
+ */
 export interface BootstrapRequest {
   readonly type: 'founding'
   readonly lineageToBe: LineageId
@@ -253,8 +259,8 @@ export interface EntriesRequest {
 }
 
 /**
- * The response to a `fetch` request. If `entries` is empty, a changed `previous` is the position from which to retry,
- * and an unchanged one means that there are no more entries.
+ * The response to a `fetch` request for log entries. An empty `entries` has two meanings. If `previous` differs from
+ * the request's, the requester should retry from that position. Otherwise there are no more entries.
  */
 export interface EntriesResponse {
   readonly type: 'fetched'
@@ -263,8 +269,8 @@ export interface EntriesResponse {
 }
 
 /**
- * The sender's running log hash at a committed index, for a divergence check. With `answer`, the receiver replies with
- * its own hash.
+ * Carries the sender's running log hash at a committed index, so that members can check whether their logs have
+ * diverged. If `answer` is true, the receiver replies with its own hash.
  */
 export interface AuditMessage {
   readonly type: 'audit'
@@ -281,11 +287,12 @@ export interface MeetMessage {
 }
 
 /**
- * A lineage's position in a merge negotiation:
- * - `free`: it could absorb the other lineage, or yield to it.
- * - `takes`: it is bound to absorb the other lineage.
+ * What a lineage tells another lineage while they negotiate a merge:
+ *
+ * - `free`: it could absorb the other lineage, or be absorbed by it.
+ * - `takes`: it has committed to absorbing the other lineage.
  * - `busy`: it cannot merge with the other lineage now.
- * - `yields`: it has ended in favour of the other lineage.
+ * - `yields`: it has ended, and the other lineage absorbs it.
  */
 export type Stance = 'free' | 'takes' | 'busy' | 'yields'
 
@@ -294,12 +301,15 @@ export interface MergeMessage {
   readonly type: 'merge'
   /** The lineage to which the message is addressed. */
   readonly to: LineageId
-  /** The current summary of the sender's lineage. */
+  /** The current facts about the sender's lineage that decide which lineage survives the merge. */
   readonly claim: LineageSummary
   readonly stance: Stance
-  /** Random id of the sender's current merge period. */
+  /**
+   * A random nonce that the sender renews every half election timeout. The receiver returns it in `echo`, which proves
+   * that its reply is recent.
+   */
   readonly round: number
-  /** The latest `round` received from the other lineage, or 0. */
+  /** The latest nonce (`round`) that the sender has received from the other lineage, or 0 if there is none. */
   readonly echo: number
   /** Number of times that the message has been relayed. */
   readonly hops: number
@@ -312,14 +322,17 @@ export interface SightingMessage {
 }
 
 /**
- * Asks a member of a live lineage for a `state-offer`. Sent by a follower to its own leader, it asks the leader to
- * trigger a snapshot.
+ * Asks a member of another lineage, one that has a leader, to offer its snapshot in a `state-offer`. When a follower
+ * sends this message to its own leader, it asks the leader to trigger a snapshot.
  */
 export interface StateRequest {
   readonly type: 'state-request'
 }
 
-/** Offers a live lineage's snapshot to a member of another lineage, which can install it and join. */
+/**
+ * Offers the snapshot of a lineage that has a leader to a member of another lineage. That member can join by installing
+ * the snapshot.
+ */
 export interface StateOffer {
   readonly type: 'state-offer'
   /** The offering lineage's ancestors, oldest first, followed by the lineage itself. */

@@ -60,8 +60,8 @@ export function onPeerGone(s: State, member: MemberId, hasLeft: boolean): void {
 export function onHello(s: State, peer: Peer, m: Envelope & HelloMessage): void {
   peer.introduction = m
   peer.leaderlessSince = m.led || m.lineage === undefined || m.lineage !== s.lineage?.id ? undefined : (peer.leaderlessSince ?? s.now)
-  // The peer knows no leader, so the group cannot stay quiescent: a leader resumes heartbeats, and a follower stops
-  // following that peer.
+  // The peer reports that it has no leader, so the group cannot stay quiescent. If this member is the leader, it
+  // resumes heartbeats. If the peer was this member's leader, this member stops following it.
   if (s.isQuiescent && !m.led) {
     if (s.leading !== undefined) unquiesce(s)
     else if (s.leader === peer.id.peerId) becomeFollower(s, s.term, undefined)

@@ -6,7 +6,10 @@ import type { LineageId, MemberId, Term } from './types.ts'
 /** The status that a member announces in the heartbeats of a bond. */
 export interface PeerStatus {
   readonly version: number
-  /** Whether the member's state has stamps, which merging states requires. Default false. */
+  /**
+   * Whether the member's state records which command made each write (its stamps). Merging states requires this.
+   * Default false.
+   */
   readonly hasStamps?: boolean
   /** The member's `quorum` option. Default 1. */
   readonly quorum?: number
@@ -24,11 +27,11 @@ export class Peer {
   /** When the bond was established. */
   readonly since: number
   /**
-   * Whether some incarnation of this peer was a voter when the bond was established. Such a peer does not count as a
-   * newcomer.
+   * Whether some incarnation of this peer was a voter when the bond was established. Such a peer need not wait for
+   * `newcomerDelay` before it gets a vote.
    */
   readonly isReturning: boolean
-  /** When the last message of this member's lineage arrived from the peer. */
+  /** When the last message arrived that the peer sent within this member's lineage. */
   lastContactAt: number
   introduction: Introduction | undefined
   /** The replication progress of the peer. Set only while this member is the leader. */
@@ -51,7 +54,7 @@ export class Peer {
   leaderlessSince: number | undefined
   /** The protocol version that the peer has announced, or 1 if it has announced none. */
   version = 1
-  /** Whether the peer has announced that its state has stamps. */
+  /** Whether the peer has announced that its state has stamps, the per-write metadata that merging states requires. */
   hasStamps = false
   /** When this leader last offered a snapshot to the peer. */
   offeredAt: number = -Infinity
@@ -93,7 +96,10 @@ export interface Absence {
   readonly notedAt: number
   /** When any member last had contact with the voter. */
   since: number
-  /** Whether some member saw the contact end. If not, `since` only equals `notedAt`. */
+  /**
+   * Whether some member saw its contact with the voter end. If none did, the real time is unknown and `since` is set to
+   * `notedAt`.
+   */
   isWitnessed: boolean
   /** Whether there is proof that this incarnation will not return. */
   isForGood: boolean

@@ -1,7 +1,7 @@
 import type { Index } from './types.ts'
 
 /**
- * Initial size of the send window in bytes. It starts small because the link may be slow, and grows with each prompt
+ * Initial size of the send window in bytes. It starts small because the link may be slow, and grows with each timely
  * response.
  */
 const FIRST_BYTES = 16 * 1024
@@ -11,13 +11,13 @@ export interface WindowLimits {
   readonly frames: number
   /** Maximum size of the send window in bytes, reached once the follower has shown that it keeps up. */
   readonly bytes: number
-  /** A response that arrives within this many milliseconds counts as prompt. */
+  /** Round-trip time in milliseconds up to which a response counts as timely and lets the send window grow. */
   readonly promptMs: number
 }
 
 /**
  * A ring buffer of the appends in flight to one follower, oldest first. Its byte limit adapts to the link: it doubles
- * with each prompt response and halves with each late one. This keeps a slow link from queueing so much that heartbeats
+ * with each timely response and halves with each late one. This keeps a slow link from queueing so much that heartbeats
  * arrive too late.
  */
 export class InFlight {
@@ -46,7 +46,10 @@ export class InFlight {
     return this.#count === this.#lasts.length || (this.#count > 0 && this.#bytes >= this.#allowed)
   }
 
-  /** Bytes available for the next append. A larger entry is sent alone. */
+  /**
+   * Number of bytes that the send window still allows for the next append. An entry that exceeds it is sent in an
+   * append of its own.
+   */
   get room(): number {
     return Math.max(0, this.#allowed - this.#bytes)
   }
@@ -123,12 +126,18 @@ export class Progress {
   /** The value of `match` at the follower's last heartbeat response. */
   matchAtHeartbeat: Index = -1
   resumedAt: number = -Infinity
-  /** Send time of the latest acknowledged append that included all entries committed at that time. */
+  /**
+   * The latest time at which the follower is known to have been caught up. It is the send time of the last acknowledged
+   * append that reached the leader's commit index.
+   */
   currentAt: number = -Infinity
-  /** When entries were last sent, and when new ones were last acknowledged. */
+  /** When entries were last sent to the follower (`#sentAt`), and when it last acknowledged new ones (`#matchedAt`). */
   #sentAt = -Infinity
   #matchedAt = -Infinity
-  /** The oldest unacknowledged append that included all entries committed when it was sent. */
+  /**
+   * The oldest unacknowledged append that reached the leader's commit index when it was sent. Its acknowledgement shows
+   * that the follower was caught up at that time.
+   */
   #current: { readonly last: Index; readonly at: number } | undefined
   readonly #window: WindowLimits
   readonly #inFlight: InFlight
@@ -147,7 +156,10 @@ export class Progress {
     return this.#inFlight.count
   }
 
-  /** Bytes available for the next append. A larger entry is sent alone. */
+  /**
+   * Number of bytes that the send window still allows for the next append. An entry that exceeds it is sent in an
+   * append of its own.
+   */
   get room(): number {
     return this.#inFlight.room
   }

@@ -21,14 +21,15 @@ function rejectionReason(s: State): RefusalReason | undefined {
 /** Whether the uncommitted part of the log would stay below its limits if it grew by `entries` and `bytes`. */
 function hasRoom({ log, commit, stored, options }: State, entries: number, bytes: number): boolean {
   const { uncommittedEntries, uncommittedBytes } = options.limits
-  // Followers may commit entries before the leader's own disk has written them. These count too, to bound the queue of
-  // pending writes.
+  // An entry can be committed by the followers before the leader's own disk has written it. Such entries also count
+  // towards the limits, which bounds the leader's queue of pending writes.
   const settled = Math.min(commit, stored)
   return log.lastIndex + entries - settled < uncommittedEntries && log.bytesBetween(settled, log.lastIndex) + bytes < uncommittedBytes
 }
 
 /**
- * Maximum number of sessions that the leader blocks after a refusal. Beyond it, a session's proposals may be reordered.
+ * Maximum number of client sessions that the leader blocks at a time. After refusing a proposal, it blocks the session
+ * so that later proposals cannot overtake the refused one. Beyond this limit, a session's proposals may be reordered.
  */
 const MAX_REFUSING = 4_096
 
@@ -63,8 +64,9 @@ function admit(s: State, { data, again }: Proposal): Index | RefusalReason {
 }
 
 /**
- * Whether a proposal that results from a merge must wait. A piece waits until all voters have stamps, and a resubmitted
- * command waits while its lineage's whole state is expected.
+ * Whether a proposal that results from a merge must be refused for now. A part of a contributed state (`piece`) must
+ * wait until all voters have the metadata for merging it (stamps). A resubmitted command must wait while the leader
+ * expects the whole state of the absorbed lineage.
  */
 function isPremature(s: State, data: Proposal['data']): boolean {
   if (data.kind === 'piece') return !everyVoterHasStamps(s)
@@ -136,7 +138,7 @@ export function onForwardResponse(s: State, m: ForwardResponse): void {
 export class LostProposals {
   readonly #sessions = new Set<string>()
 
-  /** Returns the proposals that may be sent. The others count as lost too. */
+  /** Returns the proposals that may be sent. It drops those that would overtake a lost proposal of the same session. */
   pass(proposals: readonly Proposal[]): readonly Proposal[] {
     if (this.#sessions.size === 0) return proposals
     return proposals.filter(({ data: { session }, again }) => {

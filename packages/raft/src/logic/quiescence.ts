@@ -11,7 +11,8 @@ export function isFullyReplicated(s: State): boolean {
   const { leading, log, commit, reads } = s
   if (leading === undefined || commit !== log.lastIndex || leading.transfer !== undefined || s.closing !== undefined) return false
   if (reads.round !== undefined || s.absences.size > 0 || s.writes.length > 0 || s.heard === undefined) return false
-  // The core's clock runs slowly in a quiescent group, which would stretch the deadlines of a merge.
+  // Stay active during a merge. A quiescent group gets few ticks, so its clock runs slowly and the merge's deadlines
+  // would be delayed.
   if (s.now < s.merge.expectsStateUntil || log.binding.bound !== undefined) return false
   for (const peer of s.peers.values()) {
     const { progress, isLeaving } = peer
@@ -22,8 +23,8 @@ export function isFullyReplicated(s: State): boolean {
 }
 
 /**
- * Whether a peer is waiting out `newcomerDelay`. The core's clock runs slowly in a quiescent group, which would prolong
- * that wait.
+ * Whether a new peer is still waiting for `newcomerDelay` to pass before it gets a vote. The group must stay active
+ * meanwhile, because a quiescent group gets few ticks and its clock runs slowly.
  */
 function awaitsVote(s: State, peer: Peer): boolean {
   if (peer.introduction?.preference === 'observer' || isVoterPeer(s, peer)) return false
@@ -65,8 +66,9 @@ export function noteBondActivity(s: State, heard: ReadonlyMap<PeerId, number> | 
   if (s.leading !== undefined) {
     for (const peer of s.peers.values()) peer.lastContactAt = Math.max(peer.lastContactAt, s.now - (heard.get(peer.id.peerId) ?? Infinity))
   } else if (s.leader !== undefined) {
-    // The core's clock runs slowly in a quiescent group, so the bond may report a longer silence than the core has
-    // counted. That is trusted only up to half an election timeout, since more may be due to a stall of this process.
+    // A quiescent group gets few ticks, so the core's clock may lag behind the silence that the bond has measured. The
+    // bond's value is used only up to half an election timeout, because a longer silence may be due to a stall of this
+    // process.
     const silence = heard.get(s.leader) ?? Infinity
     const counted = Math.max(s.now - s.lastContactAt, s.options.timing.electionTimeout / 2)
     s.lastContactAt = s.now - Math.min(silence, counted)

@@ -25,7 +25,8 @@ export function cancelRead(s: State, id: number): void {
 }
 
 /**
- * Restarts all reads that have no read index yet, after a change of leader or term. Followers' requests are refused.
+ * Restarts all reads that have no read index yet, after a change of leader or term. Pending read requests from
+ * followers are refused.
  */
 export function requeueReads(s: State): void {
   const { reads } = s
@@ -39,8 +40,8 @@ export function requeueReads(s: State): void {
 }
 
 /**
- * Drops the read requests of a peer whose bond has ended. Its next process reuses the same tickets, and would accept a
- * read index from before its own read began.
+ * Drops the read requests of a peer whose bond has ended. If the peer restarts, it reuses the same request numbers, and
+ * could mistake an old read index for the response to a new read.
  */
 export function forgetReadsOf({ reads }: State, peerId: PeerId): void {
   const isOfOther = (read: RemoteRead): boolean => read.peerId !== peerId
@@ -133,8 +134,9 @@ export function onReadResponse(s: State, m: ReadResponse): void {
 }
 
 /**
- * Retries a read request that has timed out, and recounts the pending round. After a change of voters, the existing
- * confirmations may form a majority, and no follower would confirm the round a second time.
+ * Retries a read request that has timed out, and recounts the confirmations of the pending ReadIndex round. The recount
+ * matters after a change of voters: the confirmations received so far may now form a majority, and no follower would
+ * confirm the round again.
  */
 export function retryReads(s: State): void {
   const { reads } = s

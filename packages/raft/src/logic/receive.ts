@@ -22,8 +22,9 @@ import { onStateOffer, onStateRequest } from './lineage/merge-handoff.ts'
 import { onTimeoutNow, transferLeadership } from './leader-transfer.ts'
 
 /**
- * Largest accepted jump in the term, far more elections than a member can have missed. Terms end at 2⁵³ − 1, and a
- * group that reaches that limit can never elect a leader again, so no single message may take it there.
+ * Maximum amount by which one message may raise the term. It is far more than the number of elections that a member can
+ * have missed. The limit exists because terms end at 2⁵³ − 1, and a group that reaches that term can never elect a
+ * leader again.
  */
 const MAX_TERM_LEAP = 2 ** 24
 
@@ -85,8 +86,8 @@ function receiveAnyLineage(s: State, peer: Peer, m: Message): boolean {
 }
 
 /**
- * Handles the log transfer between members that have no leader, for which terms are ignored. Returns whether it handled
- * the message.
+ * Handles the messages with which members copy log entries from each other while they have no leader. Terms are not
+ * checked for these messages. Returns whether it handled the message.
  */
 function receiveWithoutLeader(s: State, peer: Peer, m: Message): boolean {
   if (m.type === 'fetch') onFetch(s, peer, m)
@@ -154,7 +155,7 @@ function isStale(s: State, peer: Peer, m: Message): boolean {
     case 'sighting':
     case 'state-request':
     case 'state-offer':
-      return false // handled without regard to terms
+      return false // These message types are handled whatever their term.
   }
 }
 
@@ -214,7 +215,7 @@ function handle(s: State, peer: Peer, m: Message): void {
     case 'merge':
     case 'state-request':
     case 'state-offer':
-      return // handled before, without regard to terms
+      return // These message types were already handled before the term check.
     default:
       m satisfies never
   }

@@ -56,8 +56,8 @@ function sendAppend(s: State, peer: Peer, progress: Progress): void {
 }
 
 /**
- * Sends an empty append, to find out whether earlier appends were lost after a heartbeat interval without
- * acknowledgement.
+ * Sends an empty append to find out whether earlier appends were lost. It is used when the follower has acknowledged
+ * nothing for a heartbeat interval.
  */
 function sendProbe(s: State, peer: Peer, progress: Progress): void {
   const index = progress.next - 1

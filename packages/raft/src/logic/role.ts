@@ -19,8 +19,8 @@ export function setLeader(s: State, leader: PeerId | undefined): void {
   if ((leader === undefined) !== (s.leader === undefined)) s.mustSendHello = true
   s.leader = leader
   if (leader !== undefined) s.fastElectionsLeft = 0
-  // Cancel any recovery fetch. The leader may advance this log beyond the fetched one, and a late response would then
-  // truncate committed entries.
+  // Stop fetching log entries from other members now that there is a leader. The leader may advance this log beyond the
+  // fetched one, and a late response would then truncate committed entries.
   if (leader !== undefined) s.recovery.fetching = undefined
   // Quiescence requires a leader. A member that awaits an election needs frequent ticks, or all voters would campaign
   // at the same moment.

@@ -3,8 +3,8 @@ import type { Lineage, LineageFacts } from './lineage/lineage.ts'
 import type { Cursor, Index, LineageId, Term } from './types.ts'
 
 /**
- * A snapshot's record of a lineage that was absorbed or is about to be, in the format of protocol version 1. See
- * `lineage/binding.ts`.
+ * A record in a snapshot's metadata that names a lineage which this one has absorbed or is about to absorb. It uses the
+ * format of protocol version 1. See `lineage/binding.ts`.
  */
 export interface Meet {
   readonly other: LineageId
@@ -26,7 +26,7 @@ export interface SnapshotMeta {
   readonly configuration: Configuration
   /** Index of the entry that set `configuration`. */
   readonly configurationIndex: Index
-  /** The lineages absorbed up to `index`, and the one that this lineage is bound to absorb. */
+  /** The lineages absorbed up to `index`, and the one that this lineage has promised to absorb next, if any. */
   readonly meets: readonly Meet[]
   /** The ancestors of `lineage`, oldest first. Sent only to members of protocol version 2 and later. */
   readonly ancestors?: readonly Lineage[]

@@ -11,7 +11,9 @@ import { isVoterPeer, type State } from './state.ts'
 import type { Index } from './types.ts'
 import { MERGE_VERSION } from './versions.ts'
 
-/** Maximum number of local snapshots that wait for their root hash to be committed. */
+/**
+ * Maximum number of local snapshots that wait for their root hash to be committed. Beyond it, the oldest is dropped.
+ */
 const MAX_TAKEN = 4
 /**
  * Factor by which the snapshot interval grows while the last snapshot has no committed root. A large state takes time
@@ -19,13 +21,13 @@ const MAX_TAKEN = 4
  */
 const PENDING_FACTOR = 8
 /**
- * The snapshot interval grows by its base length for every this many chunks of state, which keeps snapshots a fixed
- * share of the total work.
+ * Makes snapshots of larger states less frequent: the interval between snapshots is multiplied by 1 + chunks /
+ * `CHEAP_CHUNKS`. This keeps snapshots a fixed share of the total work.
  */
 const CHEAP_CHUNKS = 64
 /**
- * At most this many chunks are hashed per `snapshotEntries` log entries. With the defaults, that is one state item per
- * entry.
+ * Maximum number of snapshot chunks to hash per `snapshotEntries` log entries. A larger state gets less frequent
+ * snapshots. With the defaults, this amounts to hashing one state item per log entry.
  */
 const CHUNKS_PER_INTERVAL = 4
 /**
@@ -33,7 +35,10 @@ const CHUNKS_PER_INTERVAL = 4
  * sixth of a busy member's time. The limit in bytes still applies.
  */
 const RECENT_MS = 10_000
-/** Factor by which the retained log tail may grow for followers that are still fetching an older snapshot. */
+/**
+ * Factor by which the leader may exceed `tailEntries` and `tailBytes`, to keep the entries needed by followers that are
+ * still fetching an older snapshot.
+ */
 const FETCHER_FACTOR = 8
 
 interface LastSnapshot {
@@ -44,7 +49,10 @@ interface LastSnapshot {
   readonly isRecent: boolean
 }
 
-/** Returns the settled snapshot, if any, without the fields that the peer's protocol version does not understand. */
+/**
+ * Returns the latest snapshot whose root hash is committed, if any. Fields that the peer's protocol version does not
+ * understand are omitted.
+ */
 export function offerableSnapshot({ snapshot }: State, peer: Peer): SnapshotMeta | undefined {
   if (snapshot === undefined || peer.version >= MERGE_VERSION) return snapshot
   const { ancestors: _, terms: __, ...known } = snapshot
@@ -58,8 +66,8 @@ export function takeSnapshot(s: State, mark: Index): void {
 }
 
 /**
- * Returns the metadata for a snapshot at `index`. If the index lies before a fork, the metadata names the lineage of
- * that time, as `bindingOf` expects.
+ * Returns the metadata for a snapshot at `index`. If that entry was inherited from an ancestor lineage, the metadata
+ * names the ancestor, as `bindingOf` expects.
  */
 function metaOf({ lineage, log }: State, index: Index, root: string): SnapshotMeta {
   const binding = log.bindingAt(index)
@@ -68,8 +76,8 @@ function metaOf({ lineage, log }: State, index: Index, root: string): SnapshotMe
 }
 
 /**
- * Makes the leader append a `snapshot-mark` entry once the log has grown enough, relative to the size of the state
- * (Raft thesis, 5.1.2).
+ * Makes the leader trigger a snapshot by appending a `snapshot-mark` entry, once the log has grown enough relative to
+ * the size of the state (Raft thesis, 5.1.2).
  */
 export function proposeMark(s: State): void {
   const { leading, log, options } = s
@@ -142,8 +150,8 @@ function tallyRoots(s: State, mark: Index, root: string): void {
 }
 
 /**
- * Handles a committed root hash. If this member's snapshot matches, it becomes the settled snapshot and the log is
- * pruned. Otherwise the member has diverged.
+ * Compares a committed root hash with this member's own snapshot at index `mark`. If they match, that snapshot becomes
+ * the current one and the log is pruned. Otherwise this member's state has diverged, and the member halts.
  */
 export function settleSnapshot(s: State, mark: Index, root: string): void {
   if (mark <= (s.snapshot?.index ?? 0)) return
@@ -163,8 +171,8 @@ export function settleSnapshot(s: State, mark: Index, root: string): void {
 }
 
 /**
- * Prunes the log up to the settled snapshot, except for a tail. It also retains the entries that followers need after
- * the snapshot that they are fetching, so that they do not have to fetch another.
+ * Prunes the log up to the latest agreed snapshot, but keeps a tail of recent entries. If a follower is fetching an
+ * older snapshot, the entries after that snapshot are kept too, so that the follower need not fetch another.
  */
 export function pruneLog(s: State): void {
   const { tailEntries, tailBytes } = s.options.limits
@@ -178,8 +186,8 @@ export function pruneLog(s: State): void {
 }
 
 /**
- * Returns the index of the oldest snapshot that a follower is fetching, ignoring snapshots that are too old to retain
- * the log for.
+ * Returns the index of the oldest snapshot that a follower is fetching, or `Infinity` if there is none. A snapshot is
+ * ignored if keeping all entries after it would make the log too long.
  */
 function neededByFetchers({ peers, log, commit, options }: State): Index {
   const { tailEntries, tailBytes } = options.limits

@@ -20,7 +20,10 @@ export interface Leadership {
   /** The leadership transfer in progress: its target, its deadline, and whether `timeout-now` has been sent. */
   transfer: { readonly to: PeerId; readonly until: number; sent: boolean } | undefined
   heartbeatAt: number
-  /** Client sessions that are blocked after a refused proposal, until one of their proposals has the `again` flag. */
+  /**
+   * Client sessions whose proposals the leader refuses, so that they cannot overtake an earlier refused proposal. A
+   * session is unblocked when its client starts to resend (the `again` flag).
+   */
   readonly refusing: Set<string>
   /** The client sessions that the log has opened. Built on the first proposal of the term. */
   openings?: SessionOpenings
@@ -28,9 +31,15 @@ export interface Leadership {
   readonly reports: Map<PeerId, { readonly mark: Index; readonly root: string }>
   /** Index of the latest snapshot for which this leader has appended a `snapshot-root` entry. */
   rooted?: Index
-  /** When this leader last started a transfer on its own, because its store stalled or it should not be a voter. */
+  /**
+   * When this leader last started a leadership transfer without being asked, because its store stalled or it should not
+   * be a voter.
+   */
   offeredAt?: number
-  /** Whether this leader has appended the entry from which the state machine keeps stamps. */
+  /**
+   * Whether this leader has appended the entry that makes the state machine start keeping stamps, the per-write
+   * metadata for merging states.
+   */
   hasBegunStamps?: boolean
 }
 
@@ -50,7 +59,7 @@ export interface State {
   readonly out: EffectCollector
   readonly log: Log
   /**
-   * The core's clock in ms, to which all times in the state refer. Each tick advances it by at most one heartbeat
+   * The core's clock in ms. All times in the state refer to it. Each tick advances it by at most one heartbeat
    * interval, so it runs slower than real time when ticks are rare.
    */
   now: number
@@ -80,7 +89,7 @@ export interface State {
   readonly votes: Map<PeerId, VoteVerdict>
   readonly peers: Map<PeerId, Peer>
   readonly absences: Map<PeerId, Absence>
-  /** Whether `absences` has changed in a way that peers should learn. */
+  /** Whether the list of absent voters has changed and must be sent to the peers. */
   mustSendAbsences: boolean
   vacancy: Vacancy | undefined
   readonly reads: ReadState
@@ -100,9 +109,15 @@ export interface State {
   bootstrap: BootstrapState
   recovery: RecoveryState
   merge: MergeState
-  /** What this member could bring into a merge. Undefined until the driver has reported it. */
+  /**
+   * What this member could carry over to another lineage in a merge: its state or its commands. Undefined until the
+   * driver has reported it.
+   */
   holdings: Holdings | undefined
-  /** Set once this lineage has committed its `yield` entry, until the member moves to another lineage. */
+  /**
+   * Set once this lineage has ended in a merge by committing its `yield` entry, until the member moves to another
+   * lineage.
+   */
   ended: EndedLineage | undefined
   /** When this member started to leave the group, or undefined if it is not leaving. */
   closing: number | undefined
@@ -131,7 +146,10 @@ export function committedCursor(s: State): Cursor {
   return { index: s.commit, term: s.log.termAt(s.commit) ?? 0 }
 }
 
-/** Whether this member and the bonded peers for which `holds` is true satisfy the `quorum` option. Observers do not count. */
+/**
+ * Whether the members that count reach the `quorum` option. This member counts, and so does each bonded peer for which
+ * the predicate `holds` returns true. Observers never count.
+ */
 export function hasQuorumOf({ options, peers }: State, holds: (peer: Peer) => boolean): boolean {
   if (options.quorum === 1) return true
   let count = options.preference === 'observer' ? 0 : 1
@@ -150,11 +168,11 @@ export function isVoterPeer(s: State, peer: Peer): boolean {
 export interface Vacancy {
   /** Number of voters to restore: odd, and at least three. */
   readonly places: number
-  /** Number of seats that were held by durable voters. */
+  /** Number of those voters that should keep their log on disk, as many as did before the removals. */
   readonly disks: number
   /**
-   * Milliseconds until the vacancy expires. Counted in real time, since the core's clock runs slowly in a quiescent
-   * group.
+   * Milliseconds until these seats stop counting as vacant. Measured in real time, because the core's clock runs slowly
+   * in a quiescent group.
    */
   left: number
 }
@@ -185,8 +203,9 @@ interface ReadRound {
 }
 
 /**
- * The pending linearizable reads. A read starts in `waiting`, then joins a `round` on the leader or is `asked` of the
- * leader on a follower. With its read index it moves to `positioned`, and is released once that index is applied.
+ * The pending linearizable reads. A read starts in `waiting`. On the leader it then joins a ReadIndex `round`; on a
+ * follower it moves to `asked` while its read index is requested from the leader. Once the read index is known, the
+ * read waits in `positioned` until that index is applied.
  */
 export interface ReadState {
   waiting: number[]

@@ -19,8 +19,8 @@ import { proposeMark } from './snapshot.ts'
 import { hasQuorumOf, isVoterPeer, type Leadership, type State } from './state.ts'
 
 /**
- * Appends can replace heartbeats for at most this many intervals, because only heartbeats carry the log hash that
- * detects divergence.
+ * Maximum number of heartbeat intervals for which the leader may skip heartbeats because it is sending appends.
+ * Heartbeats are still needed, since only they carry the log hash that detects divergence.
  */
 const MAX_INTERVALS = 4
 

@@ -7,8 +7,8 @@ import type { State } from './state.ts'
 export const MERGE_VERSION = 2
 
 /**
- * The first protocol version that keeps stamps and merges states. It also added absence reports and departure
- * responses.
+ * The first protocol version that merges the states of two lineages, using per-write metadata (stamps). It also added
+ * the `absences` and `departure-answer` messages.
  */
 export const STAMPS_VERSION = 3
 
@@ -33,8 +33,9 @@ export function everyVoterKnows(s: State, version: number): boolean {
 }
 
 /**
- * Whether no bonded voter is older than protocol `version`. This weaker check is enough after a merge: every voter
- * supported the version before the merge, and older software cannot open an absent voter's store.
+ * Whether no bonded voter is older than protocol `version`. Unlike `everyVoterKnows`, it ignores absent voters. That is
+ * enough after a merge: every voter supported the version before the merge, and older software cannot open an absent
+ * voter's store.
  */
 export function noVoterLacks(s: State, version: number): boolean {
   return s.log.configuration.voters.every((voter) => {

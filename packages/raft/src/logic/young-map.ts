@@ -1,11 +1,15 @@
-/** The map is copied after this many insertions, plus `INSERTIONS_PER_ENTRY` for each entry that it holds. */
+/**
+ * The underlying Map is replaced by a copy after this many insertions, plus `INSERTIONS_PER_ENTRY` for each entry that
+ * it holds.
+ */
 const MIN_INSERTIONS = 1_024
 const INSERTIONS_PER_ENTRY = 4
 
 /**
- * A Map for entries that are deleted soon after they are inserted. Once the table of a Map is in V8's old generation, so is every table that
- * replaces it, and the discarded tables keep their entries alive until a full collection. This class therefore moves to a new Map now and then.
- * Callers must not insert while they iterate.
+ * A Map for short-lived entries that reduces garbage-collection work. Once a Map's hash table is in V8's old
+ * generation, every table that replaces it is allocated there too, and the discarded tables keep their entries alive
+ * until a full collection. This class therefore copies its entries to a new Map periodically. Callers must not insert
+ * while they iterate.
  */
 export class YoungMap<K, V> {
   #map: Map<K, V>

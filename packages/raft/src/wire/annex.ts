@@ -8,22 +8,25 @@ import { count, flag, listOf, malformed, optional, toCanonical, struct, type Sha
 // The annex of a snapshot holds the metadata that merging states requires. The snapshot's root hash does not cover it,
 // so members of older versions compute the same root.
 
-/** Section numbers of the annex, which follow those of the state. `CONTRIBUTION` is only stored, never sent. */
+/**
+ * Section numbers of a snapshot's annex (its merge metadata). They continue the section numbers of the state itself.
+ * The `CONTRIBUTION` section is only stored, never sent.
+ */
 const [COVERAGE, STAMPS, STAGED, CONTRIBUTION] = [2, 3, 4, 5]
 const RANGES_PER_RECORD = 1_024
 const MAX_IDS = 1_024
 const KEY_BYTES = 4
 const EMPTY: SnapshotSource = { count: 0, items: () => [] }
 
-/** A state, encoded as the records in which it is contributed to another lineage. */
+/** A state that is encoded as a list of records, so that it can be contributed to another lineage in a merge. */
 export interface Records {
-  /** The state's coverage, as encoded by `encodeCoverage`. */
+  /** The ranges of commands that the state includes, as encoded by `encodeCoverage`. */
   readonly coverage: readonly Uint8Array[]
-  /** The records that the state machine has produced. */
+  /** The state's data, as records that the state machine has encoded. */
   readonly entries: Iterable<Uint8Array>
 }
 
-/** The pieces of a contribution that have been received, but not yet merged. */
+/** The parts of a state from another lineage that have arrived through the log, but have not been merged yet. */
 export interface Staged extends Records {
   readonly id: string
   readonly entries: readonly Uint8Array[]
@@ -31,7 +34,7 @@ export interface Staged extends Records {
 
 /** A state that this member has brought from another lineage, and that its current lineage has not merged yet. */
 export interface Contribution extends Records {
-  /** Id of the contribution. It is the same on all members that hold the same state. */
+  /** Id of this contributed state. All members that hold the same state compute the same id. */
   readonly id: string
   /** Names of the ended lineages whose writes the state contains. */
   readonly lineages: readonly string[]
@@ -40,15 +43,15 @@ export interface Contribution extends Records {
 }
 
 /**
- * The merge metadata of a snapshot. `Stamps` is either a view of the state machine's stamps, or a list of received
- * items.
+ * The merge metadata of a snapshot. It includes the stamps, which record the command behind each write. The type
+ * `Stamps` is either a view of the state machine's stamps, or a list of received items.
  */
 export interface Annex<Stamps> {
   readonly coverage: readonly StampRange[]
-  /** The state machine's stamps, or undefined if it does not merge states. */
+  /** The stamps, which record the command behind each write. Undefined if the state machine does not merge states. */
   readonly stamps: Stamps | undefined
   readonly staged: readonly Staged[]
-  /** Ids of the latest contributions that were merged, oldest first. */
+  /** Ids of the states from other lineages that were merged most recently, oldest first. */
   readonly merged: readonly string[]
 }
 
@@ -84,7 +87,7 @@ export function encodeCoverage(ranges: readonly StampRange[]): Uint8Array[] {
   return Array.from({ length: recordsOf(ranges) }, (_, number) => coverageRecord(ranges, number))
 }
 
-/** Decodes one record of `encodeCoverage`. Throws `ERR_PROTOCOL` if it is malformed. */
+/** Decodes one record of command ranges, as written by `encodeCoverage`. Throws `ERR_PROTOCOL` if it is malformed. */
 export function decodeCoverage(bytes: Uint8Array): readonly StampRange[] {
   return rangesShape(decodeCanonical(bytes), 'coverage')
 }
@@ -98,7 +101,10 @@ function coverageRecord(ranges: readonly StampRange[], number: number): Uint8Arr
   return canonical(some.map(({ session, from, to, usedAt }) => [session, from, to - from, usedAt]))
 }
 
-/** Returns the sections of an annex for a `Chunker`. The sections of the state itself are left empty. */
+/**
+ * Returns a snapshot's merge metadata (its annex) as sections that a `Chunker` can split. The section numbers that
+ * belong to the state itself are left empty.
+ */
 export function annexSections(annex: AnnexView | undefined, contributions: readonly Contribution[] = []): readonly SnapshotSource[] {
   const own = contributions.length === 0 ? EMPTY : contributionSource(contributions)
   if (annex === undefined) return [EMPTY, EMPTY, EMPTY, EMPTY, EMPTY, own]
@@ -110,7 +116,7 @@ export function annexSections(annex: AnnexView | undefined, contributions: reado
   return [EMPTY, EMPTY, covered, stamps ?? EMPTY, numbered(pieces.length, (number) => pieces[number] as Uint8Array), own]
 }
 
-/** Returns a section whose keys are consecutive numbers, starting at 0. */
+/** Returns a snapshot section of `length` items, whose keys are consecutive numbers starting at 0. */
 function numbered(length: number, valueAt: (number: number) => Uint8Array): SnapshotSource {
   return {
     count: length,
@@ -121,8 +127,9 @@ function numbered(length: number, valueAt: (number: number) => Uint8Array): Snap
 }
 
 /**
- * Returns the section that holds contributions. It is only ever read from the start, so its length need not be known.
- * Each key begins with the number of its contribution.
+ * Returns the snapshot section that stores contributions: states that this member has brought from other lineages and
+ * that are not merged yet. The section is only read from the start, so its length need not be known. Each key begins
+ * with the number of its contribution.
  */
 function contributionSource(contributions: readonly Contribution[]): SnapshotSource {
   return {
@@ -148,7 +155,10 @@ export function isAnnexChunk(chunk: Uint8Array): boolean {
   return sectionOf(chunk) >= COVERAGE && sectionOf(chunk) <= CONTRIBUTION
 }
 
-/** Rebuilds an annex from its items. Its methods throw `ERR_PROTOCOL` for malformed input. */
+/**
+ * Rebuilds a snapshot's merge metadata (its annex) from the received items. Its methods throw `ERR_PROTOCOL` for
+ * malformed input.
+ */
 export class AnnexReceiver {
   #head: Head | undefined
   readonly #coverage: StampRange[] = []
@@ -164,18 +174,18 @@ export class AnnexReceiver {
       else if (section === STAMPS) this.#stamps.push(item)
       else if (section === STAGED) this.#pieces.push(value)
       else if (section === CONTRIBUTION) this.#recordsOf(key[0]).push(value)
-      else throw new UnsupportedError(`section ${section} of an annex`)
+      else throw new UnsupportedError(`section ${section} of a snapshot's merge metadata`)
     }
   }
 
-  /** Returns the annex, or undefined if none of its items were added. */
+  /** Returns the rebuilt merge metadata, or undefined if `add` has received none of it. */
   annex(): ReceivedAnnex | undefined {
     if (this.#head === undefined) return undefined
     const { hasStamps, merged } = this.#head
     let at = 0
     const take = (length: number): Uint8Array[] => this.#pieces.slice(at, (at += length))
     const staged = this.#head.staged.map(({ id, coverage, entries }) => ({ id, coverage: take(coverage), entries: take(entries) }))
-    if (at !== this.#pieces.length) throw malformed('annex: the number of pieces does not match its header')
+    if (at !== this.#pieces.length) throw malformed('merge metadata of a snapshot: its header announces a different number of records')
     return { coverage: this.#coverage, stamps: hasStamps ? this.#stamps : undefined, staged, merged }
   }
 

@@ -3,14 +3,17 @@ import { MosaikError } from '@mosaik/core'
 const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
 const SMALLEST = 128
 const CACHE_SLOTS = 2048
-/** Number of trailing bytes that the cache hashes. The cached strings end in random bytes, so these are enough. */
+/**
+ * Number of bytes at the end of a string that `DecodeCache` hashes. The cached strings end in random bytes, so a few
+ * are enough.
+ */
 const HASHED_BYTES = 8
 const WORD = 2 ** 32
 /** Matches the characters that could forge or hide lines when the text is printed. */
 // eslint-disable-next-line no-control-regex -- control characters are what is looked for
 const CONTROLS = /[\u0000-\u001f\u007f-\u009f\u2028-\u202e\u2066-\u2069]/g
 
-/** Returns a copy with a buffer of its own. */
+/** Copies the bytes into a buffer of their own, outside Node's shared buffer pool. */
 export function unpooledCopy(bytes: Uint8Array): Buffer {
   const copy = Buffer.allocUnsafeSlow(bytes.length)
   copy.set(bytes)
@@ -76,7 +79,10 @@ export class FieldWriter {
     return this
   }
 
-  /** Like `bytes`, and returns a view of the copy. The view is valid until the next write. */
+  /**
+   * Appends `value` like `bytes`, and returns a view through which the written bytes can be edited. The view is valid
+   * until the next write.
+   */
   editable(value: Uint8Array): DataView {
     this.bytes(value)
     return new DataView(this.#memory.buffer, this.#memory.byteOffset + this.#end - value.length, value.length)

@@ -12,8 +12,8 @@ const MAX_RECORD_BYTES = 2 ** 32 - 1
 /** Flag in a chunk's first byte: the chunk holds part of an item that is too large for one chunk. */
 const PIECE = 0x80
 /**
- * If a chunk's first item is larger than this, the source's `packItems` is not used, since it would encode that item
- * three times.
+ * Size limit in bytes for using a source's `packItems` fast path. If a chunk's first item is larger, the fast path is
+ * skipped, because it would encode that item three times.
  */
 const MAX_PACKED_BYTES = 2_048
 
@@ -22,7 +22,10 @@ export interface ChunkStart {
   readonly section: number
   /** A copy of the first item's key, or undefined for the start of the section. */
   readonly key: Uint8Array | undefined
-  /** Number of bytes of that item that are in earlier chunks. */
+  /**
+   * Number of bytes of the chunk's first item that earlier chunks hold. It is 0 unless that item is split over several
+   * chunks.
+   */
   readonly offset: number
 }
 
@@ -33,7 +36,7 @@ export interface Chunk {
 
 const BEGINNING: ChunkStart = { section: 0, key: undefined, offset: 0 }
 
-/** The buffer that sources pack their items into. */
+/** A shared scratch buffer into which `packItems` encodes the items of a chunk. */
 let packing: Buffer | undefined
 
 /**
@@ -77,7 +80,10 @@ export class Chunker {
     return { start, bytes: (size <= MAX_PACKED_BYTES ? this.#packed(start.key) : undefined) ?? this.#whole() }
   }
 
-  /** Like `#whole`, but lets the source encode its items itself. Returns undefined if the source has no `packItems`. */
+  /**
+   * Builds the next chunk like `#whole`, but lets the snapshot source encode the items itself. Returns undefined if the
+   * source has no `packItems`.
+   */
   #packed(from: Uint8Array): Uint8Array | undefined {
     const source = this.#sections[this.#section] as SnapshotSource
     if (source.packItems === undefined) return undefined
@@ -160,11 +166,11 @@ export class Unchunker {
    */
   read(chunk: Uint8Array): { readonly section: number; readonly items: readonly SnapshotItem[] } {
     const head = chunk[0]
-    if (head === undefined) throw malformed('chunk: empty')
+    if (head === undefined) throw malformed('chunk: a snapshot chunk must not be empty')
     const section = head & ~PIECE
     const body = chunk.subarray(HEAD_BYTES)
     if (head !== section) return { section, items: this.#append(section, body) }
-    if (this.#record !== undefined) throw malformed('chunk: the previous item is incomplete')
+    if (this.#record !== undefined) throw malformed('chunk: a new snapshot item starts before the previous, split item is complete')
     const items = readRecords(body)
     this.starts.push({ section, key: copyOf(items[0]), offset: 0 })
     return { section, items }
@@ -172,25 +178,26 @@ export class Unchunker {
 
   /** Checks the end of the state. Throws `ERR_PROTOCOL` if the last item is incomplete. */
   end(): void {
-    if (this.#record !== undefined) throw malformed('chunk: the last item is incomplete')
+    if (this.#record !== undefined) throw malformed('chunk: the snapshot ends in the middle of an item')
   }
 
   #append(section: number, piece: Uint8Array): readonly SnapshotItem[] {
     if (this.#record === undefined) {
-      if (piece.length < RECORD_BYTES) throw malformed('chunk: the first piece of a split item has no header')
+      if (piece.length < RECORD_BYTES) throw malformed('chunk: the first part of a split snapshot item is too short for its header')
       const view = viewOf(piece)
       this.#record = new Uint8Array(RECORD_BYTES + view.getUint32(0) + view.getUint32(4))
       this.#filled = 0
     }
     const record = this.#record
-    if (this.#filled + piece.length > record.length) throw malformed('chunk: a piece extends beyond the end of its item')
+    if (this.#filled + piece.length > record.length) throw malformed('chunk: the parts of a split snapshot item exceed its declared length')
     this.starts.push({ section, key: undefined, offset: this.#filled })
     record.set(piece, this.#filled)
     this.#filled += piece.length
     if (this.#filled < record.length) return []
     this.#record = undefined
     const items = readRecords(record)
-    // The item's key is known only now, so fill it into the start positions of all its chunks.
+    // The key of a split item is known only once the item is complete. Add it now to the start positions of all chunks
+    // that hold a part of the item.
     for (let i = this.starts.length - 1, offset = -1; offset !== 0; i--) {
       offset = (this.starts[i] as ChunkStart).offset
       this.starts[i] = { section, key: copyOf(items[0]), offset }

@@ -29,7 +29,7 @@ import {
 const PLAIN = 1
 /** Maximum length of a list of lineages in a snapshot, a summary or an offer. */
 const MAX_LINEAGES = 64
-/** Maximum length of a list of term starts in a snapshot or an offer. */
+/** Maximum number of terms whose first entry a snapshot's metadata or a `state-offer` message may list. */
 const MAX_TERMS = 4_096
 /** Maximum number of voters in an `absences` message, the same as in a configuration. */
 const MAX_ABSENT = 255
@@ -178,11 +178,14 @@ export function readMessage(frame: Uint8Array): Message | undefined {
   }
 }
 
-/** Decodes a message. Throws `ERR_PROTOCOL`, as an `UnsupportedError` if only a later version understands it. */
+/**
+ * Decodes a message. Throws `ERR_PROTOCOL` if it is invalid; the error is an `UnsupportedError` if only a later version
+ * understands the message.
+ */
 export function decodeMessage(frame: Uint8Array): Message {
   const kind = frame[0] ?? 0
   if (isReplicationKind(kind)) return decodeReplication(frame)
-  if (kind === 0) throw malformed('message: no kind')
+  if (kind === 0) throw malformed('message: the first byte, which gives its kind, is missing or 0')
   if (kind !== PLAIN) throw new UnsupportedError(`a message of kind ${kind}`)
   const { type, content, ...envelope } = envelopeShape(decodeCanonical(frame.subarray(1)), 'message')
   if (!Object.hasOwn(SHAPES, type)) throw new UnsupportedError(`a message of type ${type}`)

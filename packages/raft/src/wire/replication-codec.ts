@@ -17,8 +17,8 @@ import { countAt, ENTRY_HEADER_BYTES, type ListLayout, setCount, viewRun } from 
 import { count, malformed } from './shape.ts'
 
 /**
- * Frame kinds of the messages that every command or read involves. They are encoded by hand, which costs a tenth of
- * canonical CBOR.
+ * Frame kinds of the frequent messages, which are sent for every command or read. They have a hand-written binary
+ * encoding, which takes a tenth of the time of canonical CBOR.
  */
 const KINDS = {
   append: 2, 'append-answer': 3, heartbeat: 4, 'heartbeat-answer': 5, read: 6, 'read-answer': 7, forward: 8, 'forward-answer': 9,
@@ -37,14 +37,17 @@ const HEADER_BYTES = 1 + ID_BYTES + INCARNATION_BYTES + 8
 /** Size of a proposal's prefix: id, `again` flag and length. */
 const PROPOSAL_HEADER_BYTES = 8 + 1 + 4
 
-/** The layout of the entries in an append. Entries form a run only if they have the same term. */
+/**
+ * The layout of the entries in an append. Consecutive commands are decoded into one object (a run) only if they have
+ * the same term.
+ */
 const ENTRIES: ListLayout = {
   prefixBytes: ENTRY_HEADER_BYTES,
   continues: (frame, first, at) => countAt(frame, at) === countAt(frame, first),
 }
 /**
- * The layout of forwarded proposals. They form a run only if their ids are consecutive and none but the first has the
- * `again` flag.
+ * The layout of forwarded proposals. Consecutive commands are decoded into one object (a run) only if their ids are
+ * consecutive and none but the first has the `again` flag.
  */
 const PROPOSALS: ListLayout = {
   prefixBytes: PROPOSAL_HEADER_BYTES,
@@ -118,12 +121,13 @@ export function encodeReplication(message: Message): Uint8Array | undefined {
 }
 
 /**
- * Decodes a replication or read message, which shares no memory with the frame. Throws `ERR_PROTOCOL` if it is
- * malformed.
+ * Decodes a replication or read message. The result shares no memory with `frame`. Throws `ERR_PROTOCOL` if the frame
+ * is malformed.
  */
 export function decodeReplication(frame: Uint8Array): Message {
   const type = TYPES[frame[0] ?? 0] as ReplicationType
-  // The entries of a frame are adjacent in the log, so they share one copy of it. A buffer per entry is much slower.
+  // Copy the frame once and let all its entries share that copy, since they stay adjacent in the log. A buffer per
+  // entry would be much slower.
   const bytes = type === 'append' || type === 'forward' ? unpooledCopy(frame) : frame
   const from = new FieldReader(bytes, type)
   const { lineage, incarnation } = from.cached(ID_BYTES + INCARNATION_BYTES, senders)
@@ -164,8 +168,8 @@ function encodeAppend(message: Envelope & AppendRequest): Uint8Array {
 }
 
 /**
- * Copies a run into the frame with a single copy, then fills in the entry headers. The run must have a header-sized gap
- * before each entry.
+ * Writes a run of consecutive commands into the frame with a single memory copy, then fills in each entry's header. The
+ * run's buffer must have a gap for the header before each entry.
  */
 function copyRun(to: FieldWriter, term: Term, { memory, bounds }: RunData): void {
   const first = (bounds[0] as number) - ENTRY_HEADER_BYTES
@@ -255,7 +259,10 @@ function decodeAppend(from: FieldReader, frame: Uint8Array): Of<'append'> {
   return { type, previous, entries, commit }
 }
 
-/** Reads the following entries that form a run with `first`, the entry just read. Returns `first` if there are none. */
+/**
+ * Reads the commands that directly continue `first`, the entry just read, and returns them together with it as one run.
+ * Returns `first` itself if the next entry does not continue it.
+ */
 function readRun(first: EntryData, from: FieldReader, frame: Uint8Array, more: number, layout: ListLayout): EntryData | RunData {
   if (more === 0) return first
   const end = frame.length - from.left
@@ -281,7 +288,8 @@ function decodeForward(from: FieldReader, frame: Uint8Array): ForwardRequest {
     const id = position(from, type)
     const again = from.flag()
     const bytes = from.bytes(from.u32())
-    // An entry that fits into this frame but not into the leader's append would make the leader fail.
+    // Reject an oversized proposal here. It might fit into this frame but not into the leader's append, which would
+    // make the leader fail.
     if (isTooLong(bytes)) throw malformed(`forward: a proposal of ${bytes.length} bytes is too large`)
     const data = readRun(viewEntryData(bytes), from, frame, length - i - 1, PROPOSALS)
     const { kind } = data

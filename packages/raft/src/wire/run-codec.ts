@@ -12,15 +12,18 @@ import {
 } from './entry-codec.ts'
 
 /**
- * Maximum size of an entry in a run. A larger one gains nothing from a run, and needs its own check against the size
- * limits.
+ * Maximum size in bytes of an entry that is combined with its neighbours into a run (consecutive commands stored as one
+ * object). A larger entry gains nothing from that, and needs its own check against the size limits.
  */
 const MAX_ENTRY_BYTES = 64 * 1024
 /** In an entry with a single command, the number of bytes between the session name and the command. */
 const TAIL_BYTES = PAYLOADS_AT + COMMAND_HEADER_BYTES
 /** Size of the prefix of each entry in an append: term and length. */
 export const ENTRY_HEADER_BYTES: number = 8 + 4
-/** Maximum size of a batch in a shared buffer. A larger batch gets a buffer of its own. */
+/**
+ * Maximum size in bytes of an encoded batch that shares a buffer with other batches. A larger batch gets a buffer of
+ * its own.
+ */
 const MAX_SHARED_BYTES = 4 * 1024
 const MAX_SLAB_BYTES = 32 * 1024
 
@@ -28,14 +31,18 @@ const MAX_SLAB_BYTES = 32 * 1024
 export interface ListLayout {
   /** Size of the prefix in bytes. Its last four bytes are the entry's length. */
   readonly prefixBytes: number
-  /** Whether the prefix at `at` allows its entry to be element `n` of a run that began with the prefix at `first`. */
+  /**
+   * Whether the entry whose prefix is at offset `at` may join a run of consecutive commands as element `n`. `first` is
+   * the offset of the prefix of the run's first entry.
+   */
   readonly continues: (frame: DataView, first: number, at: number, n: number) => boolean
 }
 
 /**
- * Returns the run that starts with entry `first`, which ends at offset `end` of the frame, and includes up to `more`
- * following entries. Returns `first` itself if the next entry does not continue it. A malformed entry merely ends the
- * run; the caller rejects it when it decodes that entry.
+ * Combines the entry `first` with the commands that directly continue it in the frame into a run (one object for all of
+ * them). `end` is the offset at which `first` ends, and `more` is the maximum number of entries to add. Returns `first`
+ * itself if the next entry does not continue it. A malformed entry merely ends the run; the caller rejects that entry
+ * when it decodes it.
  */
 export function viewRun(first: EntryData, frame: DataView, end: number, more: number, layout: ListLayout): EntryData | RunData {
   if (first.kind !== 'commands' || first.payloads.length !== 1 || first.caller !== undefined) return first
@@ -75,7 +82,7 @@ function areEqual(frame: DataView, a: number, b: number, length: number): boolea
   return true
 }
 
-/** Writes a safe integer as `FrameWriter.count` does. */
+/** Writes a safe integer as eight bytes, in the same format as `FieldWriter.count`. */
 export function setCount(frame: DataView, at: number, value: number): void {
   frame.setUint32(at, Math.floor(value / 2 ** 32))
   frame.setUint32(at + 4, value >>> 0)
@@ -108,8 +115,9 @@ export class SealedCommands {
 }
 
 /**
- * Encodes a member's batches back to back in the layout of an append, so that the leader can copy a whole run into a
- * frame at once. The buffers grow with the load, and each is shared only by batches that are adjacent in the log.
+ * Encodes this member's batches of commands back to back, in the layout of an append message. The leader can then copy
+ * many consecutive commands into a frame at once. The buffers grow with the load, and each is shared only by batches
+ * that are adjacent in the log.
  */
 export class CommandSealer {
   #bytes = new Uint8Array(0)
@@ -159,7 +167,8 @@ export class CommandSealer {
 }
 
 /**
- * Converts sealed batches of one session into entry data, in order. Adjacent single commands are combined into runs.
+ * Converts encoded batches of one client session into entry data, in order. Adjacent single-command batches are
+ * combined into one object (a run).
  */
 export function gatherRuns(batches: readonly SealedCommands[]): (CommandsData | RunData)[] {
   const gathered: (CommandsData | RunData)[] = []

@@ -15,12 +15,12 @@ const MAX_TEXT = 256
 const INCARNATION = /^[0-9a-f]{16}$/
 
 /**
- * An `ERR_PROTOCOL` error for input that is well formed but belongs to a later version. Such a message is dropped,
- * whereas such an entry stops the member until it is upgraded.
+ * An `ERR_PROTOCOL` error for input that is well formed but belongs to a later version. An unsupported message is
+ * dropped. An unsupported log entry stops the member until it is upgraded.
  */
 export class UnsupportedError extends MosaikError {
   constructor(what: string) {
-    super('ERR_PROTOCOL', `${what} is of a later version; upgrade this member`)
+    super('ERR_PROTOCOL', `${what} is understood only by a later version; upgrade this member`)
   }
 }
 
@@ -71,7 +71,7 @@ export function oneOf<T>(...allowed: readonly T[]): Shape<T> {
   }
 }
 
-/** Returns a shape that also accepts null, which is how `undefined` is encoded. */
+/** Returns a validator that accepts the same values as `shape`, and also null, which is how `undefined` is encoded. */
 export function maybe<T>(shape: Shape<T>): Shape<T | undefined> {
   return (value, what) => (value === null ? undefined : shape(value, what))
 }
@@ -90,9 +90,9 @@ export function listOf<T>(shape: Shape<T>, max: number): Shape<readonly T[]> {
 type Fields<T> = { readonly [K in keyof T]-?: Shape<T[K]> }
 
 /**
- * Returns the shape of a map with these fields. Unknown fields are ignored, so that later versions can add optional
- * information. Anything that affects the replicated state must instead be a new kind of entry or a new section of the
- * state.
+ * Returns a validator for a CBOR map with these fields. Unknown fields are ignored, so that later versions can add
+ * optional information. Anything that affects the replicated state must instead be a new kind of entry or a new section
+ * of the state.
  */
 export function struct<T extends object>(fields: Fields<T>): Shape<T> {
   const names = Object.keys(fields) as (keyof T & string)[]

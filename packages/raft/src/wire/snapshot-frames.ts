@@ -3,15 +3,15 @@ import type { Index } from '../logic/types.ts'
 import { SNAPSHOT_CHUNK_BYTES } from './chunks.ts'
 import { count, malformed } from './shape.ts'
 
-// Snapshot transfer uses the frame kinds 10 to 12, after those of the core (1 to 9). Kinds 13 to 15 are the same frames
-// for the annex.
+// Snapshot transfer uses the frame kinds 10 to 12, after those of the Raft core (1 to 9). Kinds 13 to 15 are the same
+// three frames for transferring a snapshot's merge metadata (its annex).
 const ASK = 10
 const TYPES = ['ask', 'part', 'gone'] as const
 const ANNEX_ASK = ASK + TYPES.length
 
 /**
- * Size of a chunk hash. Part 0 of a snapshot lists the hashes of all chunks, and its own hash is the snapshot's root.
- * The chunks are the parts from 1 on.
+ * Size of a chunk's hash in bytes. A snapshot is transferred in parts. Part 0 lists the hashes of all chunks, and its
+ * own hash is the snapshot's root hash. Parts 1 and above are the chunks.
  */
 export const HASH_BYTES = 32
 export const MAX_CHUNKS = 65_536
@@ -20,7 +20,7 @@ export const MAX_CHUNKS = 65_536
 export interface PartName {
   readonly index: Index
   readonly part: number
-  /** Set if the part belongs to an annex: the root hash of the snapshot that the annex accompanies. */
+  /** Set only if the part belongs to a snapshot's merge metadata (its annex): the root hash of that snapshot. */
   readonly annexOf?: string
 }
 

@@ -3,7 +3,7 @@ import type { Index, LineageId } from '../logic/types.ts'
 import type { SnapshotItem } from '../types.ts'
 import { count, maybe, toCanonical, struct, uniqueIdShape } from './shape.ts'
 
-/** Maximum bytes of items in one message. */
+/** Maximum number of bytes of state items in one message. The rest continues in the next message. */
 const PIECE_BYTES = 256 * 1024
 const COUNT_BYTES = 4
 export const MAX_PIECE_BYTES: number = COUNT_BYTES + PIECE_BYTES
@@ -53,7 +53,7 @@ export function* encodePieces(items: Iterable<SnapshotItem>): Generator<Uint8Arr
   if (complete > 0) yield piece.subarray(0, end)
 }
 
-/** Decodes a message of `encodePieces`. Throws if it is too short. */
+/** Decodes one of the messages that `encodePieces` yields. Throws if it is too short. */
 export function decodePiece(message: Uint8Array): { readonly complete: number; readonly bytes: Buffer } {
   const piece = Buffer.from(message)
   return { complete: piece.readUInt32BE(), bytes: piece.subarray(COUNT_BYTES) }

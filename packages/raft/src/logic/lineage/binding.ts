@@ -10,22 +10,27 @@ import { bareLineage, type Lineage } from './lineage.ts'
  * records that the merge is complete, and one with this lineage's own id cancels the merge.
  */
 export interface Binding {
-  /** Index of the entry that last changed the binding, or 0. */
+  /** Index of the log entry that last changed this ancestry or merge status, or 0. */
   readonly index: Index
   /** This lineage's ancestors, oldest first, followed by the lineage itself. Only the latest 16 are kept. */
   readonly line: readonly Lineage[]
-  /** The lineage that this one is bound to absorb. While it is set, this lineage yields to no other. */
+  /**
+   * The lineage that this one has promised to absorb. While it is set, this lineage cannot be absorbed by any other.
+   */
   readonly bound: LineageId | undefined
   /** The most recently absorbed lineages, oldest first. */
   readonly took: readonly LineageId[]
 }
 
-/** Maximum length of `line` and of `took`. */
+/**
+ * Maximum number of lineages that are remembered in `line` (ancestors) and in `took` (absorbed lineages). Beyond it,
+ * the oldest is dropped.
+ */
 const MAX_KNOWN = 16
 
 export const UNBOUND: Binding = { index: 0, line: [], bound: undefined, took: [] }
 
-/** Returns the binding after an entry, or undefined if the entry does not change it. */
+/** Returns the lineage's ancestry and merge status after an entry, or undefined if the entry changes neither. */
 export function bindingAfter(before: Binding, index: Index, data: EntryData): Binding | undefined {
   const { line, bound, took } = before
   if (data.kind === 'founding') {
@@ -37,15 +42,16 @@ export function bindingAfter(before: Binding, index: Index, data: EntryData): Bi
   return { index, line, bound: undefined, took: [...took.filter((each) => each !== bound), bound].slice(-MAX_KNOWN) }
 }
 
-/** Returns the fields that store a binding in a snapshot's metadata. `bindingOf` is the inverse. */
+/** Converts a lineage's ancestry and merge status to fields of a snapshot's metadata. `bindingOf` is the inverse. */
 export function snapshotFieldsOf({ index, line, bound, took }: Binding): Pick<SnapshotMeta, 'meets' | 'ancestors'> {
   const ancestors = line.slice(0, -1)
   return { meets: meetsOf({ index, bound, took }), ...(ancestors.length > 0 && { ancestors }) }
 }
 
 /**
- * Encodes a binding in the `meets` format of protocol version 1. Version 1 stored its own lineage's id in `facts.id`;
- * these records repeat `other` there, which tells the two apart.
+ * Encodes the absorbed lineages, and the one to be absorbed next, in the `meets` format of protocol version 1. Version
+ * 1 wrote its own lineage's id in `facts.id`. This function writes the id of `other` there, so that a reader can tell
+ * the new records from the old.
  */
 function meetsOf({ index, bound, took }: Pick<Binding, 'index' | 'bound' | 'took'>): Meet[] {
   const meet = (other: LineageId, isBound: boolean, entries: Index): Meet => ({

@@ -15,9 +15,15 @@ import { bareLineage, type Lineage } from './lineage.ts'
 import { initialMergeState } from './state.ts'
 
 const NONCE_BYTES = 16
-/** How long a granted bootstrap request excludes other requests, in election timeouts. */
+/**
+ * Number of election timeouts for which a member that has granted a bootstrap request stays committed to that
+ * requester.
+ */
 const GRANT_TIMEOUT = 2
-/** How long after joining a member waits for nodes that have not responded, in ms. Event-loop stalls do not count. */
+/**
+ * Maximum time in ms that a newly joined member waits for unresponsive nodes before it may bootstrap or recover a
+ * lineage. Event-loop stalls do not count.
+ */
 const CONTACT_MS = 10_000
 
 /**
@@ -117,8 +123,8 @@ function requestBootstrap(s: State): void {
 }
 
 /**
- * Derives the id of a new lineage from the group id, this peer id, a random nonce and, for a child lineage, its
- * `origin`.
+ * Derives the id of a new lineage from the group id, this node's peer id and a random nonce. For a child lineage,
+ * `origin` identifies the parent and is included too.
  */
 export function newLineageId(s: State, origin: string): LineageId {
   const nonce = [...s.prng.bytes(NONCE_BYTES)].map((byte) => byte.toString(16).padStart(2, '0')).join('')
@@ -149,7 +155,10 @@ function mayGrant(s: State, peer: Peer): boolean {
   return ask === undefined || precedes(rankOf(peer), ownRank(s))
 }
 
-/** Whether this member outranks the requester, and therefore declines and requests a bootstrap itself. */
+/**
+ * Whether this member has a better claim to bootstrap than the requesting peer. It then declines the request and sends
+ * its own.
+ */
 function insists(s: State, peer: Peer): boolean {
   return s.lineage === undefined && !s.bootstrap.wasDeclined && outranks(ownRank(s), rankOf(peer))
 }
@@ -206,9 +215,9 @@ function originOf(lineage: Lineage): Omit<Lineage, 'id'> {
 }
 
 /**
- * Returns the initial voters: the founder, and those consenting peers that should vote. If these are just two in-memory
- * members and the peer is a newcomer, the founder votes alone. Either of two voters can block the other, and the peer
- * may be a short-lived program.
+ * Returns the initial voters: the member that creates the lineage, and those consenting peers that should vote. If that
+ * would be just two in-memory members and the peer has only recently joined, the creator is the only voter. Either of
+ * two voters can block the other, and the peer may be a short-lived program.
  */
 function firstConfiguration(s: State, granters: readonly Peer[]): Configuration {
   const { me, durable, maxVoters } = s.options

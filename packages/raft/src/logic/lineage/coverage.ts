@@ -9,7 +9,7 @@ export interface StampRange {
   readonly session: string
   readonly from: number
   readonly to: number
-  /** Lamport time at which a stamp of the range was last added. */
+  /** Lamport time at which a command was last added to this range. */
   readonly usedAt: number
 }
 
@@ -24,8 +24,9 @@ interface Link {
 }
 
 /**
- * The stamps (client session and number) of the commands that a state has applied or merged, stored as exact ranges.
- * The same calls produce the same ranges on every member.
+ * The set of commands that a state has applied or merged. Each command is identified by its stamp (client session and
+ * sequence number), and the set is stored as exact ranges of numbers. The same calls produce the same ranges on every
+ * member.
  */
 export class CoverageSet implements Coverage {
   readonly #sessions = new Map<string, RangeList>()
@@ -74,7 +75,7 @@ export class CoverageSet implements Coverage {
     return ranges
   }
 
-  /** Counts the stamps of `ranges` that this coverage lacks. */
+  /** Counts the commands in `ranges` that are not in this set. */
   countMissing(ranges: readonly StampRange[]): number {
     let missing = 0
     for (const { session, from, to } of ranges) {

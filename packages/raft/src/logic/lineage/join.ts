@@ -30,7 +30,8 @@ export function joinKnownLineage(s: State): void {
 }
 
 /**
- * Leaves a lineage of which no reachable member has any log entry. There is nothing to recover, and nothing is lost.
+ * Leaves the current lineage when no reachable member has any of its log entries. There is nothing to recover, and
+ * nothing is lost.
  */
 export function abandonEmptyLineage(s: State): void {
   if (s.term > 0) {
@@ -46,10 +47,11 @@ export function abandonEmptyLineage(s: State): void {
 }
 
 /**
- * Switches to the peer's lineage if that is a child of this one, created by a recovery. Returns whether it did.
+ * Switches to the peer's lineage if that is a child of this member's lineage. Returns whether it switched.
  *
- * A member switches if it granted that recovery, or if it would otherwise have to recover by itself. It keeps its log,
- * so the log must not extend beyond the fork. All other members stay, and the two lineages merge later.
+ * A member switches if it consented to the creation of the child, or if it would otherwise have to create a child
+ * itself. It keeps its log, so the log must not extend beyond the point where the child forked. All other members stay,
+ * and the two lineages merge later.
  */
 export function followChild(s: State, peer: Peer): boolean {
   const child = peer.introduction?.origin

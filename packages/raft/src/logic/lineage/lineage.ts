@@ -12,8 +12,8 @@ export interface Lineage {
   /** The last entry that this lineage took over from its parent. */
   readonly fork?: Cursor
   /**
-   * The parent's commit index as known at the fork. Between this index and the fork, the parent may have committed
-   * different entries.
+   * The parent's commit index as known when this lineage forked from it. Both lineages have the same entries up to this
+   * index. Between it and `fork`, the parent may have committed different entries.
    */
   readonly shared?: Index
 }
@@ -47,7 +47,7 @@ export interface LineageSummary {
   readonly commands: number
   /** Whether a majority of the voters keeps its log on disk. */
   readonly durable: boolean
-  /** What the lineage could carry over if it yielded. Absent before protocol version 3. */
+  /** What the lineage could carry over if another lineage absorbed it. Absent before protocol version 3. */
   readonly handover?: Handover
 }
 
@@ -56,7 +56,7 @@ export interface Handover {
    * Whether the lineage can contribute its state to another lineage, and merge another lineage's state into its own.
    */
   readonly mergesStates: boolean
-  /** The oldest log index from which the leader could resubmit all commands. */
+  /** The oldest log index from which the leader still has all commands, and could resubmit them to another lineage. */
   readonly first: Index
   /** For each ancestor, the last index that the lineage is known to share with it. */
   readonly forks: readonly Index[]

@@ -8,12 +8,15 @@ import type { Index, LineageId } from '../types.ts'
 import { MERGE_VERSION } from '../versions.ts'
 import { onRejoinOffer } from './rejoin.ts'
 
-/** How long the leader of an ended lineage waits for all followers to learn of the end, in election timeouts. */
+/**
+ * Maximum number of election timeouts that the leader of an absorbed lineage waits for all followers to learn that the
+ * lineage has ended.
+ */
 const LEADER_LINGER = 2
 
 /**
- * Marks this lineage as ended. The member now looks for a live lineage to join, preferably `to`, and keeps its log and
- * state until it has fetched that lineage's snapshot.
+ * Marks this lineage as ended by a merge. The member now looks for another lineage with a leader to join, preferably
+ * `to`. It keeps its log and state until it has fetched that lineage's snapshot.
  */
 export function endLineage(s: State, to: LineageId, last: Index): void {
   s.ended = { to, last, at: s.now, askAt: s.now, aloneSince: undefined, isMoving: false }
@@ -21,7 +24,10 @@ export function endLineage(s: State, to: LineageId, last: Index): void {
   s.out.emit({ type: 'ended', by: to })
 }
 
-/** Makes a member of an ended lineage request the state of a live lineage, every half election timeout. */
+/**
+ * If this member's lineage has ended in a merge, requests the snapshot of another lineage that has a leader. The
+ * request is repeated every half election timeout.
+ */
 export function tickHandoff(s: State): void {
   const { ended } = s
   if (ended === undefined) return
@@ -60,8 +66,9 @@ export function onStateRequest(s: State, peer: Peer): void {
 }
 
 /**
- * Offers this lineage's snapshot to a member of another lineage. Only a member that is current with its leader offers,
- * because the requester uses the offer's terms to work out which commands this lineage lacks.
+ * Offers this lineage's snapshot to a member of another lineage. The offer is sent only if this member is up to date
+ * with its leader, because the requester uses the Raft terms listed in it to work out which commands this lineage
+ * lacks.
  */
 function offerState(s: State, peer: Peer, snapshot: SnapshotMeta): void {
   const isLed = s.leading !== undefined || (s.leader !== undefined && s.now - s.lastContactAt < s.options.timing.electionTimeout)
@@ -69,7 +76,9 @@ function offerState(s: State, peer: Peer, snapshot: SnapshotMeta): void {
   s.out.send(peer.id.peerId, { type: 'state-offer', line: s.log.binding.line, terms: s.log.termsUpTo(s.log.lastIndex), snapshot }, 'log')
 }
 
-/** Offers a newly settled snapshot to the members of other lineages that are waiting for one. */
+/**
+ * Offers a snapshot whose root hash has just been committed to the members of other lineages that are waiting for one.
+ */
 export function offerToRequesters(s: State, snapshot: SnapshotMeta): void {
   const { requesters } = s.merge
   for (const peerId of requesters) {
@@ -93,7 +102,10 @@ export function ensureSnapshot(s: State): void {
   s.lastMark = appendOwn(s, { kind: 'snapshot-mark' })
 }
 
-/** Handles a live lineage's offer of its state to this member, whose own lineage has ended or lost its majority. */
+/**
+ * Handles a snapshot offered by a member of another lineage. This member has asked for it because its own lineage has
+ * ended or lost its majority.
+ */
 export function onStateOffer(s: State, peer: Peer, offer: StateOffer): void {
   const { ended } = s
   const { line, terms, snapshot } = offer

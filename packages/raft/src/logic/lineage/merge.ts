@@ -12,25 +12,29 @@ import { MAX_KNOWN_LINEAGES } from './state.ts'
 import { awaitsUpgrade, outranks, prevails } from './precedence.ts'
 import { lineageSummaryOf } from './summary.ts'
 
-// The protocol that merges two lineages. Their leaders exchange summaries. The lineage that prevails commits a `meet`
-// entry, which binds it to absorb the other. Only then does the other commit a `yield` entry, its last. A bound lineage
-// never yields, so lineages cannot yield to each other in a cycle.
+// This file implements the protocol that merges two lineages. Their leaders exchange summaries, which determine the
+// winner. The winner commits a `meet` entry, a promise to absorb the loser; it is then "bound". Only then does the
+// loser commit a `yield` entry, which ends its log. A bound lineage never yields, so lineages cannot yield to each
+// other in a cycle.
 
 /**
  * Maximum number of times that a `merge` message is relayed. It normally passes at most one follower on each side, and
  * one more if the leader has just changed.
  */
 const MAX_HOPS = 4
-/** Number of merge periods without contact after which another lineage is forgotten. */
+/** Another lineage is forgotten after this many merge periods without contact. A period is half an election timeout. */
 const FORGET_PERIODS = 4
 /**
- * A bound lineage offers to absorb the other one for a random 4 to 12 periods. It cancels the binding 3 periods later,
- * when its last offer can no longer be accepted.
+ * A lineage that has promised to absorb another one repeats its offer for a random 4 to 12 merge periods (half an
+ * election timeout each). It cancels the promise 3 periods later, when its last offer can no longer be accepted.
  */
 const MIN_OFFER_PERIODS = 4
 const OFFER_SPREAD_PERIODS = 8
 const RELEASE_PERIODS = 3
-/** How long a leader waits for the state of a lineage that has yielded, in merge periods. */
+/**
+ * How long a leader waits for an absorbed lineage to contribute its state, in merge periods (half an election timeout
+ * each).
+ */
 const STATE_WAIT_PERIODS = 30
 
 /** Returns the merge period in ms: the interval between `merge` messages to a lineage that does not respond. */
@@ -44,8 +48,8 @@ export function yieldIndexOf(s: State): Index {
 }
 
 /**
- * Once per period, a leader sends `merge` to each other lineage that it knows, and a follower reports to its leader
- * which lineages it can reach.
+ * Runs the periodic merge work, every half election timeout. A leader sends a `merge` message to all other lineages
+ * that it knows. A follower reports to its leader which other lineages it can reach.
  */
 export function tickMerge(s: State): void {
   const { merge } = s
@@ -104,7 +108,10 @@ function noteLineage(s: State, other: LineageId, via: PeerId, round: number): vo
   for (const oldest of heard.keys()) if (heard.size > MAX_KNOWN_LINEAGES) heard.delete(oldest)
 }
 
-/** Sends this lineage's summary and stance to the leader of another lineage. */
+/**
+ * Sends a `merge` message to the leader of another lineage. It describes this lineage and says whether it is ready to
+ * merge.
+ */
 function sendMerge(s: State, other: LineageId): void {
   const stance = stanceTowards(s, other)
   const via = routeTo(s, other)
@@ -115,7 +122,10 @@ function sendMerge(s: State, other: LineageId): void {
   s.out.send(via, { type: 'merge', to: other, claim: lineageSummaryOf(s, s.lineage.id), stance, round, echo, hops: 0 }, 'log')
 }
 
-/** Returns the stance to send to another lineage, or undefined if this member cannot negotiate now. */
+/**
+ * Returns this lineage's negotiating position towards another lineage, or undefined if this member cannot negotiate a
+ * merge now.
+ */
 function stanceTowards(s: State, other: LineageId): Stance | undefined {
   if (s.leading === undefined) return undefined
   if (s.ended !== undefined) return s.ended.to === other ? 'yields' : undefined
@@ -140,12 +150,18 @@ function canMerge(s: State): boolean {
   )
 }
 
-/** Whether this leader is about to get stamps, with which its lineage merges states instead of commands. */
+/**
+ * Whether this leader's state is about to get stamps, the per-write metadata for merging states. A merge waits for
+ * them, so that it can merge states instead of resubmitting commands.
+ */
 function awaitsStamps(s: State): boolean {
   return s.holdings?.mergesStates === true && !s.holdings.hasStamps && everyVoterKnows(s, STAMPS_VERSION)
 }
 
-/** Returns whether the merge with another lineage must wait for an upgrade, and reports the first time that it must. */
+/**
+ * Returns whether the merge with another lineage must wait until members are upgraded. Emits `merge-postponed` the
+ * first time.
+ */
 function postpones(s: State, own: LineageSummary, other: LineageSummary): boolean {
   const { postponed } = s.merge
   if (!awaitsUpgrade(own, other)) {
@@ -197,13 +213,14 @@ function respondToMerge(s: State, { claim, stance, echo }: MergeMessage): void {
   const { bound } = log.binding
   const own = lineageSummaryOf(s, lineage.id)
   if (bound === other) {
-    // Observers of protocol version 2 resubmit their commands, which must not be applied before the contributed state.
-    // Those observers halt when they reach its first piece.
+    // Expect the other lineage's whole state, and refuse resubmitted commands meanwhile. Observers that run protocol
+    // version 2 resubmit their commands, which must not be applied before that state. Those observers halt when they
+    // reach the first log entry that carries it.
     if (own.handover?.mergesStates === true && claim.handover?.mergesStates === true)
       merge.expectsStateUntil = s.now + STATE_WAIT_PERIODS * periodOf(s)
     if (stance === 'yields') appendOwn(s, { kind: 'meet', other })
-    // Cancel the binding if each lineage is bound to the other and this one has the higher id, or if the other lineage
-    // now outranks this one.
+    // Cancel the promise to absorb the other lineage in two cases: both lineages have promised to absorb each other and
+    // this one has the higher id, or the other lineage now takes precedence.
     else if (stance === 'takes' ? other < lineage.id : outranks(claim, own)) releaseBinding(s)
     else sendMerge(s, other)
   } else if (bound !== undefined) sendMerge(s, other)
@@ -217,7 +234,7 @@ function respondToMerge(s: State, { claim, stance, echo }: MergeMessage): void {
   }
 }
 
-/** Cancels the binding by appending a `meet` entry with this lineage's own id. */
+/** Cancels this lineage's promise to absorb another one, by appending a `meet` entry with this lineage's own id. */
 function releaseBinding(s: State): void {
   if (s.lineage !== undefined) appendOwn(s, { kind: 'meet', other: s.lineage.id })
 }
@@ -227,8 +244,8 @@ function hasOfferExpired({ now, merge: { bound } }: State): boolean {
 }
 
 /**
- * Cancels a binding whose offer has expired. The other lineage may have vanished or be bound itself, and must not block
- * this one forever.
+ * Cancels the promise to absorb another lineage once the offer has expired. The other lineage may have vanished or be
+ * busy with a merge of its own, and must not block this one forever.
  */
 function reviewBinding(s: State): void {
   const { merge, log } = s
@@ -242,7 +259,10 @@ function reviewBinding(s: State): void {
   releaseBinding(s)
 }
 
-/** Handles a committed `meet` entry. If it binds this lineage, the leader prepares a snapshot and makes its offer. */
+/**
+ * Handles a committed `meet` entry. If the entry is a promise to absorb another lineage, the leader prepares a snapshot
+ * and sends its offer to that lineage.
+ */
 export function afterMeet(s: State, index: Index, _: MeetData): void {
   const { bound } = s.log.binding
   s.merge.bound = undefined
@@ -253,7 +273,8 @@ export function afterMeet(s: State, index: Index, _: MeetData): void {
 
 /** Handles a committed `yield` entry, which ends this lineage. */
 export function afterYield(s: State, index: Index, { to }: YieldData): void {
-  // Ignore a `yield` entry inherited from the parent lineage: the parent never committed it, and was recovered instead.
+  // Ignore a `yield` entry that was inherited from the parent lineage. The parent never committed it, and was continued
+  // by this child lineage instead.
   if (index <= (s.lineage?.fork?.index ?? 0)) return
   endLineage(s, to, index)
   sendMerge(s, to)

@@ -2,12 +2,12 @@ import type { LineageSummary } from './lineage.ts'
 import { sharedIndex } from './summary.ts'
 
 /**
- * A leader of protocol version 2 does not report how far back its log reaches. With at most this many commands, it
- * cannot have pruned any.
+ * Maximum number of commands up to which a lineage cannot have pruned its log. It is used for leaders of protocol
+ * version 2, which do not report how far back their log reaches.
  */
 const UNPRUNED_COMMANDS = 4_096
 
-/** Whether `b` would get everything that `a` holds if `a` yielded to it. */
+/** Whether lineage `a` could hand over all of its writes if lineage `b` absorbed it. */
 export function canHandOver(a: LineageSummary, b: LineageSummary): boolean {
   if (a.handover === undefined) return a.commands <= UNPRUNED_COMMANDS
   if (a.handover.mergesStates && b.handover?.mergesStates === true) return true
@@ -15,8 +15,8 @@ export function canHandOver(a: LineageSummary, b: LineageSummary): boolean {
 }
 
 /**
- * Whether lineage `a` survives a merge and `b` yields. If neither outranks the other, the one with more commands
- * prevails, then the one with the lower id.
+ * Whether lineage `a` wins a merge and absorbs `b`. The rules of `outranks` decide first. If they tie, the lineage with
+ * more commands wins, then the one with the lower id.
  */
 export function prevails(a: LineageSummary, b: LineageSummary): boolean {
   if (outranks(a, b) || outranks(b, a)) return outranks(a, b)
@@ -39,7 +39,10 @@ export function outranks(a: LineageSummary, b: LineageSummary): boolean {
   return a.durable && !b.durable
 }
 
-/** Whether a merge must wait for an upgrade: one side merges states, and the side that would yield could hand over only some commands. */
+/**
+ * Whether a merge must wait until members are upgraded. That is the case if one of the lineages can merge states, and
+ * merging now would lose some commands of the absorbed lineage.
+ */
 export function awaitsUpgrade(a: LineageSummary, b: LineageSummary): boolean {
   if (a.handover?.mergesStates !== true && b.handover?.mergesStates !== true) return false
   return prevails(a, b) ? !canHandOver(b, a) : !canHandOver(a, b)

@@ -11,9 +11,9 @@ import type { State } from '../state.ts'
 import type { Cursor } from '../types.ts'
 import { MERGE_VERSION } from '../versions.ts'
 
-// Log transfer between members while a lineage has no leader. The member that recovers the lineage first copies the
-// most advanced log among the survivors. This is safe because all entries of a term come from that term's leader:
-// fetching them from another member is the same as receiving that leader's appends late.
+// This file copies log entries between members while their lineage has no leader. The member that creates a child
+// lineage first copies the most advanced log among the remaining members. This is safe because all entries of a term
+// come from that term's leader: fetching them from another member is the same as receiving that leader's appends late.
 
 /** Starts to fetch the entries that a peer has and this member lacks. */
 export function fetchFrom(s: State, peerId: PeerId): void {
@@ -63,7 +63,7 @@ export function onFetched(s: State, peer: Peer, m: EntriesResponse): void {
     recovery.contradicted.add(peerId)
     return abandonFetch(s)
   }
-  s.mustSendHello = true // other members base their recovery decisions on this log's end
+  s.mustSendHello = true // Announce the new last index, because other members base their recovery decisions on it.
   requestEntries(s, peerId, s.log.last)
 }
 

@@ -7,12 +7,15 @@ import type { State } from '../state.ts'
  * `hello` messages arrive one by one.
  */
 const MIN_RECOVERY_DELAY = 2
-/** How long an ended lineage waits for a live lineage before it recovers by itself, in election timeouts. */
+/**
+ * Number of election timeouts that the members of an absorbed lineage wait for another lineage with a leader to become
+ * reachable. After that, they continue on their own in a child lineage.
+ */
 const ISOLATION_TIMEOUT = 3
 
 /**
- * Whether this lineage cannot make progress: it has lost its majority, or it has ended and no live lineage is
- * reachable.
+ * Whether this lineage cannot make progress. Either it has lost its majority, or it has ended in a merge and no other
+ * lineage with a leader is reachable.
  */
 export function needsRecovery(s: State): boolean {
   if (s.lineage === undefined) return false
@@ -37,16 +40,17 @@ export function isRecoveryDue(s: State, turn: number): boolean {
 }
 
 /**
- * Whether the log has a configuration of this lineage. One from before the fork lists the parent's voters, and does not
- * show which voters are missing.
+ * Whether the log has a configuration written by this lineage. A configuration inherited from the parent lineage lists
+ * the parent's voters, and does not show which of this lineage's voters are missing.
  */
 export function knowsVoters({ log, lineage }: State): boolean {
   return log.configurationIndex > (lineage?.fork?.index ?? 0)
 }
 
 /**
- * Returns the time until which enough missing voters may return to restore a majority. An in-memory voter is awaited
- * for `recoveryTimeout` after its last contact. A durable voter is awaited until an operator forces the recovery.
+ * Returns the time until which this member waits for missing voters to return and restore a majority. An in-memory
+ * voter is awaited for `recoveryTimeout` after its last contact. A durable voter is awaited until an operator forces
+ * the recovery.
  */
 export function voterWaitDeadline(s: State): number {
   const { configuration } = s.log
@@ -63,8 +67,8 @@ export function voterWaitDeadline(s: State): number {
 }
 
 /**
- * Whether other survivors have already recovered this lineage. Waiting for the missing voters would then only keep this
- * member from joining them.
+ * Whether other members have already continued this lineage in a child lineage that has a leader. Waiting for the
+ * missing voters would then only keep this member from joining them.
  */
 function hasLivingChild(s: State): boolean {
   for (const { introduction } of s.peers.values()) {

@@ -17,8 +17,8 @@ import { tickRejoin } from './rejoin.ts'
 const GRANT_TIMEOUT = 2
 
 /**
- * The fetch timeout doubles up to 64 election timeouts. A link that needs longer for one frame is too slow for a
- * recovery.
+ * Maximum number of times that the timeout for fetching log entries doubles, which caps it at 64 election timeouts. A
+ * link that needs longer for one frame is too slow for a recovery.
  */
 const MAX_DOUBLINGS = 6
 
@@ -47,8 +47,8 @@ export function tickRecovery(s: State): void {
 }
 
 /**
- * Fetches entries right away if this member's log ends before the fork. Without them it would wait for the parent's
- * voters, which may all have left.
+ * Fetches log entries from a peer right away if this member's log does not list its own lineage's voters yet. Otherwise
+ * this member would wait for the parent lineage's voters, which may all have left.
  */
 function learnVoters(s: State): void {
   if (knowsVoters(s) || s.log.lastIndex === 0 || s.recovery.fetching !== undefined) return
@@ -111,8 +111,8 @@ function isSurvivor(s: State, peer: Peer): boolean {
 }
 
 /**
- * Whether a peer gets to recover before this member. A member with a log goes first, then the higher preference, then
- * the lower peer id.
+ * Whether a peer has priority over this member for creating the child lineage in a recovery. A member with a log goes
+ * first, then the one with the higher leadership preference, then the one with the lower peer id.
  */
 function comesBefore(s: State, peer: Peer): boolean {
   const hasLog = (peer.introduction?.last.index ?? 0) > 0
@@ -147,8 +147,8 @@ export function onRecoveryRequest(s: State, peer: Peer, m: BootstrapRequest): vo
   if (stuck && m.forced === true) recovery.isForced = true
   const stands = s.options.preference !== 'observer' && s.closing === undefined && s.log.lastIndex > 0 && stuck && isRecoveryDue(s, 0)
   const isMine = (stands || recovery.ask !== undefined || recovery.fetching !== undefined) && !comesBefore(s, peer)
-  // A requester with a more advanced log may know a newer configuration, so this member's own view of the majority does
-  // not count.
+  // A requester with a more advanced log may know a newer set of voters. Its request can therefore be granted even if
+  // this member believes that a majority is reachable.
   const isAhead = !isUpToDate(s.log.last, m.last)
   const isLost = s.lineage?.id === m.parent && (stuck || (s.leader === undefined && isAhead))
   const granted = isLost && isFree && !isMine && (isAhead || s.log.lastIndex === 0 || isRecoveryDue(s, 0))
@@ -180,7 +180,8 @@ function concludeRecovery(s: State, isLate: boolean): void {
   const { electionTimeout } = s.options.timing
   const silent = ask.asked.filter((peerId) => s.peers.has(peerId) && !ask.answers.has(peerId))
   if (!isLate && silent.length > 0) return
-  // On a slow link, the response of a peer with a longer log may be queued behind a frame of its entries.
+  // Wait longer for silent peers that have a longer log. On a slow link, their response may be queued behind a frame of
+  // entries.
   const awaited = silent.filter((peerId) => !contradicted.has(peerId) && hasLongerLog(s, s.peers.get(peerId) as Peer))
   if (awaited.length > 0 && s.now - ask.at < electionTimeout * 2 ** MAX_DOUBLINGS) return
   for (const peerId of awaited) contradicted.add(peerId)
@@ -189,8 +190,8 @@ function concludeRecovery(s: State, isLate: boolean): void {
   const answers = present.filter(([, answer]) => answer.granted)
   const ahead = present.filter(([peerId, { last }]) => !contradicted.has(peerId) && !isUpToDate(s.log.last, last))
   const best = ahead.sort(([, a], [, b]) => (isUpToDate(a.last, b.last) ? -1 : 1))[0]
-  // A peer declines if it sees a leader or a majority, has granted another request, or is still waiting. Its majority
-  // may consist of voters that this member's log does not list yet, so catch up before retrying.
+  // Some peer has declined: it sees a leader or a majority, has granted another request, or is still waiting. It may
+  // know voters that this member's log does not list yet, so fetch any newer entries before retrying.
   if (answers.length < present.length) {
     s.recovery.retryAt = s.now + s.options.timing.electionTimeout
     return best === undefined ? undefined : fetchFrom(s, best[0])
@@ -207,7 +208,7 @@ function concludeRecovery(s: State, isLate: boolean): void {
     else s.recovery.retryAt = s.now + s.options.timing.electionTimeout
     return
   }
-  if (s.now - ask.at >= GRANT_TIMEOUT * electionTimeout) return // the grants have expired, so the next tick asks again
+  if (s.now - ask.at >= GRANT_TIMEOUT * electionTimeout) return // The peers' consent has expired, so the next tick asks them again.
   const granters = answers.map(([peerId]) => s.peers.get(peerId) as Peer).filter((peer) => isSurvivor(s, peer))
   if (1 + granters.length < s.options.quorum) return void (s.recovery.retryAt = s.now + s.options.timing.electionTimeout)
   const fork = s.log.last
@@ -224,8 +225,8 @@ function has(s: State, cursor: Cursor): boolean {
 }
 
 /**
- * Whether peer `a` gets to recover before peer `b`, by the same order as in `comesBefore`. All members agree on this
- * order.
+ * Whether peer `a` has priority over peer `b` for creating the child lineage in a recovery. The order is the same as in
+ * `comesBefore`, and all members agree on it.
  */
 function precedes(a: Peer, b: Peer): boolean {
   const hasLog = (peer: Peer): boolean => (peer.introduction?.last.index ?? 0) > 0

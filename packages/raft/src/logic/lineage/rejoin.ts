@@ -11,16 +11,19 @@ import { hasOlderVoter } from './stamps.ts'
 import { initialRecoveryState } from './state.ts'
 import { type Ancestry, ancestryOf, sharedIndex } from './summary.ts'
 
-// A member whose lineage has lost its majority prefers joining another lineage that has a leader over forking a child.
-// It requests that lineage's state, and decides once the offer reveals that lineage's ancestry. It remains a full
-// member of its own lineage until the state has arrived.
+// When a lineage has lost its majority, its members first try to join another lineage that has a leader, instead of
+// creating a child lineage. A member requests the other lineage's snapshot, and decides once the offer shows that
+// lineage's ancestry. It remains a full member of its own lineage until the snapshot has arrived.
 
-/** How long a member waits for a state offer before it forks a child lineage instead, in election timeouts. */
+/**
+ * Number of election timeouts that a member waits for another lineage to offer its snapshot. After that, it creates a
+ * child lineage instead.
+ */
 const OFFER_TIMEOUT = 3
 
 /**
- * Requests the state of a live lineage, if one is reachable. Returns true while this member must not fork a child.
- * Called on each tick while the lineage needs recovery.
+ * Requests the snapshot of another lineage that has a leader, if one is reachable. Returns true while this member must
+ * not create a child lineage. Called on each tick while its own lineage needs recovery.
  */
 export function tickRejoin(s: State): boolean {
   const living = [...s.peers.values()].filter((peer) => isOfLiveLineage(s, peer))
@@ -55,8 +58,8 @@ export function onRejoinOffer(s: State, peer: Peer, { line, terms, snapshot }: S
   rejoin.awaitsUntil = s.now + OFFER_TIMEOUT * s.options.timing.electionTimeout
   const isDescendant = [...target.ancestors, ...target.took].includes(s.lineage.id)
   const isLastChance = s.holdings?.isClosing === true && !s.options.durable
-  // Durable voters are normally awaited without limit, but not when a live lineage is reachable. If they return later,
-  // their lineage merges with that one.
+  // Missing durable voters are normally awaited without limit, but not when another lineage with a leader is reachable.
+  // If they return later, their lineage merges with that one.
   const isOverdue = isLossless && s.now - (s.recovery.since ?? s.now) >= s.options.timing.recoveryTimeout
   if (!isDescendant && !isLastChance && !isOverdue && !isRecoveryDue(s, 0)) return
   rejoin.isMoving = true
@@ -64,8 +67,8 @@ export function onRejoinOffer(s: State, peer: Peer, { line, terms, snapshot }: S
 }
 
 /**
- * Whether this member can join `target` without losing a command: `target` either has them all, or the member can bring
- * them along.
+ * Whether this member can join the lineage `target` without losing a command. That is the case if `target` already has
+ * all of this member's commands, or if this member can carry the missing ones over.
  */
 function losesNothing(s: State, target: Ancestry): boolean {
   const { log, holdings, lineage } = s
@@ -89,9 +92,9 @@ function canContinueAlone(s: State): boolean {
 }
 
 /**
- * Returns the lineage that this member should switch to when `quorum` members are connected, but too few of them are in
- * this lineage to elect a leader. All members pick the lineage with the longest log. They cannot wait for a state
- * offer, because only a lineage with a leader makes one.
+ * Returns the lineage to switch to when enough members for the `quorum` option are connected, but too few of them are
+ * in this lineage to elect a leader. All members pick the lineage with the longest log. They cannot wait to be offered
+ * a snapshot, because only a lineage with a leader offers one.
  */
 function longerLineage(s: State): Lineage | undefined {
   if (s.lineage === undefined || s.options.preference === 'observer') return undefined

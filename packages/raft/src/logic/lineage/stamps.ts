@@ -9,17 +9,17 @@ import type { LineageId } from '../types.ts'
 import { STAMPS_VERSION } from '../versions.ts'
 
 /**
- * Time within which a peer of protocol version 2 or later announces its version and whether it has stamps, in heartbeat
- * intervals.
+ * Number of heartbeat intervals within which a newly bonded peer announces its protocol version and capabilities. A
+ * peer that stays silent for longer counts as version 1.
  */
 const ANNOUNCEMENT = 2
 
 /**
- * Makes the leader append the entry from which the state machine keeps stamps, if no member has stamps yet.
+ * Makes the leader append the entry that tells the state machine to start keeping stamps, if no member has stamps yet.
  *
- * A stamp identifies a write by its client session and number; stamps let the states of two lineages merge. The entry
- * resets all stamps, so they depend only on the log. If another member already has stamps, a member without them
- * fetches those instead.
+ * A stamp identifies a write by its client session and sequence number. Stamps let the states of two lineages merge.
+ * The entry resets all stamps, so they depend only on the log. If some member already has stamps, the members without
+ * them fetch a copy instead.
  */
 export function beginStamps(s: State): void {
   const { leading, holdings } = s
@@ -42,7 +42,10 @@ export function hasAnnounced({ now, options }: Readonly<State>, peer: Peer): boo
   return peer.version > 1 || now - peer.since >= ANNOUNCEMENT * options.timing.heartbeatInterval
 }
 
-/** Whether every voter is bonded and has stamps. Only then does the leader append pieces of a contributed state. */
+/**
+ * Whether every voter is bonded and has stamps, the per-write metadata for merging states. Only then does the leader
+ * accept a state that is contributed from another lineage.
+ */
 export function everyVoterHasStamps(s: State): boolean {
   return s.log.configuration.voters.every((voter) => {
     if (sameMember(voter, s.options.me)) return s.holdings?.hasStamps === true

@@ -34,25 +34,32 @@ export interface RecoveryState {
   /** The pending request for a peer's log entries. */
   fetching: { readonly peerId: PeerId; readonly previous: Cursor; readonly at: number } | undefined
   /**
-   * Number of fetch requests that have timed out. Each doubles the timeout, since a frame may take longer on a slow
-   * link.
+   * Number of requests for log entries that have timed out. Each one doubles the timeout, since a frame may take longer
+   * on a slow link.
    */
   lateFetches: number
   /**
-   * Peers whose logs the recovery ignores, because they conflict with committed entries or the peer never responded.
+   * Peers whose logs the recovery ignores, either because the log conflicts with committed entries or because the peer
+   * never responded.
    */
   readonly contradicted: Set<PeerId>
   /** Whether an operator has declared that the missing voters will not return. */
   isForced: boolean
   retryAt: number
-  /** Set while this member is bonded with a live lineage, which it prefers to join instead of recovering. */
+  /**
+   * Set while this member is bonded with a member of another lineage that has a leader. It then tries to join that
+   * lineage instead of creating a child lineage.
+   */
   rejoin?: Rejoin | undefined
 }
 
 interface Rejoin {
-  /** Earliest time for the next state request to the live lineage. */
+  /** Earliest time at which this member asks the other lineage for its snapshot again. */
   askAt: number
-  /** Time until which this member waits for a state offer instead of forking a child lineage. */
+  /**
+   * Time until which this member waits for the other lineage to offer its snapshot, instead of creating a child
+   * lineage.
+   */
   awaitsUntil: number
   /** Whether the driver is fetching the offered state. */
   isMoving: boolean
@@ -91,11 +98,17 @@ export const MAX_KNOWN_LINEAGES = 64
 export interface MergeState {
   /** The other lineages from which a message arrived recently, most recent last. */
   readonly heard: Map<LineageId, KnownLineage>
-  /** Random id of the current merge period. An offer is accepted only if it echoes this id or `formerRound`. */
+  /**
+   * The random nonce that this leader currently sends in `merge` messages. Another lineage's offer to absorb this one
+   * is accepted only if it echoes this nonce or the previous one (`formerRound`).
+   */
   round: number
   formerRound: number
   sentAt: number
-  /** When this leader first saw its lineage bound, and how long it keeps offering to absorb the other lineage. */
+  /**
+   * Set while this lineage has promised to absorb another: when this leader first saw the promise, and for how many ms
+   * it keeps repeating its offer.
+   */
   bound: { readonly at: number; readonly offerMs: number } | undefined
   /** Members of other lineages that are waiting for a snapshot of this one. */
   readonly requesters: Set<PeerId>
@@ -103,11 +116,11 @@ export interface MergeState {
   markedAt: number
   /** When this follower last requested leadership because it reaches members that the leader cannot. */
   bridgedAt: number
-  /** Lineages in `heard` with which a merge waits for an upgrade. */
+  /** The other lineages with which a merge is postponed until members are upgraded. A subset of the keys of `heard`. */
   readonly postponed: Set<LineageId>
   /**
-   * Time until which this leader refuses resubmitted commands, because it expects their lineage to contribute its whole
-   * state.
+   * Time until which this leader refuses commands that are resubmitted from an absorbed lineage, because it expects
+   * that lineage to contribute its whole state instead.
    */
   expectsStateUntil: number
 }
@@ -116,7 +129,7 @@ export interface KnownLineage {
   /** The peer that relays messages to that lineage: one of its members, or a follower that is bonded with one. */
   readonly via: PeerId
   readonly at: number
-  /** The latest `round` received from that lineage's leader, or 0 if none has arrived. */
+  /** The latest nonce (`round`) received in a `merge` message from that lineage's leader, or 0 if none has arrived. */
   readonly round: number
 }
 
@@ -135,30 +148,36 @@ export function initialMergeState(): MergeState {
   }
 }
 
-/** The state of a member whose lineage has committed its `yield` entry, until the member moves to another lineage. */
+/**
+ * The state of a member whose lineage has ended in a merge by committing its `yield` entry. It is kept until the member
+ * moves to another lineage.
+ */
 export interface EndedLineage {
   /** The lineage that absorbs this one. */
   readonly to: LineageId
   /** Index of the `yield` entry, the last of this lineage. */
   readonly last: Index
   readonly at: number
-  /** Earliest time for the next state request to a live lineage. */
+  /** Earliest time at which this member asks another lineage for its snapshot again. */
   askAt: number
-  /** Time since which no member of a live lineage has been bonded. */
+  /** Time since which this member has had no bond with any other lineage that has a leader. */
   aloneSince: number | undefined
   /** Whether the driver is fetching the state of another lineage. */
   isMoving: boolean
 }
 
-/** What this member could bring into a merge with another lineage, as reported by the driver. */
+/**
+ * What this member could carry over to another lineage in a merge (its state or its commands), as reported by the
+ * driver.
+ */
 export interface Holdings {
   /** Whether the state machine can merge states. */
   readonly mergesStates: boolean
-  /** Whether the state has stamps, which merging states requires. */
+  /** Whether the state records which command made each write (its stamps). Merging states requires this. */
   readonly hasStamps: boolean
-  /** Whether the member resubmits the commands of an ended lineage to the next one. */
+  /** Whether the member resubmits the commands of its old lineage to the lineage that it joins after a merge. */
   readonly resubmits: boolean
-  /** Whether the member is about to leave, and is handing over what it can before then. */
+  /** Whether the member is about to leave the group, and is first handing over as many of its writes as it can. */
   readonly isClosing: boolean
   /** The oldest log index from which the store still has all commands. */
   readonly first: Index

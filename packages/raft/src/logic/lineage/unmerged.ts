@@ -3,13 +3,13 @@ import type { CommandsData, Entry } from '../entry.ts'
 import type { Index, LineageId, Term } from '../types.ts'
 import type { LogOutline, Lineage } from './lineage.ts'
 
-/** The commands of an ended lineage that the surviving lineage lacks. */
+/** The commands of an absorbed lineage that the surviving lineage lacks. */
 export interface UnmergedCommands {
   /** The log entries that hold the commands, oldest first. */
   readonly entries: readonly Entry[]
   /**
-   * The same commands as proposals for the surviving lineage. Every member gives a batch the same name, so it is
-   * applied only once.
+   * The same commands, as proposals for the surviving lineage. Every member derives the same session and number for a
+   * batch, so the batch is applied only once even if several members resubmit it.
    */
   readonly proposals: readonly CommandsData[]
   /** Whether the log reaches back far enough, so that no command is missing because of pruning. */
@@ -17,8 +17,8 @@ export interface UnmergedCommands {
 }
 
 /**
- * Returns the commands that lineage `by` lacks. `entries` is the retained log of the ended lineage, and `own` is its
- * ancestors followed by itself.
+ * Returns the commands of an absorbed lineage that the surviving lineage `by` lacks. `entries` is the retained log of
+ * the absorbed lineage, and `own` lists its ancestors followed by the lineage itself.
  */
 export function unmergedCommandsOf(own: readonly Lineage[], by: LogOutline, entries: readonly Entry[]): UnmergedCommands {
   const isNative = containmentTestOf(by)
@@ -49,14 +49,14 @@ export function unmergedCommandsOf(own: readonly Lineage[], by: LogOutline, entr
 }
 
 /**
- * The identity of a batch across lineages. It is derived from the batch's log position, so every member computes the
- * same one.
+ * The session and number under which a batch of commands is resubmitted to another lineage. They are derived from the
+ * batch's log position, so every member computes the same values.
  */
 export type BatchName = Pick<CommandsData, 'session' | 'number'>
 
 /**
- * Returns the name of the last entry that changed the state. A lineage whose log contains that entry already has the
- * whole state.
+ * Returns an id (`BatchName`) for the last log entry that changed the state. A lineage whose log contains that entry
+ * already has the whole state.
  */
 export function lastWriteOf(line: readonly Lineage[], entries: readonly Entry[]): BatchName | undefined {
   const last = entries.findLast(({ data }) => data.kind === 'commands' || data.kind === 'piece') ?? entries[0]
@@ -66,8 +66,8 @@ export function lastWriteOf(line: readonly Lineage[], entries: readonly Entry[])
 const NAME = /^[0-9a-f]{64}$/
 
 /**
- * Whether a batch was already resubmitted in an earlier merge. Its session is then a derived id, which no client
- * session resembles.
+ * Whether a batch was already resubmitted in an earlier merge. Its session name is then 64 hex digits, a form that no
+ * client's session has.
  */
 export function hasMergeName({ session }: BatchName): boolean {
   return NAME.test(session)
@@ -77,20 +77,26 @@ export function hasMergeName({ session }: BatchName): boolean {
 export const MAX_AWAITED = 256
 
 /**
- * Returns the session name for the batches of one term. Together with the log index, it identifies a batch on every
- * member.
+ * Derives the session name under which the batches of one term are resubmitted after a merge. Together with the log
+ * index, it identifies a batch on every member.
  */
 function nameOf(lineage: LineageId, term: Term): string {
   return deriveId(lineage, `term ${term}`)
 }
 
-/** Returns the lineage to which a term belongs. A child lineage starts with the term after its fork. */
+/**
+ * Returns the lineage in which the entries of `term` were written. A child lineage starts with the term after the last
+ * one that it inherited.
+ */
 function ownerOf(line: readonly Lineage[], term: Term): LineageId {
   const owner = line.findLast(({ fork }) => fork === undefined || fork.term < term)?.id
   return owner ?? line[0]?.parent ?? (line[0] as Lineage).id
 }
 
-/** Computes the `BatchName` of log entries, which must be passed in log order. */
+/**
+ * Computes the session and number under which each log entry is resubmitted after a merge. Entries must be passed in
+ * log order.
+ */
 class BatchNamer {
   readonly #line: readonly Lineage[]
   #term: Term = -1
@@ -111,8 +117,9 @@ class BatchNamer {
   }
 
   /**
-   * Returns the low-water mark for a batch: the index of the batch `MAX_AWAITED` places earlier in the same term, or 0.
-   * Nothing older can still be in flight, so the group may discard those outcomes.
+   * Returns the `lowWater` value for a resubmitted batch: the index of the batch `MAX_AWAITED` places earlier in the
+   * same term, or 0. No older batch can still be in flight, so the group may discard the cached results of those
+   * batches.
    */
   settledBefore({ number }: BatchName): Index {
     this.#numbers.push(number)
@@ -120,12 +127,15 @@ class BatchNamer {
   }
 }
 
-/** A sliding window of the last `MAX_AWAITED` batches. These may be in flight together, and be applied out of order. */
+/**
+ * A sliding window of the last `MAX_AWAITED` resubmitted batches. These may be in flight together, and be applied out
+ * of order.
+ */
 class RecentBatches {
   readonly #bySession = new Map<string, { readonly at: number; readonly number: number }[]>()
   #at = 0
 
-  /** Adds a batch to the window, and returns the lowest number of its session there. */
+  /** Adds a batch to the window. Returns the lowest sequence number among the window's batches of the same session. */
   lowest({ session, number }: BatchName): number {
     const at = this.#at++
     const own = this.#bySession.get(session) ?? []
@@ -138,20 +148,23 @@ class RecentBatches {
   }
 }
 
-/** Number of terms before the oldest one in a `LogOutline` that are still recognised. */
+/**
+ * A `LogOutline` lists only recent terms. This is the maximum number of earlier terms whose batches are still
+ * recognised as part of that log.
+ */
 const MAX_EARLIER = 1_024
 
 /**
- * Returns a function that tells, from a batch's name, whether a lineage's own log already contains the batch. Check
- * every resubmission with it, including batches that were first resubmitted to another lineage that has ended since.
+ * Returns a function that checks whether the log of the given lineage already contains a batch. Call it before every
+ * resubmission, even for a batch that was resubmitted before to another lineage that has since ended.
  */
 export function containmentTestOf({ line, terms }: LogOutline): (name: BatchName) => boolean {
   const natives = new Map<string, readonly [from: Index, to: Index]>()
   const [oldest] = terms
   if (oldest !== undefined && oldest.index > 1) {
     for (let term = Math.max(0, oldest.term - MAX_EARLIER); term < oldest.term; term++) {
-      // The start of these old terms is unknown. Limit each to the next fork, because the parent may have written more
-      // entries in that term.
+      // The outline does not say where these old terms begin and end. Assume that each ends at the next fork at the
+      // latest, because the parent lineage may have written more entries in that term which the child never got.
       const fork = line.find((each) => each.fork !== undefined && each.fork.term >= term)?.fork
       natives.set(nameOf(ownerOf(line, term), term), [0, Math.min(oldest.index - 1, fork?.index ?? Infinity)])
     }

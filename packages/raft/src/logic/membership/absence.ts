@@ -7,7 +7,7 @@ import type { MemberId } from '../types.ts'
 import { STAMPS_VERSION } from '../versions.ts'
 
 /**
- * Updates, for each voter without a bond, since when it has been absent. It combines this member's observations with
+ * Updates the time since which each voter without a bond has been absent. It combines this member's observations with
  * its peers' reports.
  */
 export function noteAbsences(s: State): void {
@@ -16,13 +16,13 @@ export function noteAbsences(s: State): void {
     const peer = s.peers.get(voter.peerId)
     if (voter.peerId === s.options.me.peerId || sameMember(peer?.id, voter)) continue
     const absence = absenceOf(s, voter)
-    // A bond with another incarnation proves that the voter is gone, but only if that bond was active after the voter
-    // went missing. Otherwise it may be a dead bond with an earlier incarnation.
+    // A bond with a different incarnation of the same node proves that the voter is gone, but only if that bond was
+    // active after the voter went missing. Otherwise it may be a dead bond with an earlier incarnation.
     if (peer !== undefined && (peer.since >= absence.notedAt || peer.lastContactAt > absence.notedAt)) prove(s, absence)
     for (const { reports } of s.peers.values()) {
       const report = reports.get(voter.peerId)
       if (report?.incarnation !== voter.incarnation) continue
-      // The most recent contact that any member has witnessed counts.
+      // Date the absence from the most recent contact that any member had with the voter.
       absence.since = absence.isWitnessed ? Math.max(absence.since, report.since) : report.since
       if (!absence.isWitnessed) s.mustSendAbsences = true
       absence.isWitnessed = true

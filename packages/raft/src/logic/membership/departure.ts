@@ -47,16 +47,16 @@ function mustStay(s: State): boolean {
   if (peersBehind(s).length > 0) return true
   if (!reachesEnoughMembers(s) && s.options.preference !== 'observer') return false
   const leader = s.leader === undefined ? undefined : s.peers.get(s.leader)
-  // Non-voters also wait for the leader's release: a promotion may be in flight, or the leader may be dead. Leaders
-  // before protocol version 3 never send a release.
+  // Wait for the leader's permission to leave, even as a non-voter: a promotion may be in flight, or the leader may be
+  // dead. Leaders before protocol version 3 never send that permission.
   if (leader !== undefined) return leader.version >= STAMPS_VERSION || holdsVote(s, s.options.me)
   // This member's vote may be needed to elect the leader that will remove it.
   return holdsVote(s, s.options.me) && reachesQuorum(s) && (s.options.durable ? leaderSuccessors(s) : stayingPeers(s)).length > 0
 }
 
 /**
- * Returns the staying peers whose log is behind this member's while there is no leader. They fetch the missing entries
- * when they learn that this member is leaving.
+ * While there is no leader, returns the peers that stay in the group and whose log is behind this member's. They fetch
+ * the missing entries when they learn that this member is leaving.
  */
 export function peersBehind(s: State): Peer[] {
   if (s.leader !== undefined) return []
@@ -67,8 +67,8 @@ export function peersBehind(s: State): Peer[] {
 }
 
 /**
- * Helps a leaving peer that has no leader: reports this member's last index to it, and fetches any entries that this
- * member lacks.
+ * Lets a leaving peer that has no leader hand over its log. Sends this member's last index to the peer, and fetches any
+ * entries that this member lacks.
  */
 function helpLeaver(s: State, { id, introduction }: Peer): void {
   if (introduction === undefined || introduction.led || introduction.lineage !== s.lineage?.id) return
@@ -83,8 +83,8 @@ function holdsVote({ log, commit }: State, member: MemberId): boolean {
 }
 
 /**
- * Returns the peers that must catch up before this leader leaves. Otherwise its latest entries could be lost with its
- * memory, or with a disk that is never used again.
+ * Returns the peers that must catch up before this leader leaves. Otherwise the latest entries could be lost, because
+ * they would exist only in the leader's memory or on a disk that may never be used again.
  */
 export function laggingPeers(s: State): Peer[] {
   if (s.leading === undefined) return []
@@ -100,14 +100,14 @@ function outlivesLeader(s: State, { introduction, progress }: Peer): boolean {
   return !s.options.durable && introduction?.durable === true && progress !== undefined
 }
 
-/** Whether this member has left, or would leave, with a vote that staying members depend on. */
+/** Whether this member is still a voter as it leaves, so that the remaining members may miss its vote. */
 export function leavesVoteBehind(s: State): boolean {
   return !s.isReleased && standingOf(s) === 'voter' && leaderSuccessors(s).length > 0
 }
 
 /**
- * Whether this member holds the last copy of an in-memory state: it has no leader, and only members of other lineages
- * stay.
+ * Whether an in-memory state would be lost if this member left now. That is the case if it has no leader, and all peers
+ * that stay belong to other lineages.
  */
 export function leavesLastCopy(s: State): boolean {
   if (s.options.durable || s.leader !== undefined || s.log.lastIndex === 0 || stayingPeers(s).length > 0) return false
@@ -116,7 +116,7 @@ export function leavesLastCopy(s: State): boolean {
 
 function depart(s: State): void {
   if (s.leading !== undefined) {
-    sendHeartbeats(s) // delivers the final commit index
+    sendHeartbeats(s) // Tell the followers the final commit index.
     if (isShuttingDown(s)) for (const peer of s.peers.values()) release(s, peer)
   }
   for (const peerId of s.peers.keys()) s.out.send(peerId, { type: 'departure', isLeaving: false }, 'nothing')
@@ -125,8 +125,8 @@ function depart(s: State): void {
 }
 
 /**
- * Makes the leader release each leaving peer that may go: the peer no longer has a vote, or it keeps its vote because
- * the whole group is shutting down.
+ * Makes the leader send permission to leave to each leaving peer that is ready. A peer is ready once it is no longer a
+ * voter, or if the whole group is shutting down and the voters stay unchanged.
  */
 export function releaseLeavers(s: State): void {
   for (const peer of s.peers.values()) {

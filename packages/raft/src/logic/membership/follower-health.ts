@@ -3,7 +3,7 @@ import type { Peer } from '../peer.ts'
 import { sendHeartbeats } from '../replication.ts'
 import type { State } from '../state.ts'
 
-// The leader's checks of whether a follower is responsive and up to date.
+// This file holds the leader's checks of whether a follower is responsive and up to date.
 
 /** Returns the bonded peer that is this exact incarnation of the voter, if there is one. */
 export function peerOfVoter(s: State, voter: Voter): Peer | undefined {
@@ -17,7 +17,7 @@ export function peerOfVoter(s: State, voter: Voter): Peer | undefined {
  */
 export function isSilent(s: State, peer: Peer): boolean {
   const { electionTimeout, heartbeatInterval } = s.options.timing
-  // A new leader has had no contact with the peer yet, so it uses the bond's measurement.
+  // A new leader may have had no contact with the peer yet, so it also uses the idle time that the bond has measured.
   const ofBond = peer.progress?.match === 0 && peer.isProbed ? (s.heard?.get(peer.id.peerId) ?? 0) : 0
   return Math.max(s.now - peer.lastContactAt, ofBond) >= Math.max(0.75 * electionTimeout, 3 * heartbeatInterval)
 }
@@ -30,8 +30,8 @@ export function isCaughtUp(s: State, peer: Peer): boolean {
 }
 
 /**
- * Sends heartbeats at once, and treats each follower as unconfirmed until it responds. A follower may have failed
- * together with the voter that is about to be removed.
+ * Sends heartbeats at once, and treats each follower as unconfirmed until it responds. The leader does this before it
+ * removes a voter, because other followers may have failed at the same time.
  */
 export function probeFollowers(s: State): void {
   if (s.leading === undefined) return
@@ -40,8 +40,8 @@ export function probeFollowers(s: State): void {
 }
 
 /**
- * Whether the responsive voters form a majority of the configuration without `removed`. A removal that cannot commit
- * would block every later change.
+ * Whether the voters that respond would still form a majority after `removed` is taken out of the configuration. A
+ * removal that cannot commit would block every later change.
  */
 export function canCommitWithout(s: State, removed: Voter): boolean {
   const rest = withoutVoter(s.log.configuration, removed.peerId)

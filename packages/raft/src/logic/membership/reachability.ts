@@ -29,16 +29,16 @@ export function isOfOtherLineage(s: State, peer: Peer): boolean {
 }
 
 /**
- * Whether a peer belongs to a live lineage other than this one: a lineage that has a leader and can accept members
- * through a merge.
+ * Whether a peer belongs to another lineage that is live, meaning that it has a leader and can accept members through a
+ * merge.
  */
 export function isOfLiveLineage(s: State, peer: Peer): boolean {
   return isOfOtherLineage(s, peer) && peer.introduction?.led === true && peer.version >= MERGE_VERSION
 }
 
 /**
- * Whether this member is bonded with a majority of the voters and with enough members for the `quorum` option. A leader
- * need not exist.
+ * Whether this member is bonded with a majority of the voters and with enough members for the `quorum` option. It does
+ * not matter whether there is a leader.
  */
 export function reachesQuorum(s: State): boolean {
   const { configuration } = s.log

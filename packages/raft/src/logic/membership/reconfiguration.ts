@@ -45,8 +45,8 @@ export function reviewMembership(s: State, responder?: Peer): void {
 }
 
 /**
- * Whether the current members are exactly the voters that the group should have. This is the usual case, and much
- * cheaper to check than running `nextConfiguration`.
+ * Whether every current member is a voter and should remain one, so that no change is due. This is the usual case, and
+ * much cheaper to check than running `nextConfiguration`.
  */
 export function isSettled(s: State): boolean {
   const { voters } = s.log.configuration
@@ -62,8 +62,8 @@ export function areAllVoters(s: State): boolean {
 }
 
 /**
- * Whether a promotion must wait. A dead second voter would stop the group, so a sole voter promotes a learner only
- * right after a response from that learner.
+ * Whether the promotion of a learner must wait for a response from it. A sole voter promotes a learner only right after
+ * hearing from it, because a dead second voter would stop the group.
  */
 function awaitsResponse(s: State, next: Configuration, responder: Peer | undefined): boolean {
   if (s.log.configuration.voters.length > 1 || s.isQuiescent || isInTransition(s)) return false
@@ -89,7 +89,8 @@ export function nextConfiguration(s: State): Configuration | undefined {
   const eligible = eligibleMembers(s, learners)
   const electorate = selectVoters(eligible, s.options.maxVoters)
   const missing = s.closing === undefined ? electorate.find((member) => !member.isVoter) : missingSuccessor(s, learners)
-  // The first leaving voter is removed before any addition. That opens a vacancy, which newcomers may fill.
+  // Remove the first leaving voter before adding any. Its removal frees a seat that a newly joined member may take
+  // without waiting for `newcomerDelay`.
   const mayAdd = leavers.length === 0 || s.vacancy !== undefined || s.closing !== undefined
   if (missing !== undefined && mayAdd && voters.length < MAX_NAMED) {
     const { peerId, incarnation, durable } = missing
@@ -157,14 +158,14 @@ function eligibleMembers(s: State, learners: readonly Peer[]): Candidate[] {
       delayFactor: isLeader ? electionDelayFactor(preference) : delayFactorOf(s.peers.get(voter.peerId)),
     }
   })
-  // A short-lived program must not be able to block the group, so a newcomer waits for `newcomerDelay` unless there is
-  // a vacancy.
+  // A short-lived program must not be able to block the group. A newly joined member therefore waits for
+  // `newcomerDelay` before it may vote, unless it can take the seat of a recently removed voter.
   const isNew = (peer: Peer): boolean => peer.isNewcomer(s.now, timing.newcomerDelay)
   const stayed = learners.filter((peer) => !isNew(peer)).map(candidateOf)
   const newcomers = learners.filter(isNew).map(candidateOf)
   const early = fillVacancy(s, stayed, newcomers)
-  // With two voters, either one can block the other, so a sole voter promotes newcomers only in pairs. The seats of
-  // leaving voters count as free.
+  // With two voters, either one can block the other, so a sole voter promotes newly joined members only in pairs. The
+  // seats of leaving voters count as free.
   const coming = Math.min(newcomers.length, early.length + s.log.configuration.voters.length - voters.length)
   return [...voters, ...stayed, ...(voters.length + stayed.length + coming < 3 ? [] : early)]
 }
@@ -177,7 +178,10 @@ function delayFactorOf(peer: Peer | undefined): number {
   return peer?.introduction === undefined ? Infinity : electionDelayFactor(peer.introduction.preference)
 }
 
-/** Returns the learner that a leaving leader promotes when no voter stays. `newcomerDelay` does not apply. */
+/**
+ * Returns the learner that a leaving leader should promote as its successor when all other voters are leaving too. The
+ * learner need not wait for `newcomerDelay`.
+ */
 function missingSuccessor(s: State, learners: readonly Peer[]): Candidate | undefined {
   const successors = leaderSuccessors(s)
   if (successors.some((peer) => isVoterPeer(s, peer))) return undefined

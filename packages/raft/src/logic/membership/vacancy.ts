@@ -1,10 +1,16 @@
 import { type Configuration, countDurable } from '../configuration.ts'
 import type { State } from '../state.ts'
 
-/** How long after a voter's removal its seat may be filled without waiting for `newcomerDelay`, in ms. */
+/**
+ * Time in ms after a voter's removal during which a newly joined member may replace it without waiting for
+ * `newcomerDelay`.
+ */
 const VACANCY_MS = 60_000
 
-/** Opens or closes the vacancy after the log's newest configuration has replaced `before`. */
+/**
+ * Updates the record of vacant voter seats after the log's newest configuration has replaced `before`. A removal leaves
+ * a seat vacant, and the record is cleared once all seats are filled again.
+ */
 export function noteVacancy(s: State, before: Configuration): void {
   const count = before.voters.length
   const { configuration } = s.log
@@ -23,8 +29,8 @@ export function ageVacancy(s: State, elapsed: number): void {
 }
 
 /**
- * Returns those `newcomers` for which a seat is still vacant once the longer-standing learners (`stayed`) have theirs.
- * The seat of a durable voter is reserved for a durable newcomer.
+ * Returns the newly joined members (`newcomers`) that may take a vacant voter seat at once. Learners that have been
+ * present for longer (`stayed`) get seats first. The seat of a durable voter is reserved for a durable member.
  */
 export function fillVacancy<T extends { readonly durable: boolean }>(s: State, stayed: readonly T[], newcomers: readonly T[]): T[] {
   if (s.vacancy === undefined) return []

@@ -10,13 +10,16 @@ export interface VoterCandidate {
   readonly durable: boolean
   readonly isLeader: boolean
   readonly isVoter: boolean
-  /** The member's `electionDelayFactor`, or `Infinity` if it is unreachable. */
+  /**
+   * The factor by which the member's leadership preference lengthens its election timeout, or `Infinity` if the member
+   * is unreachable. Lower is preferred.
+   */
   readonly delayFactor: number
 }
 
 /**
- * Returns how many of the eligible members should vote: all of one or two, otherwise an odd number. The result never
- * exceeds `maxVoters`.
+ * Returns how many of the eligible members should vote. If there are only one or two, they all vote; otherwise an odd
+ * number of them does. The result never exceeds `maxVoters`.
  */
 export function voterTarget(eligible: number, maxVoters: number): number {
   const most = Math.min(eligible, maxVoters)
@@ -26,8 +29,8 @@ export function voterTarget(eligible: number, maxVoters: number): number {
 /**
  * Returns the members that should vote, in the order of `byVotingPriority`.
  *
- * In-memory members, which are typically clients, do not vote if there are three or more durable members. Nor does one
- * that is alone with a single durable member, since it could only block that member.
+ * In-memory members, which are typically clients, do not vote if there are three or more durable members. In a group of
+ * one durable and one in-memory member, the in-memory member does not vote either, since it could only block the other.
  */
 export function selectVoters<T extends VoterCandidate>(eligible: readonly T[], maxVoters: number): T[] {
   const durable = eligible.filter((member) => member.durable)
