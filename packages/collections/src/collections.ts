@@ -91,7 +91,7 @@ const opened = new WeakSet<Groups>()
  */
 export function createCollections(groups: Groups): Collections {
   if (opened.has(groups)) {
-    throw new MosaikError('ERR_ALREADY_EXISTS', 'this node has collections already; use those, or close them first')
+    throw new MosaikError('ERR_ALREADY_EXISTS', 'this node already has a collections service; use the existing one, or close it first')
   }
   opened.add(groups)
   return new NodeCollections(groups)

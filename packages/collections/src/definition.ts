@@ -98,7 +98,10 @@ export function partsOf<Reader, Writer>(definition: Definition<Reader, Writer>):
  * options only cause a warning, but ignoring these two would leave the collection unprotected.
  */
 function misplaced(guard: string): MosaikError {
-  return new MosaikError('ERR_INVALID_OPTION', `${guard} is not a type; give options as the third argument: (name, {}, { ${guard}: … })`)
+  return new MosaikError(
+    'ERR_INVALID_OPTION',
+    `${guard} is an option, but was passed among the collection's types; give options as the third argument: (name, {}, { ${guard}: … })`,
+  )
 }
 
 /**

@@ -25,7 +25,8 @@ export async function inspect(network: Inspectable, node: string, options: Inspe
   const to = check.target('node', node)
   warnUnknownOptions(endpoint.logger, INSPECT, options)
   const measure = check.duration('measure', options.measure, { min: 100, max: 10_000, default: undefined })
-  const late = (): Error => new MosaikError('ERR_TIMEOUT', `${to} has not answered within ${RESPONSE_TIMEOUT_MS + (measure ?? 0)} ms`)
+  const late = (): Error =>
+    new MosaikError('ERR_TIMEOUT', `${to} has not answered the inspect request within ${RESPONSE_TIMEOUT_MS + (measure ?? 0)} ms`)
   return deadline(
     endpoint.clock,
     RESPONSE_TIMEOUT_MS + (measure ?? 0),
@@ -90,7 +91,11 @@ async function open(endpoint: Endpoint, to: string, signal: AbortSignal): Promis
     return createLink(stream, { clock: endpoint.clock, maxMessageBytes: MAX_REPORT_BYTES, firstMessageMs: 0 })
   } catch (cause) {
     if (!MosaikError.is(cause, 'ERR_UNREACHABLE') || !endpoint.connections.value.has(peer)) throw cause
-    throw new MosaikError('ERR_NOT_SERVED', `${peer} does not answer inspect: its version is older, or it is turned off there`, { cause })
+    throw new MosaikError(
+      'ERR_NOT_SERVED',
+      `${peer} does not serve inspect requests: it runs an older release, or has inspection turned off`,
+      { cause },
+    )
   }
 }
 
@@ -105,6 +110,8 @@ function refusedBy(peer: PeerId, error: unknown): unknown {
     case CloseReasons.TooManyRequests.code:
       return new MosaikError('ERR_BUSY', `${peer} is serving too many inspect requests; try again in a moment`, { value: reason })
     default:
-      return new MosaikError('ERR_UNREACHABLE', `${peer} has ended the inspection with ${reason?.name}${why}`, { value: reason })
+      return new MosaikError('ERR_UNREACHABLE', `${peer} ended the inspect request with the close reason ${reason?.name}${why}`, {
+        value: reason,
+      })
   }
 }

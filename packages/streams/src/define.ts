@@ -31,7 +31,7 @@ export function defineStream<T, Input = never>(
 ): StreamDef<T, ExtraInput<T, Input>> {
   const id = uniqueId(check.text<string>('name', name, { max: 1024 }))
   if (typeof defaults !== 'object' || defaults === null)
-    throw new MosaikError('ERR_INVALID_OPTION', 'defaults must be an object of options')
+    throw new MosaikError('ERR_INVALID_OPTION', 'the `defaults` argument of defineStream must be an object of options')
   const version = check.integer('version', defaults.version, { min: 0, default: undefined })
   const definition = { id: version === undefined ? id : deriveId(id, `v${version}`), name }
   Object.defineProperty(definition, PARTS, { value: resolveDefinition(type, defaults) })

@@ -63,7 +63,7 @@ class NodeStreams implements Streams, PeerFollower {
     if (existing !== undefined) {
       throw new MosaikError(
         'ERR_ALREADY_EXISTS',
-        `stream ${definition.name} has a producer on this node; use streams.producer(definition), or close it first`,
+        `stream ${definition.name} already has a producer on this node; get it with streams.producer(definition), or close it first`,
         {
           existing,
         },
@@ -94,7 +94,7 @@ class NodeStreams implements Streams, PeerFollower {
     if (this.#context.discovery.isHidden === true)
       throw new MosaikError(
         'ERR_INVALID_OPTION',
-        'this node is hidden, and producers serve only nodes in their catalog; start it without discovery.hidden',
+        'this node is hidden, and producers serve only nodes in their catalog; to consume streams, start the node without discovery.hidden',
       )
     const parts = streamPartsOf(definition)
     const settings = consumerSettings(parts.defaults, options as ConsumerOptions<unknown>, this.#backoff)
@@ -173,6 +173,6 @@ class NodeStreams implements Streams, PeerFollower {
   }
 
   #assertOpen(what: string): void {
-    if (this.#closing.hasBegun) throw new MosaikError('ERR_CLOSED', `${what}: the streams of this node are closed`)
+    if (this.#closing.hasBegun) throw new MosaikError('ERR_CLOSED', `cannot ${what}: the streams of this node are closed`)
   }
 }

@@ -60,7 +60,7 @@ export class DisplacedLog {
     // node is configured to hide names.
     const keys = shown.flatMap(({ key }) => key ?? [])
     this.#logger.warn(
-      'collection %s: a merge displaced %d of its values; changes() reports them in its `reset` change; set `quorum` to prevent conflicting writes%s',
+      'collection %s: a merge displaced %d of its values, which lost to conflicting writes; the `reset` event of changes() lists them; set `quorum` to prevent conflicting writes%s',
       this.#name,
       displaced.length,
       keys.length === 0 ? '' : `\nkeys: ${displaced.length > keys.length ? '…, ' : ''}${keys.join(', ')}`,

@@ -166,7 +166,7 @@ export class CollectionReplica<State> {
     if (this.#misfits.has(part)) return
     this.#misfits.add(part)
     logger.warn(
-      'collection %s has a %s that does not fit the types of this node; give all nodes the same definition, and raise its `version` when types change. The value is kept, as on every member, and further ones are only counted: %s',
+      'collection %s has a %s that is not valid for the types of this node; give all nodes the same definition, and raise its `version` when types change. The data is kept, and further mismatches of this kind are counted but not logged. Cause: %s',
       name,
       part,
       reason,

@@ -19,7 +19,7 @@ export function watchMissingWrites<Handle>(prototype: object, report: (handle: H
  * that every method declared directly on a writer's class is a write method.
  */
 export function missingWriteHint(handle: object, isWriter: boolean): string {
-  if (!isWriter) return 'a reader cannot write, so open it with collections.writer()'
+  if (!isWriter) return 'a reader cannot write, so open the collection with collections.writer()'
   const writes = Object.getOwnPropertyNames(Object.getPrototypeOf(handle)).filter((name) => name !== 'constructor')
-  return `its writes are ${writes.join(', ')}`
+  return `its write methods are ${writes.join(', ')}`
 }

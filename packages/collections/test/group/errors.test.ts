@@ -111,7 +111,9 @@ describe('a collection that cannot be opened', () => {
     expect(() => defineMap('')).toThrow('name must not be empty')
     expect(() => defineSet('x', { parse: 1 } as never)).toThrow(MosaikError)
     expect(() => defineSet('x', undefined, { secret: '' })).toThrow('secret must be a non-empty string')
-    expect(() => defineMap('x', { secret: 's' } as never)).toThrow('secret is not a type; give options as the third argument')
+    expect(() => defineMap('x', { secret: 's' } as never)).toThrow(
+      "secret is an option, but was passed among the collection's types; give options as the third argument",
+    )
     expect(() => defineSet('x', undefined, { version: -1 })).toThrow('version is -1')
     expect(() => collections.writer(defineSet('x', undefined, { sync: { fetchBatchSize: 0 } }))).toThrow('sync.fetchBatchSize')
     await expect(collections.writer(Prices).when.reaches('x' as never)).rejects.toThrow('version is "x"')

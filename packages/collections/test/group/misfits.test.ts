@@ -36,7 +36,7 @@ function metric({ endpoint }: Node, name: string): number {
 
 /** Returns a member's warnings about values that do not fit. */
 function told({ warnings }: Member): string[] {
-  return warnings.filter((each) => each.includes('does not fit the types of this node'))
+  return warnings.filter((each) => each.includes('is not valid for the types of this node'))
 }
 
 /** Waits until the members have compared their states several times, and checks that none has diverged. */
@@ -83,7 +83,7 @@ describe.each([2, 3])('%i members of which one has other types', (count) => {
     await agree(world, nodes)
     expect([strict.group.lineage, strict.isOnline]).toEqual([lineage, true])
     expect(nodes.map((node) => told(node).length)).toEqual([...loose.map(() => 0), 2])
-    for (const part of ['key', 'value']) expect(told(nodes.at(-1)!).join('\n')).toContain(`has a ${part} that does not fit`)
+    for (const part of ['key', 'value']) expect(told(nodes.at(-1)!).join('\n')).toContain(`has a ${part} that is not valid`)
     expect(nodes.map((node) => metric(node, 'collections_misfits'))).toEqual([...loose.map(() => 0), WRITES / 10 + WRITES / 3 + 1])
   })
 

@@ -9,7 +9,8 @@ export function recordHistory({ discovery, groups }: Inspected, signal: AbortSig
   const stop = groups.onTransition?.((transition) => history.transitioned(transition, clock.monotonic()))
   signal.addEventListener('abort', () => stop?.())
   followCatalog(discovery, history, signal).catch((error: unknown) => {
-    if (!signal.aborted) logger.error('the event history stopped recording nodes that join or become unreachable: %o', error)
+    if (!signal.aborted)
+      logger.error('could not follow the catalog, so inspection reports no longer list nodes that join or become unreachable: %o', error)
   })
   return history
 }

@@ -120,7 +120,8 @@ export class NodeReporter {
 
   async #disks(groups: readonly GroupDescription[]): Promise<readonly DiskReport[]> {
     const { clock } = this.#node.discovery.endpoint
-    const late = (): Error => new MosaikError('ERR_TIMEOUT', `a disk has not answered within ${DISK_MS} ms`)
+    const late = (): Error =>
+      new MosaikError('ERR_TIMEOUT', `reading the disk usage for the inspection report took more than ${DISK_MS} ms`)
     const spaceOf = async ({ id, store }: GroupDescription): Promise<(readonly [GroupId, StoreSpace])[]> => {
       if (store.space === undefined) return []
       try {

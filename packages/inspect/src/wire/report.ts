@@ -38,7 +38,8 @@ export function decodeReport(bytes: Uint8Array): NodeReport {
   const report = new ReportFields(decodeCanonical(bytes))
   const node = readNode(report.record('node'))
   const at = report.number('at')
-  if (node === undefined || at === undefined) throw new MosaikError('ERR_PROTOCOL', 'malformed report: its peer id or time is missing')
+  if (node === undefined || at === undefined)
+    throw new MosaikError('ERR_PROTOCOL', 'malformed inspection report: the peer id or the timestamp is missing')
   const omitted = Object.keys(MAX_ITEMS).map((name) => [name, report.record('omitted').amount(name)] as const)
   const history = report.list('history', MAX_HISTORY, readEvent)
   return {

@@ -254,8 +254,8 @@ it('a write that a handle does not have is answered with those that it has, or w
     for (const method of ['set', 'delete']) expect(Reflect.get(writer, method)).toBeUndefined()
     expect([Reflect.get(reader, 'insert'), 'insert' in reader, reader instanceof Object]).toEqual([undefined, false, true])
     expect(warnings).toEqual([
-      'the collection jobs has no set(); its writes are insert, extend, remove, removeMany, compareExchange, clear',
-      'the collection jobs has no insert(); a reader cannot write, so open it with collections.writer()',
+      'the collection jobs has no set(); its write methods are insert, extend, remove, removeMany, compareExchange, clear',
+      'the collection jobs has no insert(); a reader cannot write, so open the collection with collections.writer()',
     ])
   })
 })

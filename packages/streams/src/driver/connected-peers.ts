@@ -89,7 +89,7 @@ export class ConnectedPeers {
   /** Goes offline, which resolves the callers waiting for that state. Rejects all remaining waits with `ERR_CLOSED`. */
   close(): void {
     this.leave()
-    const reason = new MosaikError('ERR_CLOSED', `the ${this.#options.what} was closed while a caller waited for its state`)
+    const reason = new MosaikError('ERR_CLOSED', `the ${this.#options.what} was closed before the awaited condition was met`)
     this.#online.close(reason)
     this.#changes.close(reason)
   }

@@ -110,10 +110,10 @@ function sameAmount(a: number | bigint, b: number | bigint): boolean {
 function measure(value: unknown, budget: { nodes: number }, depth: number): void {
   budget.nodes -= 1
   if (budget.nodes < 0) throw refuse(`the filter has more than ${MAX_CRITERIA_VALUES} values`)
-  if (depth > MAX_DEPTH) throw refuse(`a value is nested deeper than ${MAX_DEPTH} levels`)
+  if (depth > MAX_DEPTH) throw refuse(`a value in the filter is nested deeper than ${MAX_DEPTH} levels`)
   if (typeof value !== 'object' || value === null || value instanceof Uint8Array) return
   if (!Array.isArray(value) && !isRecord(value))
-    throw refuse('only null, booleans, numbers, text, bytes, lists and plain objects can be compared')
+    throw refuse('a filter can compare only null, booleans, numbers, text, bytes, lists and plain objects')
   for (const item of Object.values(value)) measure(item, budget, depth + 1)
 }
 

@@ -17,7 +17,9 @@ export function resolveWhere(where: unknown): EncodedCriteria | undefined {
   if (where === undefined) return undefined
   const missing = pathOfUndefined(where, 'where')
   if (missing !== undefined) {
-    throw new MosaikError('ERR_INVALID_OPTION', `${missing} is undefined; give it a value, or leave it out to match any`, { value: where })
+    throw new MosaikError('ERR_INVALID_OPTION', `${missing} is undefined; give it a value, or leave it out to match any value`, {
+      value: where,
+    })
   }
   try {
     const bytes = canonical(where as CanonicalValue)
@@ -37,7 +39,10 @@ export function resolveWhere(where: unknown): EncodedCriteria | undefined {
 export function readWhere(bytes: Uint8Array): Matcher | undefined {
   if (bytes.length === 0) return undefined
   if (bytes.length > MAX_CRITERIA_BYTES)
-    throw new MosaikError('ERR_PROTOCOL', `the filter has ${bytes.length} bytes encoded; at most ${MAX_CRITERIA_BYTES} are allowed`)
+    throw new MosaikError(
+      'ERR_PROTOCOL',
+      `the encoded \`where\` filter has ${bytes.length} bytes; at most ${MAX_CRITERIA_BYTES} are allowed`,
+    )
   return compileCriteria(decodeCanonical(bytes, { depth: MAX_DEPTH + 4 }))
 }
 

@@ -104,7 +104,8 @@ export function encodeStart(lagging: Lagging): Uint8Array {
 /** Decodes the producer's Start message, and returns its `lagging` option. Throws `ERR_PROTOCOL` if it is malformed. */
 export function decodeStart(bytes: Uint8Array): Lagging {
   const policy = POLICIES[bytes[1] ?? POLICIES.length]
-  if (bytes.length !== 2 || bytes[0] !== Kind.Start || policy === undefined) throw protocolViolation('expected a valid Start message first')
+  if (bytes.length !== 2 || bytes[0] !== Kind.Start || policy === undefined)
+    throw protocolViolation('the first message from the producer is not a valid Start message')
   return policy
 }
 
@@ -139,7 +140,7 @@ function readCredit(view: DataView, at: number): Credit {
   const items = view.getUint32(at)
   const bytes = view.getUint32(at + 4)
   if (items > MAX_CREDIT_ITEMS || bytes > WINDOW_BYTES)
-    throw protocolViolation(`a credit of ${items} items and ${bytes} bytes exceeds the protocol's limit`)
+    throw protocolViolation(`a flow-control credit of ${items} items and ${bytes} bytes exceeds the protocol's limit`)
   return { items, bytes }
 }
 
@@ -165,9 +166,9 @@ export function encodeNotice(dropped: number): Uint8Array {
  */
 export function decodeNotice(bytes: Uint8Array): number {
   if (bytes.length !== NOTICE_BYTES)
-    throw protocolViolation(`a notice of dropped items has ${bytes.length} bytes; expected ${NOTICE_BYTES}`)
+    throw protocolViolation(`the producer's message that reports dropped items has ${bytes.length} bytes; expected ${NOTICE_BYTES}`)
   const dropped = viewOf(bytes).getBigUint64(0)
-  if (dropped > Number.MAX_SAFE_INTEGER) throw protocolViolation('a notice reports an impossibly large number of dropped items')
+  if (dropped > Number.MAX_SAFE_INTEGER) throw protocolViolation('the producer reports more than 2^53 - 1 dropped items')
   return Number(dropped)
 }
 

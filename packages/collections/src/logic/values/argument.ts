@@ -69,7 +69,7 @@ export function tuples<T extends readonly unknown[]>(
     accept: (entries) =>
       Array.from(entries as Iterable<unknown>, (entry) => {
         if (!Array.isArray(entry) || entry.length !== length)
-          throw invalidDatum(`each of the ${name} must be an array of ${length} values`, entry)
+          throw invalidDatum(`each item of the argument '${name}' must be an array of ${length} values`, entry)
         return elements.map((element, i) => element.accept(entry[i]))
       }),
     receive: (data) =>

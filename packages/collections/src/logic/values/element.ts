@@ -131,7 +131,10 @@ function guarded<R>(datum: unknown, run: () => R): R {
   try {
     return run()
   } catch (cause) {
-    throw new MosaikError('ERR_INVALID_DATUM', `the value does not fit: ${failureMessage(cause)}`, { cause, datum })
+    throw new MosaikError('ERR_INVALID_DATUM', `the value is not valid for the collection's type: ${failureMessage(cause)}`, {
+      cause,
+      datum,
+    })
   }
 }
 

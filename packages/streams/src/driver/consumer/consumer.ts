@@ -35,7 +35,7 @@ export interface ConsumerParts {
   readonly onClose: () => void
 }
 
-const REMEDY = "read faster, raise bufferSize, or give the producer lagging: 'wait'"
+const REMEDY = "read faster, raise bufferSize, or set lagging: 'wait' on the producer"
 /** Minimum interval between two warnings about invalid items, in ms. */
 const INVALID_WARNING_MS = 60_000
 /**
@@ -215,7 +215,7 @@ export class StreamConsumer implements Consumer<unknown>, UpstreamHost {
     if (clock.monotonic() - this.#invalidWarnedAt < INVALID_WARNING_MS) return
     this.#invalidWarnedAt = clock.monotonic()
     logger.warn(
-      'the consumer of %s skips items that do not fit its type (skipped: %d so far, the last from %s); give both nodes the same definition: %s',
+      'the consumer of %s skips items that are not valid for its type (skipped: %d so far, the last from %s); give both nodes the same definition. Cause: %s',
       this.#name,
       this.#invalid,
       peerId,
@@ -237,21 +237,21 @@ export class StreamConsumer implements Consumer<unknown>, UpstreamHost {
   }
 
   onFault({ code, detail, name }: CloseReason, peerId: PeerId): void {
-    this.#refusal = `, and ${peerId} has refused it (${detail ?? name})`
+    this.#refusal = `, and ${peerId} has refused its subscription (${detail ?? name})`
     const isSlow = code === StreamCloseReasons.TooSlow.code
     if ((!isSlow && code !== CloseReasons.ProtocolViolation.code) || this.#faults.has(code)) return
     this.#faults.add(code) // each kind of fault is logged only once
     const { logger } = this.context
     if (isSlow)
       logger.warn(
-        'the consumer of %s was cut off by %s and misses items until it reconnects: it reads too slowly; %s',
+        'the consumer of %s was cut off by producer %s for reading too slowly, and misses items until it reconnects; %s',
         this.#name,
         peerId,
         REMEDY,
       )
     else
       logger.warn(
-        'the consumer of %s cannot read what %s sends; give both nodes the same definition: %s',
+        'the consumer of %s cannot read what %s sends; give both nodes the same definition. Cause: %s',
         this.#name,
         peerId,
         detail ?? name,

@@ -85,7 +85,7 @@ class LocalStream implements ByteStream {
   }
 
   abort(reason?: unknown): void {
-    const error = new Error('the stream was aborted', { cause: reason })
+    const error = new Error('the in-process stream between a local producer and consumer was aborted', { cause: reason })
     this.#close(error)
     this.other.#close(error)
   }

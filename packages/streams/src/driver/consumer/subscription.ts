@@ -287,7 +287,7 @@ export class Subscription {
 
   #onKept(id: UniqueId): void {
     if (this.#lagging !== 'wait' || this.#id !== undefined)
-      throw protocolViolation('unexpected subscription id: it may be sent only once, and only by a producer with lagging: wait')
+      throw protocolViolation('the producer sent a subscription id for resuming, but has sent one before or does not use `lagging: wait`')
     this.#id = id
   }
 

@@ -311,7 +311,7 @@ export class Upstream implements Subscriber {
     if (delay === undefined) {
       this.#phase = 'dormant'
       context.logger.info(
-        'gave up on producer %s (%s); will retry when its catalog entry or ours changes, a lost connection is restored, or the full queue has been read',
+        'gave up subscribing to producer %s (%s); the consumer retries when the catalog entry of either node changes, a lost connection is restored, or the application has emptied a full queue',
         this.peerId,
         reason.name,
       )

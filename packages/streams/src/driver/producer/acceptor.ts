@@ -50,7 +50,7 @@ export class SubscriptionAcceptor {
     const leave = this.#pending.enter(link.peerId)
     if (leave === undefined) {
       this.#context.metrics.rejected.add()
-      void link.close({ ...CloseReasons.TooManyRequests, detail: 'too many subscriptions are being checked' })
+      void link.close({ ...CloseReasons.TooManyRequests, detail: 'this node is already checking its maximum number of subscribe requests' })
       return
     }
     void this.#admit(link)
@@ -108,7 +108,7 @@ export class SubscriptionAcceptor {
         producer,
       )
     if (capacity === 'yes') return producer
-    throw new Refusal(CloseReasons.TooManyRequests, 'too many subscriptions of one peer to one stream', producer)
+    throw new Refusal(CloseReasons.TooManyRequests, 'the peer already has the maximum number of subscriptions to this stream', producer)
   }
 
   /**

@@ -273,7 +273,8 @@ export class Downstream implements Countable {
     this.grace.stop()
     this.#stopWaiting()
     const { waiting } = this.#backlog
-    if (waiting > 0) this.#logger.info('%d items for %s were still queued and are lost', waiting, this.channel.peerId)
+    if (waiting > 0)
+      this.#logger.info('the subscription ended with %d items still queued for %s; those items are lost', waiting, this.channel.peerId)
     this.#backlog.clear()
     this.channel.terminate(closed)
     for (const resolve of this.#drainWaits) resolve()

@@ -292,7 +292,7 @@ export class StreamProducer implements Producer<unknown> {
     if (this.#hasWarnedOfTypes) return
     this.#hasWarnedOfTypes = true
     this.#context.logger.warn(
-      '%s cannot read what the producer of %s sends; give both nodes the same definition: %s',
+      '%s cannot read what the producer of %s sends; give both nodes the same definition. Cause: %s',
       channel.peerId,
       this.#name,
       detail ?? name,
@@ -321,7 +321,7 @@ export class StreamProducer implements Producer<unknown> {
     try {
       this.settings.undelivered?.(datum)
     } catch (error) {
-      this.#context.logger.error('undelivered() of stream %s threw: %o', this.id, error)
+      this.#context.logger.error('the `undelivered` callback of stream %s threw: %o', this.id, error)
     }
   }
 
