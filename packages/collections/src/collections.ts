@@ -209,7 +209,7 @@ class NodeCollections implements Collections {
         shared.replica.publicName,
       )
     }
-    void group.close() // the member keeps the leadership preference that this handle asked for
+    void group.close() // closes only the duplicate handle; the shared group member keeps the leadership preference that this handle asked for
     return shared
   }
 

@@ -3,9 +3,9 @@ import type { GroupId, PeerId, StoreId, StreamId } from '@mosaik/core'
 import type { ConsensusOptions, GroupTransition, LineageId, SyncOptions } from '@mosaik/raft'
 
 /**
- * A node's report of its own state at one moment. Names, labels, texts and paths come from the node's users; each is
- * one line of printable characters with a limited length, and never markup. Times in ms since the epoch are by the
- * reporting node's clock.
+ * A node's report of its own state at one moment. The names, labels, texts and paths in it are chosen by whoever runs
+ * that node. Each is one line of plain printable text with a limited length. Timestamps are in ms since the epoch,
+ * measured by the reporting node's clock.
  */
 export interface NodeReport {
   /** Time at which the report was made, in ms since the epoch. */
@@ -122,12 +122,15 @@ export interface GroupReport {
   readonly omittedMembers: number
   readonly voters: {
     readonly total: number
-    /** Voters that this node can reach, itself included. */
+    /** Number of voters that this node can reach, itself included. */
     readonly up: number
     /** Number of voters that must be up for the group to accept writes. */
     readonly needed: number
   }
-  /** How many more voters may fail before writes stop: `up - needed`. A negative number is how many must come back. */
+  /**
+   * Number of further voters that may fail before writes stop: `up - needed`. If negative, that many voters must come
+   * back before writes resume.
+   */
   readonly mayLose: number
   /** Set while no leader is known: a text that explains which members are missing, and what happens next. */
   readonly missing: string | undefined
@@ -210,7 +213,7 @@ export interface NodeEventReport {
   readonly age: number
   readonly peerId: PeerId
   readonly label: string | undefined
-  /** The node's start time, from its entry. It tells a restarted node from its previous process. */
+  /** The node's start time, from its catalog entry. It distinguishes a restarted node from its previous process. */
   readonly startedAt: number
 }
 

@@ -148,8 +148,8 @@ class NodeStreams implements Streams, PeerFollower {
   }
 
   /**
-   * Returns the producer that should handle a subscribe request. That is the stream's current producer, unless the
-   * request resumes a subscription of a producer that is closing.
+   * Returns the producer that should handle a subscribe request. Normally this is the stream's current producer. A
+   * request that resumes a subscription of a closing producer goes to that closing producer instead.
    */
   #producerOf({ stream, resume }: Subscribe): StreamProducer | undefined {
     if (resume !== undefined) for (const producer of this.#leaving.keys()) if (producer.keeps(resume.id)) return producer
@@ -161,11 +161,11 @@ class NodeStreams implements Streams, PeerFollower {
     // Close consumers first, so that local producers need not drain their queues for them.
     const consumers = [...this.#consumers].map((consumer) => consumer.close(CloseReasons.GracefulShutdown))
     for (const producer of this.#producers.values()) void producer.close()
-    // If closing the node times out, discovery is closed without waiting for streams. In that case, stop delivering
-    // queued items.
+    // If the node's shutdown times out, the discovery service closes without waiting for streams to finish. In that
+    // case, stop delivering queued items.
     this.#context.discovery.catalog.until(() => false).catch(() => this.#leaving.forEach((_, producer) => producer.cutOff()))
     await Promise.all([...consumers, ...this.#leaving.values()])
-    this.#context.endpoint.unhandle(STREAMS_PROTOCOL) // done last, so that consumers can still reconnect while queued items are being delivered
+    this.#context.endpoint.unhandle(STREAMS_PROTOCOL) // unregister the protocol last, so that consumers can still reconnect while queued items are being delivered
   }
 
   #warnUnknown(names: OptionNames, given: object): void {

@@ -41,10 +41,11 @@ export interface BackoffOptions {
   jitter?: number
   /**
    * Time without a stable connection after which the consumer stops retrying. Default 300 s; 0 stops at the first
-   * failure. A producer that is full is retried forever.
+   * failure. A producer that has reached `maxConsumers` is retried forever.
    *
-   * The consumer tries again when its own entry or the producer's changes, when a lost or unreachable producer gets a
-   * new connection, or, if the consumer was too slow, when it has read its whole queue.
+   * After giving up, the consumer tries again when its own catalog entry or the producer's changes, or when a lost or
+   * unreachable producer gets a new connection. A consumer that was too slow also tries again once it has read its
+   * whole queue.
    */
   giveUpAfter?: Duration
 }
@@ -69,7 +70,10 @@ export type Lagging = 'disconnect' | 'drop' | 'wait'
 
 /** Options of a producer. */
 export interface ProducerOptions<T> {
-  /** The condition under which the producer is online. It accepts data only then. Default: one connected consumer. */
+  /**
+   * The condition under which the producer is online. The producer accepts data only while it is online. Default: one
+   * connected consumer.
+   */
   onlineWhen?: PeerCondition
   /**
    * Selects the consumers to serve. It is called on admission, and again whenever a consumer's entry or round-trip time
@@ -91,8 +95,8 @@ export interface ProducerOptions<T> {
   /** What to do when a consumer's queue is full. Default `disconnect`. */
   lagging?: Lagging
   /**
-   * Called with each accepted datum that matched no connected consumer, as it was passed to `send`. It is not called
-   * for data dropped because of a full queue.
+   * Called with each accepted datum that matched no connected consumer. It receives the same value that was passed to
+   * `send`. It is not called for data dropped because of a full queue.
    */
   undelivered?: (datum: T) => void
 }
@@ -141,8 +145,8 @@ export interface ConsumerOptions<T> {
  * Default options in a stream's definition. Top-level options apply to both producers and consumers; the `producer` and
  * `consumer` sections apply to that side only.
  *
- * `require` and `requireTicket` accumulate: a peer must satisfy them wherever they are given. For other options, the
- * value passed to `produce` or `consume` overrides the section, which overrides the top level.
+ * `require` and `requireTicket` accumulate: a peer must satisfy every one that is given, at any level. For other
+ * options, the value passed to `produce` or `consume` overrides the section, which overrides the top level.
  */
 export interface StreamDefaults<T> {
   /**
@@ -184,8 +188,8 @@ export interface Stats {
    */
   readonly dropped: number
   /**
-   * Number of items that a consumer skipped because they do not fit its type. Absent in the stats of producers and
-   * channels.
+   * Number of items that a consumer skipped because they are not valid for its type. Absent in the stats of producers
+   * and channels.
    */
   readonly invalid?: number
   /**

@@ -40,7 +40,10 @@ export class CollectionReplica<State> {
   readonly group: Group<CollectionCommand, unknown, unknown, CollectionReply>
   readonly #init: ReplicaInit<State>
   readonly #lineages = new LineageGraph()
-  /** Changes are published as functions, so that each reader builds its own copy. */
+  /**
+   * Broadcasts the changes to the readers of `changes()`. Each change is published as a function, so that each reader
+   * builds its own copy.
+   */
   readonly #changes: Broadcast<() => Change> = createBroadcast({ backlog: BACKLOG })
   /** Wakes the callers that wait for a condition. Its value changes whenever a condition may have become true. */
   readonly #wakeups: WatchSource<number>
@@ -73,7 +76,7 @@ export class CollectionReplica<State> {
     this.#wakeups.until(() => false).catch((error: unknown) => this.#end(error as Error))
     init.machine.observe(this.#observer)
     void this.#followLineages(init.group.events())
-    this.#keepCurrent(this.#ending.signal).catch(() => {}) // rejects when the group ends, which `#end` reports
+    this.#keepCurrent(this.#ending.signal).catch(() => {}) // `#keepCurrent` rejects when the group ends. Ignore that here, because `#end` reports it.
   }
 
   get version(): Version {
@@ -111,7 +114,10 @@ export class CollectionReplica<State> {
     await this.#wakeups.until(holds, wait)
   }
 
-  /** Resolves when the replica includes `version`. Rejects like `until`, and with `ERR_SUPERSEDED` if it never will. */
+  /**
+   * Resolves when the replica includes `version`. Rejects like `until`, and with `ERR_SUPERSEDED` if the replica can
+   * never reach that version.
+   */
   async reaches(version: Version, wait?: WaitOptions): Promise<void> {
     const compare = (): 'reached' | 'ahead' | 'never' =>
       this.#lineages.compare(version, { lineage: this.group.lineage, index: this.group.position.value.index })
@@ -143,7 +149,7 @@ export class CollectionReplica<State> {
   }
 
   #onApplied(write: () => AppliedWrite, { index }: ApplyContext): void {
-    if (index <= this.group.position.value.index) return // already published; log entries are replayed after a member has fetched merge metadata (stamps)
+    if (index <= this.group.position.value.index) return // This write was already published as a change. A member applies log entries again after it has fetched merge metadata (stamps).
     this.#publishReset()
     const lineage = this.group.lineage ?? NO_LINEAGE
     this.#changes.publish(() => ({ type: 'write', version: { lineage, index }, ...write() }))

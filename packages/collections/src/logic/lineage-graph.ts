@@ -24,7 +24,7 @@ export class LineageGraph {
   /** Records that this member has bootstrapped or joined a lineage. */
   entered(lineage: LineageId, parent?: LineageId, fork?: Index): void {
     const origin = parent === undefined ? this.#known.get(lineage) : { parent, fork: fork ?? 0 }
-    this.#known.delete(lineage) // moves it to the end, so the oldest is evicted first
+    this.#known.delete(lineage) // delete and re-insert the lineage to make it the map's newest key, since the oldest key is evicted first
     this.#known.set(lineage, origin)
     for (const oldest of this.#known.keys()) {
       if (this.#known.size <= MAX_KNOWN) break

@@ -223,7 +223,7 @@ function range<P>(priority: Element<P>): Argument<RangeArgument<P>> {
         bound.inspect?.(from, report)
         bound.inspect?.(to, report)
       }),
-    copy: (value) => ({ ...value }), // bounds are scalars
+    copy: (value) => ({ ...value }), // a shallow copy is enough, because the range's bounds are scalars
   }
 }
 
@@ -294,7 +294,7 @@ class QueueIndexes<P, V> {
   put(priority: P, text: string, value: V, stamp: PackedStamp): QueueSlot<P, V> | undefined {
     const previous = this.byKey.get(text)
     const order = previous?.priority === priority ? previous.order : orderText(priority, text)
-    // The index keeps the previous key string, so a slot that shares it saves memory.
+    // Reuse the previous entry's key string. The tree keeps that string anyway, so sharing it saves memory.
     return this.set({ priority, text: previous?.text ?? text, order, value }, stamp)
   }
 

@@ -19,8 +19,8 @@ export interface CollectionCommand {
 export type WriteOutcome = { readonly result: unknown } | { readonly refused: string }
 
 /**
- * The reply to a command. A primitive result is not wrapped in `{ result }`, because a group can store a primitive
- * reply as it is, but has to encode an object.
+ * The reply to a command. A primitive result is not wrapped in `{ result }`. That is cheaper, because a group stores a
+ * primitive reply directly but has to encode an object reply.
  */
 export type CollectionReply = WriteOutcome | null | boolean | number | bigint | string | undefined
 
@@ -39,8 +39,8 @@ export interface MachineObserver {
    */
   applied?: ((write: () => AppliedWrite, context: ApplyContext) => void) | undefined
   /**
-   * Called when this member's schema rejects a received value, which is stored anyway, as on every member. It is called
-   * once for each such value in an applied write or a received state.
+   * Called when this member's schema rejects a received value. The value is stored anyway, so that all members keep the
+   * same state. There is one call for each such value in an applied write, a snapshot or a merge.
    */
   readonly misfit?: ReportMisfit
   /** Called when the machine starts to receive a snapshot. */

@@ -11,8 +11,8 @@ export interface CollectionOptions {
   /** Settings for how members that are behind catch up. Part of the group's id. */
   sync?: SyncOptions
   /**
-   * Only nodes with the same secret can find and join the collection; each member proves that it has it. Default: every
-   * node that knows the name may join.
+   * A shared secret. Only nodes with the same secret can find and join the collection, and each member must prove that
+   * it knows the secret. Default: every node that knows the collection's name may join.
    */
   secret?: string
   /** Members must hold a valid ticket for each of these validators. Part of the group's id. */
@@ -61,9 +61,9 @@ export interface CollectionConditions {
   /** Resolves when `version` next changes. */
   updated(options?: WaitOptions): Promise<void>
   /**
-   * Resolves when this replica includes every write up to `version`. A version of an earlier lineage counts if the
-   * current lineage forked from it at that index or later. Otherwise, or if its lineage has lost a merge, the call
-   * rejects with `ERR_SUPERSEDED`.
+   * Resolves when this replica includes every write up to `version`. If `version` belongs to an earlier lineage, the
+   * current lineage must have forked from that lineage at or after the version's index. If it did not, or if the
+   * version's lineage was superseded in a merge, the call rejects with `ERR_SUPERSEDED`.
    */
   reaches(version: Version | Committed<unknown> | Write<unknown>, options?: WaitOptions): Promise<void>
 }
@@ -100,7 +100,7 @@ export interface Collection<S, C extends Change = Change> extends AsyncDisposabl
 /** A snapshot or a merge has replaced the whole state. Read it again. */
 export type Reset = { readonly type: 'reset'; readonly version: Version }
 
-/** A copy of a value that a merge removed, although no caller had removed or overwritten it. */
+/** A copy of a value that was lost in a merge of two lineages, rather than removed or overwritten by a write. */
 export type Displaced<K = unknown, V = unknown> = {
   /** The entry's key. Undefined in a Cell or Once. */
   readonly key: K
@@ -118,8 +118,8 @@ export type DisplacingReset<K, V> = Reset & { readonly displaced?: readonly Disp
 export type { Lagged }
 
 /**
- * A change of any collection. A `write` has the writer's `method`, its arguments by name and its `result`, and is
- * reported even if it changed nothing.
+ * A change of any collection. A change of type `write` holds the name of the write method, its arguments by name and
+ * its `result`. A write is reported even if it changed nothing.
  */
 export type Change =
   | { readonly type: 'write'; readonly version: Version; readonly [detail: string]: unknown }

@@ -125,7 +125,10 @@ class RecordReader {
     }
   }
 
-  /** Reads a length from the integers, and skips that many bytes. Returns the new byte position. */
+  /**
+   * Takes the record's next integer as a length, and advances that far in the record's byte string. Returns the new
+   * byte position.
+   */
   #skipBytes(): number {
     return (this.#bytesRead += this.#integer(this.#bytes.length - this.#bytesRead))
   }

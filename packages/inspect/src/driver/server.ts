@@ -17,8 +17,8 @@ const LINK_MS = 20_000
 /** Time for which a report is cached, in ms, so that many concurrent readers cost no more than one. */
 const CACHE_MS = 100
 /**
- * A report stays cached for an extra time of this factor times its encoding time, so that encoding uses at most a tenth
- * of the CPU.
+ * A report stays cached for an extra `CACHE_COST_FACTOR` times as long as it took to encode, so that encoding reports
+ * uses at most a tenth of the CPU.
  */
 const CACHE_COST_FACTOR = 9
 
@@ -68,7 +68,7 @@ export class ReportServer {
 
   async #serve(link: Link): Promise<void> {
     for (let served = 0; served < MAX_REQUESTS; served++) {
-      await link.receive() // The content of a request is reserved for later versions.
+      await link.receive() // Wait for the request but ignore its content, which is reserved for later versions.
       const refusal = this.#takeAllowance(link.peerId) ? await this.#refusal(link.peerId) : CloseReasons.TooManyRequests
       if (refusal !== undefined) return void link.close(refusal)
       link.send(await this.#report())

@@ -20,11 +20,11 @@ export const VISITOR_TAG = 'mosaik-visitor'
 const MAX_PER_TOPIC = 64
 export const MAX_HISTORY: number = 3 * MAX_PER_TOPIC
 /**
- * Age at which an entry expires with the default `purgeAfter`, in ms. An entry that is removed at this age belongs to a
- * node that never announced its departure.
+ * Age at which a catalog entry expires with the default `purgeAfter`, in ms. If an entry is removed at this age, its
+ * node never announced its departure.
  */
 const EXPIRED_MS = 300_000
-/** Maximum expected delay between a restarted node's connection and the arrival of its new entry, in ms. */
+/** Maximum expected delay, in ms, between a restarted node connecting and its new catalog entry arriving. */
 const ENTRY_MS = 5_000
 
 type Undated = Omit<NodeEventReport, 'age'> | Omit<GroupEventReport, 'age'>
@@ -61,8 +61,8 @@ export class EventHistory {
     const wasUp = before !== undefined && before.unreachableSince === undefined
     const isUp = entry.unreachableSince === undefined
     if (before?.startedAt === entry.startedAt) {
-      // A new node also learns of peers that became unreachable before it started. It did not observe those events, so
-      // they are skipped.
+      // A newly started node also learns of peers that became unreachable before it started. Do not record those
+      // outages, since this node did not observe them.
       const isRecent = (entry.unreachableSince ?? before.unreachableSince ?? 0) >= this.#me.startedAt
       if (wasUp !== isUp && isRecent) this.#addNode(isUp ? 'returned' : 'lost', entry, now)
       return
@@ -71,7 +71,8 @@ export class EventHistory {
     // A peer that has been running longer than this node has not just joined. Compare uptimes rather than start times,
     // because the two clocks may differ.
     const isYounger = entry.updatedAt - entry.startedAt < now - this.#startedAt
-    // The entry of a lost node expires during a long partition, so its return looks like a new entry.
+    // A lost node's catalog entry expires during a long partition. When the node returns, its entry looks new, so check
+    // for an earlier `lost` event.
     if (this.#latestOf(entry)?.event.type === 'lost') this.#addNode('returned', entry, now)
     else if (isYounger) this.#addNode('joined', entry, now)
   }
@@ -99,9 +100,8 @@ export class EventHistory {
   }
 
   /**
-   * Handles the restart of a node that appeared to be up. There are two cases. If its outage went unnoticed, a `lost`
-   * event is recorded now. If the restarted process's connection was mistaken for the old process returning, that
-   * `returned` event is removed.
+   * Handles the restart of a peer that appeared to be up. If the peer's outage went unnoticed, records a `lost` event
+   * now. If a `returned` event was recorded because the new process was mistaken for the old one, removes that event.
    */
   #restarted(run: PeerEntry, now: number): void {
     const { nodes } = this.#topics

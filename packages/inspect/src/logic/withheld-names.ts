@@ -2,8 +2,8 @@ import { shortId } from '@mosaik/core'
 import type { GroupId, LoggedWarning } from '@mosaik/core'
 
 /**
- * Matches the "group NAME" or "collection NAME" prefix of a warning. It also works for groups that have since been
- * closed.
+ * Matches the "group NAME" or "collection NAME" prefix of a warning. The pattern need not know the name, so it also
+ * hides the names of groups that have since been closed.
  */
 const TITLE = /^(group|collection) .*?(?=(?: waits)?: )/
 
@@ -15,7 +15,7 @@ export function withoutGroupNames(
   warnings: readonly LoggedWarning[],
   groups: readonly { readonly id: GroupId; readonly name: string | undefined }[],
 ): LoggedWarning[] {
-  // The longest name is replaced first, since a shorter name may be its prefix.
+  // Replace the longest name first, since a shorter name may be a prefix of it.
   const named = groups.flatMap(({ id, name }) => (name === undefined ? [] : { id, name })).toSorted((a, b) => b.name.length - a.name.length)
   return warnings.map((warning) => {
     let { text } = warning

@@ -61,7 +61,10 @@ export class Channel implements Countable {
     this.connectedAt = this.#context.clock.monotonic()
   }
 
-  /** Returns to `connecting` while the subscription waits for a lost connection to be restored. */
+  /**
+   * Puts the channel back into the `connecting` state while the subscription waits for a lost connection to be
+   * restored.
+   */
   suspend(): void {
     if (this.#state === 'connected') this.#state = 'connecting'
   }

@@ -80,13 +80,16 @@ export class ConnectedPeers {
     this.#changes.set(this.#changes.value + 1)
   }
 
-  /** Goes offline permanently, even if peers are still connected. */
+  /** Marks the producer or consumer as permanently offline, even if peers are still connected. */
   leave(): void {
     this.#leaving = true
     this.update()
   }
 
-  /** Goes offline, which resolves the callers waiting for that state. Rejects all remaining waits with `ERR_CLOSED`. */
+  /**
+   * Marks the producer or consumer as offline, which resolves pending `when.offline` calls. Rejects all other pending
+   * waits with `ERR_CLOSED`.
+   */
   close(): void {
     this.leave()
     const reason = new MosaikError('ERR_CLOSED', `the ${this.#options.what} was closed before the awaited condition was met`)

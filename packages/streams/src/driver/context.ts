@@ -19,8 +19,8 @@ export type AdmissionDecision =
   | { readonly allowed: false; readonly reason: CloseReason }
 
 /**
- * Timeout for syncing catalogs with a peer, in ms. The peer may be waiting for the reply to its subscribe request
- * during that time.
+ * Timeout for syncing catalogs with a peer, in ms. A subscribe request from that peer may be waiting for the sync to
+ * finish.
  */
 const SYNC_MS = 10_000
 
@@ -88,8 +88,8 @@ export class StreamsContext extends PeerContext implements ChannelContext {
   }
 
   /**
-   * If there is a `require` rule, measures the round-trip time to the peer (waiting at most 1 s) and starts probing it
-   * periodically.
+   * Measures the round-trip time to the peer, so that `require` rules can use it, and starts probing the peer
+   * periodically. Waits at most 1 s. Does nothing if there is no `require` rule.
    */
   async measured(rules: PeerRules, peerId: PeerId): Promise<void> {
     if (rules.require.length === 0 || peerId === this.endpoint.id) return

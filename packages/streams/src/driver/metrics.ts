@@ -25,7 +25,7 @@ export interface ProducerMetrics {
 /** The metric series of all consumers of one stream. */
 export interface ConsumerMetrics {
   /**
-   * Releases this consumer's hold on the metric series. They are removed once no producer or consumer of the stream is
+   * Called when a consumer closes. The stream's metric series are removed once no producer or consumer of the stream is
    * open.
    */
   close(): void

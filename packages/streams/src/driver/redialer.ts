@@ -4,8 +4,8 @@ import type { Endpoint, PeerId } from '@mosaik/core'
 /** Backoff between attempts to reach a peer whose connection was lost. Delays are in ms. */
 export const REDIAL_PAUSES = { initial: 50, factor: 2, max: 1000, jitter: 0.5 }
 /**
- * Maximum number of concurrent dials. A peer that exceeds it skips this attempt, and is dialled after its next backoff
- * delay.
+ * Maximum number of concurrent dials. While the limit is reached, a further peer's attempt is skipped, and that peer is
+ * dialled after its next backoff delay.
  */
 const MAX_DIALS = 8
 

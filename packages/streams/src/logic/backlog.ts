@@ -36,7 +36,7 @@ export class Backlog {
     return this.#ring.size
   }
 
-  /** Total payload of all items, in bytes. */
+  /** Total payload size of all items, sent and unsent, in bytes. */
   get bytes(): number {
     return this.#bytes
   }
@@ -62,7 +62,7 @@ export class Backlog {
     this.#bytes += bytes.length
   }
 
-  /** Adds an item that was sent at once. There must be no unsent items. */
+  /** Adds an item that was sent without waiting in the queue. The backlog must have no unsent items. */
   pushSent(bytes: Uint8Array, number: number): void {
     if (!this.#keeps) return
     this.push(bytes, number)

@@ -6,8 +6,8 @@ export interface Capacity {
 
 /**
  * Tracks a subscription's flow-control credit: how many items and bytes the producer may still send. The consumer node
- * grants credit, and each item uses some up. Both ends track it; the consumer node does so to decide when to grant
- * more.
+ * grants credit, and each sent item uses some of it. The producer tracks the credit to know whether it may send, and
+ * the consumer node to decide when to grant more.
  */
 export class CreditWindow {
   #items = 0
@@ -43,7 +43,10 @@ export class CreditWindow {
     return this.#items * 4 > whole.items * 3 && this.#bytes * 4 > whole.bytes * 3
   }
 
-  /** Returns the grant that raises the credit to `room`, or undefined if none is needed. Credit is never taken back. */
+  /**
+   * Returns the additional credit to grant so that the total reaches `room`, the free queue space. Returns undefined if
+   * no grant is needed. Credit is never taken back.
+   */
   missing(room: Capacity): Capacity | undefined {
     const items = Math.max(0, room.items - this.#items)
     const bytes = Math.max(0, room.bytes - this.#bytes)

@@ -161,8 +161,9 @@ export function encodeNotice(dropped: number): Uint8Array {
 }
 
 /**
- * Decodes a notice, and returns the number of dropped items. The number 0 instead represents an item with an empty
- * payload. Throws `ERR_PROTOCOL` if it is malformed.
+ * Decodes a notice, the control message in which a producer reports dropped items, and returns their number. As a
+ * special case, the number 0 stands for one item with an empty payload. Throws `ERR_PROTOCOL` if the notice is
+ * malformed.
  */
 export function decodeNotice(bytes: Uint8Array): number {
   if (bytes.length !== NOTICE_BYTES)

@@ -4,7 +4,10 @@ export const STREAMS_PROTOCOL = '/mosaik/streams/1.0'
 
 /** Maximum size of an encoded datum, in bytes. Sending a larger one fails with `ERR_TOO_LARGE`. */
 export const MAX_DATUM_BYTES: number = 16 * 1024 * 1024
-/** Maximum size of a message from a consumer, in bytes. It fits a Subscribe message with the largest allowed filter. */
+/**
+ * Maximum size of a message from a consumer, in bytes. It is large enough for a Subscribe message with the largest
+ * allowed filter.
+ */
 export const MAX_SUBSCRIBE_BYTES: number = 17 * 1024
 export const MAX_CRITERIA_BYTES: number = 16 * 1024
 /** Maximum number of items for which a producer may hold flow-control credit. Granting more is a protocol violation. */

@@ -42,7 +42,9 @@ const LOW_BITS = 28
 const BLOCK_RANGE = 2 ** (LOW_BITS + 1)
 /** Maximum value of `EntryStamp.offset`, an element's position within its command. No command can hold more values. */
 export const MAX_OFFSET: number = 2 ** LOW_BITS - 1
-/** Number of unused blocks (see `Block`) that a `StampTable` may always hold before it is compacted. */
+/**
+ * Number of unused `Block`s (ranges of write numbers) that a `StampTable` of any size may hold without being compacted.
+ */
 const SPARE_BLOCKS = 1_024
 /**
  * A `StampTable` tolerates one extra unused block per this many entries in the collection. Compaction scans all

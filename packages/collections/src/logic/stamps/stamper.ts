@@ -3,9 +3,9 @@ import type { KeyTree } from '../structures/key-tree.ts'
 import { NO_STAMP, type PackedStamp, type StampColumns, StampTable } from './stamp-table.ts'
 
 /**
- * Maximum number of removed entries with a content stamp (a hash in place of a write id) that one command records in
- * the `Coverage`, the set of writes seen. Further ones are not recorded: each needs a range of its own, and a
- * `Coverage` keeps at most this many ranges.
+ * Maximum number of content stamps that one command adds to the `Coverage`, the set of writes seen. A content stamp is
+ * a hash that identifies an entry whose write is unknown, and is added when that entry is removed. Further ones are
+ * skipped: each needs its own range in the `Coverage`, which keeps at most this many ranges.
  */
 const MAX_CONTENT_STAMPS = 65_536
 
@@ -18,8 +18,8 @@ export class Stamper {
   /** The table that packs and unpacks the write ids (stamps) stored in the current state. */
   table: StampTable = new StampTable()
   /**
-   * The set of writes seen, which the current command adds to. Undefined if the command has no write id, and after
-   * `refuse`.
+   * The set of writes that this state has seen, to which the current command is added. Undefined if the command has no
+   * write id, or was refused.
    */
   #coverage: Coverage | undefined
   #session = ''
@@ -46,8 +46,8 @@ export class Stamper {
   }
 
   /**
-   * Marks the current command as refused, so that it is not recorded as a write that this state has seen. Another
-   * lineage may have accepted the same write, and a merge must keep it then. Always returns false.
+   * Marks the current command as refused, so that it is not recorded as a write that this state has seen. If another
+   * lineage has accepted the same write, a later merge will then keep that write. Always returns false.
    */
   refuse(): false {
     this.#coverage = undefined
@@ -59,7 +59,8 @@ export class Stamper {
   }
 
   /**
-   * Records that this state has seen the write of a removed or overwritten entry, so that a merge does not restore it.
+   * Records that this state has seen the write that stored a now removed or overwritten entry, so that a merge does not
+   * restore the entry.
    */
   drop(packed: PackedStamp): void {
     if (this.#coverage === undefined || packed === NO_STAMP) return
@@ -74,7 +75,7 @@ export class Stamper {
     for (const { stamps } of leaves) for (let i = 0; i < stamps.length; i++) this.drop(stamps[i] as PackedStamp)
   }
 
-  /** Writes an entry. Returns the previous value. */
+  /** Writes an entry to the tree, stamped with the id of the current write. Returns the previous value. */
   set<V>(tree: KeyTree<V>, key: string, value: V, isPlain: boolean = true): V | undefined {
     const previous = tree.set(key, value, this.stamp(isPlain))
     this.drop(tree.droppedStamp)

@@ -8,7 +8,7 @@ class Leaf<T> {
   readonly length: number
   readonly values: readonly T[]
   readonly stamps: readonly PackedStamp[]
-  /** For each element, the id of the write that last swapped it. Undefined if no element was swapped. */
+  /** For each element, the id of the last `swap` write that moved it. Undefined if no element was swapped. */
   readonly swaps: readonly PackedStamp[] | undefined
 
   constructor(values: readonly T[], stamps: readonly PackedStamp[], swaps?: readonly PackedStamp[]) {
@@ -69,7 +69,9 @@ class Branch<T> {
   readonly children: readonly Node<T>[]
   /** For each child, the number of elements in it and all children before it. */
   readonly ends: readonly number[]
-  /** The value arrays of the children, if they are leaves. This saves each read one cache miss. */
+  /**
+   * The children's `values` arrays, if the children are leaves. Reading them from here saves one cache miss per lookup.
+   */
   readonly values: readonly (readonly T[])[] | undefined
 
   constructor(children: readonly Node<T>[]) {
@@ -254,8 +256,8 @@ function inGroups<S extends Slots<S>>(slots: S): S[] {
 }
 
 /**
- * Splits a node's elements or children in two if there are too many. If the new one was added at either end, it is
- * split off alone, so that repeated appends leave full nodes.
+ * Splits a node's elements or children in two if there are too many. If the node grew at either end, only the added
+ * element or child is split off, so that repeated appends leave full nodes.
  */
 function split<S extends Slots<S>>(slots: S, grownAt: number): S[] {
   if (slots.length <= WIDTH) return [slots]

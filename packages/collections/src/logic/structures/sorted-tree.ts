@@ -10,8 +10,8 @@ import { TreeNode } from './tree-node.ts'
  */
 export class SortedTree<V> {
   /**
-   * Id of the write that had stored the entry which the last `set` or `delete` replaced or removed. `NO_STAMP` if there
-   * was no such entry.
+   * The stamp (write id) of the entry that the last `set` or `delete` replaced or removed. `NO_STAMP` if there was no
+   * such entry.
    */
   droppedStamp: PackedStamp = NO_STAMP
   #owner: object = {}

@@ -153,8 +153,9 @@ export class TreeNode<V> {
   }
 
   /**
-   * Merges the child at `at` with a neighbour, if the child has few keys and the neighbour has room. The tree must
-   * already own that child; `editable` copies a neighbour that it does not own.
+   * Merges the child at `at` with a neighbour, if the child has few keys and the neighbour has room. The child must
+   * already be safe to modify in place. `editable` returns a modifiable version of the neighbour, copying it if another
+   * tree shares it.
    */
   join(at: number, editable: (node: TreeNode<V>) => TreeNode<V>): void {
     const children = this.children as TreeNode<V>[]
@@ -193,8 +194,8 @@ export class TreeNode<V> {
   }
 
   /**
-   * After a split, lengthens the prefix that this node's keys share. This requires recomputing `heads`, so it is done
-   * only if the prefix grows by at least two characters, half the length of a head.
+   * After a split, lengthens the prefix that this node's keys share. This requires recomputing `heads` (four characters
+   * of each key, packed for fast comparison), so it is done only if the prefix grows by at least two characters.
    */
   #narrow(): void {
     const common = this.#common()

@@ -66,8 +66,8 @@ export function unconverted(output: unknown, input: unknown): unknown {
 }
 
 /**
- * Whether `given` equals `read` by value, either directly or after a JSON round trip of `read`. JSON loses the content
- * of Maps and Sets, so they only match if they are equal.
+ * Whether `given` equals `read` by value, either directly or after a JSON round trip of `read`. Maps and Sets must be
+ * directly equal, because JSON loses their content.
  */
 export function isCopyOf(read: unknown, given: unknown): boolean {
   const kind = kindOf(read)
@@ -105,8 +105,8 @@ export function hasBytes(value: unknown, test: (bytes: unknown) => boolean = () 
 }
 
 /**
- * Whether decoded data contains a Date or a byte array. A JSON round trip changes the type of these values, although
- * `isCopyOf` still matches them.
+ * Whether decoded data contains a Date or a byte array. A JSON round trip changes the type of such values, although
+ * `isCopyOf` still accepts the result as a copy of the original.
  */
 export function hasDatesOrBytes(data: unknown): boolean {
   if (typeof data !== 'object' || data === null) return false

@@ -23,8 +23,8 @@ export interface Element<T> {
   /** Validates a caller's value and converts it to data. Throws `ERR_INVALID_DATUM`. */
   accept(value: unknown): CanonicalValue
   /**
-   * Converts received data to a value. It ignores the schema, so members with the same codecs refuse the same data.
-   * Throws `ERR_INVALID_DATUM`.
+   * Converts received data to a value. The schema is not checked here, so that members with different schemas still
+   * refuse exactly the same data. Throws `ERR_INVALID_DATUM`.
    */
   receive(data: CanonicalValue): T
   /**
@@ -108,14 +108,15 @@ function ofCodec<T>(codec: Codec<T>): Element<T> {
     inspect: undefined,
     dataOf: (value) => codec.encode(value),
     valueOf: (data) => codec.decode(data as Uint8Array),
-    // Copy the bytes in between: `encode` may return the value's own buffer, and `decode` a view of its input.
+    // Copy the value by encoding and decoding it. The encoded bytes are copied too, because `encode` may return the
+    // value's own buffer, and `decode` a view of its input.
     copy: (value) => (typeof value === 'object' && value !== null ? codec.decode(new Uint8Array(codec.encode(value))) : value),
   }
 }
 
 /**
- * Decodes data and encodes it again. A failure always has the same message, whatever the codec throws, because it
- * becomes part of a replicated reply.
+ * Decodes data with the user's codec and encodes it again. Whatever the codec throws is replaced by an error with a
+ * fixed message, because that message becomes part of a replicated reply.
  */
 function readWith<T>(codec: Codec<T>, data: Uint8Array): { readonly value: T; readonly again: Uint8Array } {
   try {

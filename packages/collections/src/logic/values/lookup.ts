@@ -59,8 +59,9 @@ export function keyToExchange<K>(element: Element<K>, keys: Keys): Argument<K> {
 }
 
 /**
- * Returns the converter for the `expected` argument of a compare-and-exchange. `current` returns the value that this
- * replica holds now. Its parameter returns the command's encoded key, for collections that have keys.
+ * Returns the converter for the `expected` argument of a compare-and-exchange. The callback `current` returns the value
+ * that this replica holds now. It is passed a function that returns the command's encoded key, for use by collections
+ * that have keys.
  */
 export function expectedValue<T>(element: Element<T>, current: (text: () => string) => T | undefined): Argument<T> {
   const { schema } = element

@@ -18,7 +18,7 @@ export class Schema {
   readonly #views = new WeakMap<object, unknown>()
   /**
    * True once this member has stored a schema output that the same schema rejects as input. From then on, no schema
-   * mismatch is reported for stored data, since it may be this member's own.
+   * mismatch is reported for stored data, since this member may have written that data itself.
    */
   #storesRejected = false
   #hasRejectedStored = false
@@ -74,8 +74,8 @@ export class Schema {
   }
 
   /**
-   * Returns stored data as readers see it: with defaults, converted types and Buffers. Data that does not fit is
-   * returned as it is. Callers must copy the result.
+   * Returns stored data as readers see it: with the schema's defaults and type conversions applied, and with Buffers
+   * restored. Data that the schema rejects is returned unchanged. Callers must copy the result.
    */
   view(data: unknown): unknown {
     if (typeof data !== 'object' || data === null) return this.#viewOf(data)
@@ -103,9 +103,9 @@ export class Schema {
   /** Returns a predicate that does the same as `matches` for a fixed `given`, optimized for searching many values. */
   matcher(given: unknown): (data: unknown) => boolean {
     if (typeof given === 'object' || (typeof given === 'string' && isDateJson(given))) return (data) => this.matches(data, given)
-    // Fast path when `given` is a scalar: stored data of the same type can be compared directly, without the schema. A
-    // read either returns a stored scalar unchanged or converts it to another type. Only a conversion to a Date could
-    // still match `given`, and that case was handled above.
+    // Fast path when `given` is a scalar: compare it directly with stored data of the same type, without running the
+    // schema. This is safe because a read either returns a stored scalar unchanged or converts it to another type.
+    // After such a conversion only a Date could still match `given`, and that case was handled above.
     return (data) => (typeof data === typeof given ? isSameData(data, given) : this.matches(data, given))
   }
 
@@ -150,8 +150,9 @@ export class Schema {
     const view = merged === data ? data : asData(merged)
     const again = view === data ? output : this.parse(copyOf(view))
     this.#mayRejectReads ||= again === undefined || hasDatesOrBytes(data) || (view !== data && hasDatesOrBytes(view))
-    // Return the stored data unchanged if the view cannot be encoded, or if parsing it again would change it again (for
-    // example, with a transform that wraps its input in an object).
+    // Return the stored data unchanged if `view` (the data with the schema's defaults and conversions) cannot be
+    // encoded, or if a second pass through the schema would change `view` again. A transform that wraps its input in an
+    // object does that.
     if (view === undefined || (view !== data && completed(view, again) !== view)) return data
     return hasBytes(view) && hasBytes(output, Buffer.isBuffer) ? withBuffers(view) : view
   }

@@ -8,7 +8,9 @@ import { type EntryView, recordsOf, stampSource } from '../../wire/stamped-state
 import type { CollectionCommand, MachineObserver, CollectionReply } from '../types.ts'
 
 const STEP_ENTRIES = 2_000
-/** Editing a tree takes about as long as comparing this many entries. */
+/**
+ * The cost of one tree edit during a merge, expressed as the number of entries that could be compared in the same time.
+ */
 const ENTRIES_PER_EDIT = 4
 const STEP_BYTES = 256 * 1024
 
@@ -111,8 +113,8 @@ export class MergeContext {
   }
 
   /**
-   * Records that the merged state has seen this write although it does not keep its entry, so that later merges do not
-   * restore the entry.
+   * Records that the merged state has seen this write, although the entry that the write stored is not kept. This stops
+   * later merges from restoring the entry.
    */
   drop({ session, number }: WriteId): void {
     this.#coverages.merged.add(session, number)
@@ -145,7 +147,7 @@ export function mergingOf<V>(
     },
     abridge: (record) => {
       const found = readMergeRecord(record)
-      if (found === undefined) return record // malformed: the merge will report it
+      if (found === undefined) return record // pass a malformed record on unchanged; the merge will report it
       const isHeld = entries.holds(found, stamper.table)
       const writer = new RecordWriter()
       found.forEach(({ stamp, swap, key, value }, i) => writer.add({ stamp, swap, key, value: isHeld[i] === true ? undefined : value }))

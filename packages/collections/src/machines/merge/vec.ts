@@ -117,7 +117,10 @@ class VecMerge<T> {
    * The incoming elements to insert, in their incoming order: new ones, and those that the other lineage has swapped.
    */
   readonly #placed = new SequenceBuilder<T>()
-  /** Where the elements of `#placed` go in the local Vec, in ascending order. Any that are left over are appended. */
+  /**
+   * The positions in the local Vec at which the incoming elements in `#placed` are inserted, in ascending order.
+   * Elements of `#placed` that no run covers are appended.
+   */
   readonly #runs: Run[] = []
   #inRuns = 0
   /** One past the highest local index of any element that has so far been found in both lineages. */

@@ -15,8 +15,8 @@ interface PeerHandshakes {
 }
 
 /**
- * Limits this node's concurrent subscription handshakes with each peer, so that the peer does not refuse any for being
- * too many.
+ * Limits this node's concurrent subscription handshakes with each peer, so that the peer never refuses one with
+ * `TooManyRequests`.
  */
 export class HandshakeLimiter {
   readonly #clock: Clock

@@ -117,7 +117,7 @@ class LocalStream implements ByteStream {
     this.other.#drain()
   }
 
-  /** Lets this end send again once the receiving end has read its buffer down to half of `HIGH_WATER_BYTES`. */
+  /** Lifts the backpressure on this end once the other end's unread bytes have fallen to half of `HIGH_WATER_BYTES`. */
   #drain(): void {
     if (!this.#blocked || this.#closed || this.other.#bytes > HIGH_WATER_BYTES / 2) return
     this.#blocked = false

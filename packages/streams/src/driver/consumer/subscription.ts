@@ -83,8 +83,8 @@ export class Subscription {
    */
   #subscribers: readonly Subscriber[] = []
   /**
-   * The most credit (in items and bytes) that the producer can be granted, which is when all subscribers' queues are
-   * empty.
+   * Maximum flow-control credit (items and bytes) that the producer can be granted. It equals the free queue space when
+   * all subscribers' queues are empty.
    */
   #whole: Capacity = { items: 0, bytes: 0 }
   #window = new CreditWindow()
@@ -103,8 +103,8 @@ export class Subscription {
   #endHandshake: () => void = () => {}
   #over = false
   /**
-   * True if the last message was empty. An empty message signals that the next one is a control message and not an
-   * item.
+   * True if the producer's last message was empty. An empty message signals that the next message is a control message
+   * and not an item.
    */
   #escaped = false
   /** Whether a subscriber has freed space that has not yet been granted to the producer as credit. */
@@ -158,8 +158,8 @@ export class Subscription {
   }
 
   /**
-   * Connects to the producer, and reconnects after a lost connection for as long as the producer may keep the
-   * subscription. The current subscribers determine the initial credit.
+   * Connects to the producer, and reconnects after a lost connection for as long as the producer may still hold the
+   * subscription. The initial flow-control credit is computed from the current subscribers' free queue space.
    */
   async run(): Promise<void> {
     const { clock, prng } = this.#options.context
@@ -278,8 +278,8 @@ export class Subscription {
     this.#lagging = lagging
     this.#setSubscribers(this.#subscribers)
     const { context, producer } = this.#options
-    // Tell a producer with `lagging: 'wait'` that this node can resume after a lost connection. A producer on the same
-    // node does not need that, since an in-process link is never lost.
+    // If the producer uses `lagging: 'wait'`, tell it that this node can resume the subscription after a lost
+    // connection. Skip this for a producer on the same node, since an in-process link is never lost.
     if (lagging === 'wait' && this.#id === undefined && producer !== context.endpoint.id) this.#link?.send(encodeCredit(CAN_RESUME))
     for (const subscriber of this.#subscribers) subscriber.onStart()
     this.roomChanged()

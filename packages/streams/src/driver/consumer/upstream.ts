@@ -18,13 +18,16 @@ export interface UpstreamHost {
   readonly stream: StreamId
   readonly settings: ConsumerSettings
   readonly subscriptions: SubscriptionPool
-  /** Whether the consumer is closed. Rules and codecs are application code, which can close it during any call. */
+  /**
+   * Whether the consumer is closed. `require` rules and codecs are application code, so any call to them may close the
+   * consumer.
+   */
   readonly isClosed: boolean
   /** Decodes and queues an item. Throws if the item is invalid. */
   deliver(bytes: Uint8Array, upstream: Upstream): void
   /** Called when an item cannot be decoded, or does not fit the schema. */
   onInvalid(error: unknown, peerId: PeerId): void
-  /** Called when items of this producer were missed. */
+  /** Called when the consumer has missed `count` items from the producer `peerId`. */
   onDropped(count: number, peerId: PeerId): void
   /** Called when the subscription to a producer has ended, other than through `Upstream.stop`. */
   onFault(reason: CloseReason, peerId: PeerId): void
@@ -77,8 +80,9 @@ export class Upstream implements Subscriber {
   /** Whether this consumer was disconnected as `TooSlow`, and has not yet been told how many items it missed. */
   #wasCutOff = false
   /**
-   * Set when this consumer has left a shared subscription because its queue was full. `received` is the subscription's
-   * item count before the first missed item, and is used on rejoining to compute how many were missed.
+   * Set when this consumer's queue was full, so that it had to leave a subscription that it shares with other local
+   * consumers. `received` is the number of items that the subscription had received before the first missed one. On
+   * rejoining, the consumer uses that number to compute how many items it missed.
    */
   #left: { readonly subscription: Subscription; readonly received: number } | undefined
   #cancelRetry: () => void = () => {}
@@ -108,7 +112,10 @@ export class Upstream implements Subscriber {
     this.#consider(before === undefined || !sameContent(before, entry))
   }
 
-  /** Retries after this node's own entry has changed, since a producer that refused this node may now accept it. */
+  /**
+   * Retries subscribing after this node's own catalog entry has changed, since a producer that refused this node may
+   * now accept it.
+   */
   ownEntryChanged(): void {
     this.#consider(true)
   }
@@ -132,7 +139,7 @@ export class Upstream implements Subscriber {
     if (this.#phase === 'waiting' || this.#phase === 'dormant') this.#connect()
   }
 
-  /** Frees the space of an item that the application has read. */
+  /** Frees the queue space of an item that the application has read. */
   taken(bytes: number): void {
     this.#queued -= 1
     this.#queuedBytes -= bytes
@@ -177,7 +184,7 @@ export class Upstream implements Subscriber {
     }
   }
 
-  /** Counts a decoded item that is about to be queued. */
+  /** Adds a decoded item to the queue's size and the channel's statistics, just before the item is queued. */
   count(bytes: number): void {
     this.#queued += 1
     this.#queuedBytes += bytes
@@ -188,8 +195,8 @@ export class Upstream implements Subscriber {
   }
 
   onDropped(count: number, lagging: Lagging): void {
-    // With `lagging: 'disconnect'`, the count of missed items applies only to a consumer that was disconnected for
-    // being slow. Other consumers that share the new subscription ignore it.
+    // With `lagging: 'disconnect'`, the producer reports the items that were missed after it disconnected a slow
+    // consumer. Ignore that count if this consumer was not the slow one, and merely shares the new subscription.
     if (lagging === 'disconnect' && !this.#wasCutOff) return
     this.#wasCutOff = false
     if (lagging !== 'disconnect' && this.channel !== undefined) this.channel.dropped += count
@@ -294,7 +301,7 @@ export class Upstream implements Subscriber {
     channel?.terminate(held)
     this.#host.onFault(reason, this.peerId)
     context.logger.debug('channel to %s ended: %s %s', this.peerId, reason.name, reason.detail ?? '')
-    // Do not let this connection reset the backoff if it delivered nothing because the local queue was still full.
+    // A connection that delivered no items because the local queue was still full must not reset the retry backoff.
     const proven = this.#slow && channel?.datums === 0 ? undefined : channel?.connectedAt
     if (this.#entry?.streams.has(this.#host.stream) === true) this.#planNext(reason, proven)
     else this.#cancelExpiry()
@@ -304,8 +311,8 @@ export class Upstream implements Subscriber {
 
   #planNext(reason: CloseReason, connectedAt: number | undefined): void {
     const { context } = this.#host
-    // Never stop retrying a producer that has reached `maxConsumers`, because it does not announce when it has room
-    // again.
+    // Never stop retrying a producer that has reached `maxConsumers`, because a producer does not announce when it can
+    // accept consumers again.
     const mayGiveUp = !this.#hasCaughtUp && reason.code !== StreamCloseReasons.NoCapacity.code
     const delay = this.#retry.failed(context.clock.monotonic(), connectedAt, mayGiveUp)
     if (delay === undefined) {
@@ -325,8 +332,8 @@ export class Upstream implements Subscriber {
   }
 
   /**
-   * Whether the consumer was disconnected for being slow, but has since emptied its queue. It must keep retrying in
-   * that case: after giving up, a read would make it reconnect, and there is nothing left to read.
+   * Whether the consumer was disconnected for being slow, but has since emptied its queue. Such a consumer must never
+   * give up retrying. Only reading a queued item would make it reconnect, and its queue has no items left.
    */
   get #hasCaughtUp(): boolean {
     return this.#slow && this.#queued === 0

@@ -112,8 +112,8 @@ export class SubscriptionAcceptor {
   }
 
   /**
-   * Whether a catalog sync might get the peer admitted: the rules refuse our copy of its entry, but the peer reports a
-   * newer one.
+   * Whether a catalog sync might get the peer admitted. True if the `require` rules or ticket checks refuse this node's
+   * copy of the peer's catalog entry, but the subscribe request says that a newer entry exists.
    */
   #isOutdated(peerId: PeerId, { version }: Subscribe, rules: PeerRules): boolean {
     const entry = this.#known(peerId)

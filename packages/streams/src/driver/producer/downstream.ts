@@ -25,8 +25,8 @@ import { GracePeriod } from './grace-period.ts'
 /** The producer that owns a `Downstream`. */
 export interface DownstreamHost {
   /**
-   * Called when a blocked send may proceed: this consumer's queue has room again, or the time allowed for waiting on it
-   * is up.
+   * Called when a `send` that is blocked by this consumer may proceed: either the consumer's queue has room again, or
+   * the send has waited for the maximum time.
    */
   onRoom(): void
   /** Called when the connection is lost and the subscription waits to be resumed. */
@@ -119,8 +119,8 @@ export class Downstream implements Countable {
     this.grace = new GracePeriod({
       clock: context.clock,
       sent: this.channel,
-      // For a while, do not wait for a consumer that was just disconnected as too slow. Otherwise it would delay the
-      // other consumers each time it reconnects.
+      // If this consumer was just disconnected as too slow, sends do not wait for it during `STABLE_CONNECTION_MS`.
+      // Otherwise it would delay the other consumers each time it reconnects.
       from: context.clock.monotonic() + (options.missed > 0 ? STABLE_CONNECTION_MS : 0),
       rtt: () => context.rttOf(entry.peerId),
       onSpent: () => this.#host.onRoom(),
@@ -164,7 +164,7 @@ export class Downstream implements Countable {
     return true
   }
 
-  /** Whether this subscription can be resumed with this id. */
+  /** Whether `id` is the id with which this subscription can be resumed after a lost connection. */
   isKeptAs(id: UniqueId): boolean {
     return !this.#over && id === this.#id
   }
@@ -307,9 +307,9 @@ export class Downstream implements Countable {
     const { items, bytes } = this.#window
     if (items > MAX_CREDIT_ITEMS || bytes > WINDOW_BYTES)
       throw protocolViolation('the consumer granted more flow-control credit than the protocol allows')
-    // Limit the credit plus the unacknowledged items, which must be kept in memory. The limit is doubled because a
-    // correct consumer node may send one grant without an acknowledgement, before it has received the subscription's
-    // id.
+    // Bound the producer's memory use: limit the sum of the granted credit and the sent items that await
+    // acknowledgement. The limit is doubled because a correct consumer node may send one grant without an
+    // acknowledgement, before it has received the id that makes the subscription resumable.
     if (items + sent > 2 * MAX_CREDIT_ITEMS || bytes + sentBytes > 2 * WINDOW_BYTES)
       throw protocolViolation('the consumer keeps granting credit without acknowledging the items it received')
   }

@@ -10,7 +10,8 @@ export const STALL_MS = 10_000
 /** Maximum number of sends that may be waiting for consumers or for queue space. Further sends are rejected. */
 export const MAX_WAITING = 65_536
 /**
- * Maximum total size of the waiting sends, in encoded bytes. Further sends are rejected, but the first may always wait.
+ * Maximum total size of the waiting sends, in encoded bytes. A send that would exceed it is rejected, unless no other
+ * send is waiting.
  */
 const MAX_WAITING_BYTES = 256 * 1024 * 1024
 
@@ -70,8 +71,8 @@ export class Fanout {
   }
 
   /**
-   * Removes a subscription. Pass `missed`, its number of unsent items, if it was disconnected for being slow. Later
-   * items are then added to that count, and the consumer is told the total when it reconnects.
+   * Removes a subscription. If its consumer was disconnected for being slow, pass the number of unsent items as
+   * `missed`. Items sent afterwards are added to that number, and the consumer is told the total when it reconnects.
    */
   remove(downstream: Downstream, missed?: number): void {
     if (missed !== undefined)
@@ -154,7 +155,7 @@ export class Fanout {
     // once, and let all of them share that copy.
     const item = this.#options.lagging === 'wait' ? this.#slabs.adopt(bytes) : bytes
     for (const downstream of matching) if (!downstream.push(item)) this.#lag(downstream)
-    this.missedItems.count(datum) // also counts it for slow consumers that the loop above has just disconnected
+    this.missedItems.count(datum) // also counts the datum as missed by slow consumers that the loop above has just disconnected
     this.datums += 1
     this.bytes += bytes.length
     return true
@@ -162,7 +163,7 @@ export class Fanout {
 
   /**
    * Whether a send should briefly wait for a consumer with a full queue (see `GracePeriod`), although another consumer
-   * has room. With `lagging: 'drop'`, it never waits if a consumer on another node has room.
+   * has room. With `lagging: 'drop'`, the send never waits if a consumer on another node has room.
    */
   #waitsInGrace(matching: readonly Downstream[]): boolean {
     let waits = false

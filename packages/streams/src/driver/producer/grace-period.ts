@@ -1,11 +1,14 @@
 import type { Clock } from '@mosaik/core'
 
 /**
- * Maximum time in ms that sends wait for a consumer with a full queue while other consumers have room. Twice the
- * consumer's round-trip time is added to it.
+ * Maximum time in ms that sends wait for a consumer with a full queue while other consumers have room. The actual limit
+ * is this value plus twice the consumer's round-trip time.
  */
 export const GRACE_MS = 500
-/** The time spent waiting for a consumer is reset to zero after it has been sent this many items or bytes. */
+/**
+ * Once a consumer has been sent this many items or bytes, its grace period (the time that sends may wait for it) starts
+ * afresh.
+ */
 const RENEWAL = { datums: 1_024, bytes: 1024 * 1024 }
 
 export interface GracePeriodOptions {
@@ -34,7 +37,7 @@ export class GracePeriod {
     this.#options = options
   }
 
-  /** Starts or continues waiting for the consumer. Returns false if no more waiting is allowed. */
+  /** Starts or continues a send's wait for the consumer. Returns false if the consumer has no grace period left. */
   wait(): boolean {
     if (this.#waiting !== undefined) return true
     const { clock, sent, from, rtt, onSpent } = this.#options

@@ -31,12 +31,12 @@ export class MissedItems {
     for (const absence of this.#absent.values()) if (absence.matches?.(datum) ?? true) absence.missed += 1
   }
 
-  /** Stops counting for a peer that has left the network. */
+  /** Stops counting missed items for a peer that has left the network. */
   forget(peerId: PeerId): void {
     for (const [key, absence] of this.#absent) if (absence.peerId === peerId) this.#absent.delete(key)
   }
 
-  /** Stops counting for a subscription that has reconnected, and returns the number of items that it missed. */
+  /** Stops counting missed items for a subscription that has reconnected, and returns their number. */
   end(key: string): number {
     const missed = this.#absent.get(key)?.missed ?? 0
     this.#absent.delete(key)

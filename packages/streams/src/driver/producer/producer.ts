@@ -153,7 +153,7 @@ export class StreamProducer implements Producer<unknown> {
   }
 
   /**
-   * Ends all subscriptions at once, discarding queued items. Used when the node shuts down before they could be
+   * Ends all subscriptions at once, discarding queued items. Used when the node shuts down before those items could be
    * delivered.
    */
   cutOff(): void {
@@ -169,8 +169,8 @@ export class StreamProducer implements Producer<unknown> {
   }
 
   /**
-   * Checks whether there is capacity for a subscription. An existing one with the same key is not counted, since it
-   * would be replaced.
+   * Checks whether the producer can accept another subscription. An existing subscription with the same key (peer and
+   * filter) is not counted, since the new one would replace it.
    */
   hasCapacity(peerId: PeerId, key: string): 'yes' | 'no' | 'too many of this peer' {
     const others = this.#fanout.downstreams.filter((downstream) => downstream.key !== key)
@@ -181,8 +181,8 @@ export class StreamProducer implements Producer<unknown> {
   }
 
   /**
-   * Adds a new subscription or resumes an existing one. A new one receives every datum from now on; a resumed one also
-   * receives those it missed. Returns false if the subscription cannot be resumed.
+   * Adds a new subscription or resumes an existing one. A new subscription receives every datum from now on; a resumed
+   * one also receives the data sent while it was disconnected. Returns false if the subscription cannot be resumed.
    */
   admit({ link, entry, subscribe, matches, until }: Admitted): boolean {
     const key = subscriptionKey(entry.peerId, subscribe)
@@ -220,8 +220,8 @@ export class StreamProducer implements Producer<unknown> {
   }
 
   /**
-   * Called when a rule or ticket check has refused a peer's subscribe request. If the same subscription is waiting to
-   * be resumed, ends it too.
+   * Called when a rule or ticket check has refused a peer's subscribe request. If the peer has a suspended subscription
+   * with the same filter, this ends that subscription too.
    */
   dismiss(peerId: PeerId, subscribe: Subscribe, reason: CloseReason): void {
     const key = subscriptionKey(peerId, subscribe)
