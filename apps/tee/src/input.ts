@@ -48,7 +48,7 @@ export async function readBytes(file: string, maxBytes: number = MAX_BYTES): Pro
     for await (const chunk of file === '-' ? process.stdin : createReadStream(file, { highWaterMark: 2 ** 20 })) {
       chunks.push(chunk as Uint8Array)
       size += (chunk as Uint8Array).length
-      if (size > maxBytes) throw new Error(`it has more than ${maxBytes} bytes`)
+      if (size > maxBytes) throw new Error(`the input has more than ${maxBytes} bytes, which is the limit`)
     }
   } catch (cause) {
     throw new MosaikError('ERR_INVALID_OPTION', `${file} cannot be read: ${(cause as Error).message}`, { cause })

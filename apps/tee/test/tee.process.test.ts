@@ -62,7 +62,7 @@ it('reads evidence as hex and base64, and rejects input that is not evidence', a
   const wrong = ['', '{}', Buffer.from(vector('snp/coco-milan.report')).subarray(0, 1000)]
   for (const bytes of wrong) expect(await tee(['inspect', '-'], Buffer.from(bytes as string))).toMatchObject(none)
   const endless = await tee(['inspect', '/dev/zero'])
-  expect(endless).toMatchObject({ code: 2, stderr: expect.stringContaining('it has more than 1048576 bytes') })
+  expect(endless).toMatchObject({ code: 2, stderr: expect.stringContaining('the input has more than 1048576 bytes') })
 })
 
 it('verifies a quote, with an event for programs', async () => {
@@ -81,7 +81,7 @@ it.each<[string, readonly string[], number, string]>([
     'another program',
     ['--expect', `mrtd=${'00'.repeat(48)}`, ...AT],
     1,
-    'mosaik-tee: TDX quote refused (wrong-measurement): mrtd is 91eb2b44',
+    "mosaik-tee: TDX quote refused (wrong-measurement): the guest's measurement mrtd is 91eb2b44",
   ],
   ['old collateral', [], 1, 'mosaik-tee: TDX quote refused (stale-collateral): '],
   ['a register that is none', ['--expect', 'mrdt=00', ...AT], 2, 'mosaik-tee: policy.measurements has no option "mrdt"'],

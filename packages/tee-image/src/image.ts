@@ -126,7 +126,7 @@ const VARIABLE = /^[A-Za-z_]\w*$/
 export async function buildImage(options: ImageOptions): Promise<Image> {
   const unknown = Object.keys(check.options('options', options)).find((name) => !OPTIONS.includes(name))
   if (unknown !== undefined) {
-    throw new MosaikError('ERR_INVALID_OPTION', `options has no option ${JSON.stringify(unknown)}; it takes ${OPTIONS.join(', ')}`)
+    throw new MosaikError('ERR_INVALID_OPTION', `buildImage has no option ${JSON.stringify(unknown)}; it takes ${OPTIONS.join(', ')}`)
   }
   const commandLine = check.text('commandLine', options.commandLine, { min: 0, default: 'console=ttyS0' })
   const cpus = check.integer('cpus', options.cpus, { min: 1, max: 4096, default: 2 })

@@ -164,7 +164,7 @@ it('files that are not the locked ones are refused', async () => {
   served.set('/apt/pool/busybox-static_1_amd64.deb', other)
   await expect(build({})).rejects.toMatchObject({
     code: 'ERR_PACKAGE',
-    message: expect.stringContaining('its checksum differs from the expected one') as string,
+    message: expect.stringContaining('differs from the one in the index or lock file') as string,
   })
 
   const given = join(room, 'given')
@@ -173,12 +173,12 @@ it('files that are not the locked ones are refused', async () => {
   await writeFile(join(given, 'busybox-static_1_amd64.deb'), other)
   await expect(build({ packages: given })).rejects.toMatchObject({
     code: 'ERR_PACKAGE',
-    message: expect.stringContaining('busybox-static 1 is not the file of version 1') as string,
+    message: expect.stringContaining('busybox-static 1 has a different checksum than version 1') as string,
   })
   await rm(join(given, 'busybox-static_1_amd64.deb'))
   await expect(build({ packages: given })).rejects.toMatchObject({
     code: 'ERR_PACKAGE',
-    message: expect.stringContaining('busybox-static 1 in') as string,
+    message: expect.stringContaining('busybox-static 1 is missing, although') as string,
   })
   await writeFile(lock, '{}')
   await expect(build({})).rejects.toMatchObject({
@@ -191,7 +191,7 @@ it('repositories are verified by their signatures, and packages by the checksums
   const build = (changed: Partial<ImageOptions> = {}): Promise<unknown> => buildImage({ ...options, ...changed })
   const refused = (code: string, message: string): object => ({ code, message: expect.stringContaining(message) as string })
   await expect(build({ repositoryKeys: [newSigner().pem] })).rejects.toMatchObject(
-    refused('ERR_PACKAGE', 'none of the known keys has signed it'),
+    refused('ERR_PACKAGE', 'the package index is not signed by a known key'),
   )
   await expect(build({ repositoryKeys: ['key'] })).rejects.toMatchObject(
     refused('ERR_INVALID_OPTION', 'repositoryKeys[0] is not a public key'),
@@ -205,17 +205,17 @@ it('repositories are verified by their signatures, and packages by the checksums
   const release = '/apt/dists/stable/InRelease'
   served.set(release.replace('stable', 'testing'), served.get(release) as Buffer)
   await expect(build({ repositories: [`${server.url}/apt testing main`] })).rejects.toMatchObject(
-    refused('ERR_PACKAGE', 'it is for stable, not for testing'),
+    refused('ERR_PACKAGE', 'the release file is for stable, not for testing'),
   )
   const packages = { 'busybox-1-r0.apk': await apkOf('busybox', '1-r0', {}) }
   for (const [path, bytes] of await apkRepository(packages, {}, newSigner().privateKey)) served.set(path, bytes)
   await expect(build({ repositories: [`${server.url}/apk`] })).rejects.toMatchObject(
-    refused('ERR_PACKAGE', 'none of the known keys has signed it'),
+    refused('ERR_PACKAGE', 'the package index is not signed by a known key'),
   )
   served.set('/apt/pool/ovmf_1_all.deb', Buffer.from('other'))
-  await expect(build()).rejects.toMatchObject(refused('ERR_PACKAGE', 'its checksum differs from the expected one'))
+  await expect(build()).rejects.toMatchObject(refused('ERR_PACKAGE', 'differs from the one in the index or lock file'))
   served.set('/apt/dists/stable/main/binary-amd64/Packages.gz', gzipSync(''))
-  await expect(build()).rejects.toMatchObject(refused('ERR_PACKAGE', 'its checksum differs from the one in the release file'))
+  await expect(build()).rejects.toMatchObject(refused('ERR_PACKAGE', 'package list differs from the one in the release file'))
   const old = aptRepository(apt, {}, signer.privateKey, { validUntil: 'Tue, 01 Dec 2020 00:00:00 UTC' })
   served.set(release, old.get(release) as Buffer)
   await expect(build()).rejects.toMatchObject(refused('ERR_PACKAGE', 'it was valid until Tue, 01 Dec 2020'))
@@ -225,7 +225,7 @@ it('repositories are verified by their signatures, and packages by the checksums
 it('modules that the kernel does not have are named', async () => {
   await expect(buildImage({ ...options, modules: ['snd', 'af-packet', 'zfs'] })).rejects.toMatchObject({
     code: 'ERR_INVALID_OPTION',
-    message: 'modules names zfs, which the kernel does not have',
+    message: 'the modules option names zfs, which the kernel does not have',
   })
   const files = await initrdOf(await buildImage({ ...options, modules: ['snd', 'af-packet'] }))
   expect(files.has('usr/lib/modules/6.12/kernel/drivers/sound/snd.ko')).toBe(true)

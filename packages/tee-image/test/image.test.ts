@@ -68,7 +68,7 @@ it('puts a script beside the Node.js that runs this', async () => {
 })
 
 it.each<[string, object]>([
-  ['options has no option "kernal"', { kernal: '' }],
+  ['buildImage has no option "kernal"', { kernal: '' }],
   ['base.rootfs is missing', { base: undefined }],
   ['base.rootfs cannot be read', { base: { rootfs: import.meta.filename } }],
   ['kernel cannot be read: ENOENT', { kernel: '/nowhere' }],

@@ -31,7 +31,7 @@ export function verifyCcaWithRules(bytes: Uint8Array, rules: CcaRules): CcaVerdi
     refuseCca('bad-signature', "the realm's claims are not signed by the key that they contain")
   }
   if (compareBytes(realmKeyHash(realm), platform.challenge) !== 0)
-    refuseCca('bad-signature', "the platform attests a key other than the realm's")
+    refuseCca('bad-signature', "the platform token attests a key other than the realm's signing key")
   if (!isSecured(platform.lifecycle) && !rules.allow.has('debug')) {
     refuseCca('debug', `the platform is not secured (lifecycle 0x${platform.lifecycle.toString(16)}); to accept this, allow 'debug'`)
   }
@@ -56,6 +56,6 @@ function checkPlatformSignature({ sign, instanceId, implementationId }: CcaPlatf
     refuseCca('untrusted-root', `the policy has no key for instance ${instanceId} of implementation ${implementationId}`)
   }
   if (!candidates.some(({ key }) => isRawSignature(sign.signature, sign.signed, platformKey('key', key), sign.hash))) {
-    refuseCca('bad-signature', `none of the policy's ${candidates.length} matching keys has signed the platform's claims`)
+    refuseCca('bad-signature', `none of the policy's ${candidates.length} matching keys verifies the signature of the platform's claims`)
   }
 }

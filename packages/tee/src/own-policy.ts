@@ -54,7 +54,10 @@ export async function ownPolicy(provider: QuoteProvider, options: OwnPolicyOptio
     throw new MosaikError('ERR_INVALID_OPTION', 'provider is missing; use tsmProvider(), or a mock')
   const { registers, signal, ...policy } = check.options('options', options)
   if ('measurements' in policy)
-    throw new MosaikError('ERR_INVALID_OPTION', 'ownPolicy has no option "measurements"; name the registers to compare in registers')
+    throw new MosaikError(
+      'ERR_INVALID_OPTION',
+      'ownPolicy has no option "measurements"; use the option "registers" to name the registers to compare',
+    )
   const { report } = await provider.quote(new Uint8Array(64), signal === undefined ? {} : { signal })
   const own = inspectEvidence(report)
   const names = checkTexts('registers', registers ?? PROGRAM_REGISTERS[own.platform], Object.keys(own.measurements))

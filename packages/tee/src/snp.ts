@@ -53,7 +53,7 @@ export function verifySnpWithRules(
   const collateral = readSnpCollateral(given, evidence.certificates, isSigner)
   const chain = checkChain(collateral.certificates, namesOf(report), trust) as unknown as SnpChain
   checkRevocation(chain, collateral, trust, rules)
-  if (!isSigner(chain[0])) refuseSnp('bad-signature', `the report is not signed by the given ${chain[0].name}`)
+  if (!isSigner(chain[0])) refuseSnp('bad-signature', `the report is not signed by the key in the certificate ${chain[0].name}`)
   const product = PRODUCTS.find((one) => chain[1].name.endsWith(one)) as SnpProduct
   const known = { ...report, tcb: tcbOf(report.packedTcb, product), committedTcb: tcbOf(report.packedCommittedTcb, product) }
   checkChip(known, chain[0])
@@ -90,11 +90,16 @@ function checkRevocation([, authority, root]: SnpChain, { crl }: ReadSnpCollater
 
 /** Checks that the certificate was issued for this chip and its reported firmware. */
 function checkChip({ tcb, chipId, signer }: SnpReport, key: Certificate): void {
-  const chip = snpChipOf(key) ?? refuseSnp('bad-certificate', `${key.name} does not describe a chip`)
-  if (!sameTcb(chip.tcb, tcb)) refuseSnp('wrong-collateral', `${key.name} is for ${tcbText(chip.tcb)}; the report has ${tcbText(tcb)}`)
+  const chip =
+    snpChipOf(key) ?? refuseSnp('bad-certificate', `the certificate ${key.name} has no valid AMD extensions that describe a chip`)
+  if (!sameTcb(chip.tcb, tcb))
+    refuseSnp(
+      'wrong-collateral',
+      `the certificate ${key.name} is for the firmware versions ${tcbText(chip.tcb)}; the report has ${tcbText(tcb)}`,
+    )
   if (signer === 'vlek' || isZero(chipId)) return // There is no chip id to compare if the signing key is a VLEK, which is not bound to one chip, or if the platform hides the id by reporting zeros.
   const { chipId: certified = new Uint8Array() } = chip
   if (certified.length === 0 || compareBytes(certified, chipId.subarray(0, certified.length)) !== 0) {
-    refuseSnp('wrong-collateral', `${key.name} is for the chip ${hex(certified)}, not for ${hex(chipId)}`)
+    refuseSnp('wrong-collateral', `the certificate ${key.name} is for the chip ${hex(certified)}, not for ${hex(chipId)}`)
   }
 }

@@ -78,7 +78,7 @@ export function teeValidator(options: TeeValidatorOptions): TicketValidator {
     cca: check.list('cca', options.cca, ccaVerifier, { max: MAX_POLICIES }),
   }
   if (Object.values(verifiers).every((list) => list.length === 0)) {
-    throw new MosaikError('ERR_INVALID_OPTION', 'no policy given; set tdx, snp or cca')
+    throw new MosaikError('ERR_INVALID_OPTION', 'teeValidator needs a policy; set tdx, snp or cca')
   }
   const rules = checkRules(options)
   const lookup = check.having('collateral', options.collateral, ['find'])
@@ -135,7 +135,7 @@ function verify(
 
 /** Returns the result of the first policy that accepts; if none does, throws the refusal of the first policy. */
 function firstAccepting(policies: readonly PolicyVerifier[], verifyWith: (policy: PolicyVerifier) => VerifiedEvidence): VerifiedEvidence {
-  let refusal = new Error('no policy')
+  let refusal = new Error('the validator has no policy for this evidence')
   for (const policy of policies) {
     try {
       return verifyWith(policy)

@@ -159,7 +159,9 @@ describe('a store', () => {
     const report = await createMockTee({ platform: 'snp' }).provider.quote(REPORT_DATA)
     const other: CollateralSource = { platform: 'snp', fetch: async () => ({ key: new Uint8Array(3), chain: '' }) }
     await using keyless = await createCollateralStore({ sources: [other] })
-    await expect(keyless.fetch(report)).rejects.toMatchObject({ message: expect.stringContaining('key is not a certificate') as string })
+    await expect(keyless.fetch(report)).rejects.toMatchObject({
+      message: expect.stringContaining('key field is not a certificate') as string,
+    })
   })
 
   it('cancels its fetches when it is closed', async () => {

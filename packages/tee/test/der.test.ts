@@ -25,7 +25,7 @@ describe('only the one form that DER allows is read', () => {
   })
 
   it('a value that ends behind the one it is in', () => {
-    expect(() => childrenOf(read(0x30, 2, 0x04, 1))).toThrow('1 bytes after')
+    expect(() => childrenOf(read(0x30, 2, 0x04, 1))).toThrow('1 bytes beyond')
   })
 
   it('something inside a value that holds nothing', () => {

@@ -178,7 +178,7 @@ describe('the signature of a validator', () => {
   })
 
   it.each<[string, unknown]>([
-    ['no policy given', {}],
+    ['teeValidator needs a policy', {}],
     ['options has no option "tpx"', { tpx: [] }],
     ['roots[0] is not a certificate', { tdx: { measurements: 'any', roots: [new Uint8Array(1)] } }],
     ['leeway is "11m"', { tdx: policy, leeway: '11m' }],

@@ -46,10 +46,10 @@ it('stops waiting when it is asked to, and still tidies up', async () => {
 describe('ERR_TEE_UNAVAILABLE says what is missing', () => {
   it.each<[KernelOptions, string]>([
     [{ refuses: 'ENOENT' }, 'mount configfs and load the platform module'],
-    [{ refuses: 'ENXIO' }, 'this is not a confidential guest'],
+    [{ refuses: 'ENXIO' }, 'this machine is not a confidential guest'],
     [{ refuses: 'EACCES' }, 'run as root'],
     [{ refuses: 'EBUSY' }, 'the platform failed (EBUSY'],
-    [{ provider: 'other_guest' }, 'the platform is "other_guest"'],
+    [{ provider: 'other_guest' }, 'unknown attestation provider "other_guest"'],
   ])('%j', async (kernel, message) => {
     await expect(tsmProvider({ files: fakeKernel(kernel).files })).rejects.toMatchObject({
       code: 'ERR_TEE_UNAVAILABLE',
@@ -58,7 +58,7 @@ describe('ERR_TEE_UNAVAILABLE says what is missing', () => {
   })
 
   it.each<[string, KernelOptions, string]>([
-    ['when others write to the entry', { isShared: true }, 'written 2 times'],
+    ['when others write to the entry', { isShared: true }, 'counted 2 writes'],
     ['when the host refuses', { report: () => new Uint8Array() }, 'quoting service returned nothing'],
   ])('%s', async (_, kernel, message) => {
     const { files, entries } = fakeKernel(kernel)

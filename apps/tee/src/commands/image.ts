@@ -41,10 +41,10 @@ export const imageCommand: ProgramCommand<Options> = {
   isLocal: true,
   operands: [new Argument('<what>', 'what to do').choices(['build', 'measure'])],
   flags: [
-    new Option('--firmware <file>', 'OVMF with TDX support. Build: default of the distribution'),
-    new Option('--kernel <file>', 'Linux with the EFI stub. Build: default of the distribution'),
+    new Option('--firmware <file>', 'OVMF with TDX support. For build, the default comes from the distribution'),
+    new Option('--kernel <file>', 'Linux with the EFI stub. For build, the default comes from the distribution'),
     new Option('--append <text>', "the kernel's command line").default('console=ttyS0'),
-    new Option('--profile <name=value>', 'how QEMU and the firmware measure the guest, like kernel=patched, repeatable')
+    new Option('--profile <name=value>', 'setting for how QEMU and the firmware measure the guest, like kernel=patched; repeatable')
       .argParser(pair)
       .default({}, 'QEMU 10'),
     new Option('--initrd <file>', 'measure: the initrd'),

@@ -29,7 +29,7 @@ export function checkWrite({ reset, truncateFrom, entries = [], hardState }: Log
   }
   const bytes = checkEntries(entries, last) + (hardState === undefined ? 0 : checkState('hardState', hardState))
   if (bytes > MAX_LOG_WRITE_BYTES)
-    throw new MosaikError('ERR_TOO_LARGE', `the write has ${bytes} bytes; the limit is ${MAX_LOG_WRITE_BYTES}`)
+    throw new MosaikError('ERR_TOO_LARGE', `the log write has ${bytes} bytes; the limit is ${MAX_LOG_WRITE_BYTES}`)
   return { before, last: last + entries.length, bytes }
 }
 
@@ -53,14 +53,14 @@ export function checkRange(from: Index, to: Index, { before, last }: Extent): bo
   check.integer('to', to, { min: 0 })
   if (to < from) return false
   if (from <= before) throw pruned(`entries ${from} to ${to} cannot be read`, before + 1)
-  if (to > last) rejectArgument(`to is ${to}; the last entry is ${last}`)
+  if (to > last) rejectArgument(`cannot read past the end of the log: to is ${to}; the last entry is ${last}`)
   return true
 }
 
 /** Validates a prune request, and returns true if it would remove any entries. */
 export function checkPrune(upTo: Index, { before, last }: Extent): boolean {
   check.integer('upTo', upTo, { min: 0 })
-  if (upTo > last) rejectArgument(`upTo is ${upTo}; the last entry is ${last}`)
+  if (upTo > last) rejectArgument(`cannot prune past the end of the log: upTo is ${upTo}; the last entry is ${last}`)
   return upTo > before
 }
 
@@ -69,11 +69,12 @@ function checkEntries(entries: readonly LogEntry[], last: Index): number {
   let expected = last
   for (const { index, term, bytes } of entries) {
     expected += 1
-    if (index !== expected) rejectArgument(`an entry has index ${index}; expected index ${expected}`)
-    if (!Number.isSafeInteger(term) || term < 0) rejectArgument(`entry ${index} has the term ${term}; it must be an integer of at least 0`)
-    if (!(bytes instanceof Uint8Array)) rejectArgument(`entry ${index} has no bytes`)
+    if (index !== expected) rejectArgument(`log entries must be consecutive, but an entry has index ${index}; expected index ${expected}`)
+    if (!Number.isSafeInteger(term) || term < 0)
+      rejectArgument(`log entry ${index} has the term ${term}; it must be an integer of at least 0`)
+    if (!(bytes instanceof Uint8Array)) rejectArgument(`the bytes of log entry ${index} are not a Uint8Array`)
     if (bytes.length > MAX_ENTRY_BYTES) {
-      throw new MosaikError('ERR_TOO_LARGE', `entry ${index} has ${bytes.length} bytes; the limit is ${MAX_ENTRY_BYTES}`)
+      throw new MosaikError('ERR_TOO_LARGE', `log entry ${index} has ${bytes.length} bytes; the limit is ${MAX_ENTRY_BYTES}`)
     }
     sum += bytes.length
   }
@@ -96,9 +97,9 @@ export function checkNextHistory({ hardState, name }: NextHistory): void {
 }
 
 export function checkChunk(chunk: Uint8Array, number: number): Uint8Array {
-  if (!(chunk instanceof Uint8Array)) rejectArgument(`chunk ${number} is not a Uint8Array`)
+  if (!(chunk instanceof Uint8Array)) rejectArgument(`snapshot chunk ${number} is not a Uint8Array`)
   if (chunk.length <= MAX_STORED_CHUNK_BYTES) return chunk
-  throw new MosaikError('ERR_TOO_LARGE', `chunk ${number} has ${chunk.length} bytes; the limit is ${MAX_STORED_CHUNK_BYTES}`)
+  throw new MosaikError('ERR_TOO_LARGE', `snapshot chunk ${number} has ${chunk.length} bytes; the limit is ${MAX_STORED_CHUNK_BYTES}`)
 }
 
 /**

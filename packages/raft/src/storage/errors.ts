@@ -8,7 +8,7 @@ export function storageError(message: string, cause?: unknown): MosaikError {
 /** Creates the error for stored bytes that have been changed or lost. `offset` is their position in the file. */
 export function corrupt(file: string, offset: number, detail: string): MosaikError {
   const advice = 'Check the disk. If other members have the data, move the directory away and restart: this node joins as a new member'
-  return storageError(`${file} is corrupt at byte ${offset}: ${detail}. ${advice}. Never continue from a backup`)
+  return storageError(`${file} is corrupt at byte ${offset}: ${detail}. ${advice}. Never restore the directory from a backup`)
 }
 
 /** Creates the error for data that is intact, but has a format that only a newer version of this library can read. */
@@ -17,7 +17,7 @@ export function laterVersion(file: string, detail: string): MosaikError {
 }
 
 export function pruned(what: string, first: number): MosaikError {
-  return new MosaikError('ERR_PRUNED', `${what}: the log begins at ${first}`)
+  return new MosaikError('ERR_PRUNED', `${what}: the log begins at ${first}, because earlier entries have been pruned`)
 }
 
 /** Creates the error for an operation on a lineage that a newer one has replaced in this store. */

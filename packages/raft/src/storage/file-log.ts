@@ -150,7 +150,7 @@ class FileLog implements LogStore {
     } catch (error) {
       if (MosaikError.is(error, 'ERR_INVALID_OPTION')) throw error
       if (this.#needOpen().state !== state) throw lineageEndedError(`entries ${from} to ${to} cannot be read`)
-      if (from < this.first) throw pruned(`entries ${from} to ${to} have been pruned`, this.first)
+      if (from < this.first) throw pruned(`entries ${from} to ${to} cannot be read`, this.first)
       throw MosaikError.is(error) ? error : storageError(`entries ${from} to ${to} cannot be read: ${thrownText(error)}`, error)
     }
   }

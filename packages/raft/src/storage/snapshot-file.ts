@@ -111,7 +111,7 @@ interface ReadPart extends ChunkFile {
 
 async function openPart(disk: Disk, path: string, isAnnex: boolean): Promise<ReadPart> {
   const file = await disk.open(path, 'read').catch((cause: unknown) => {
-    throw storageError(`${path}, the snapshot that the log builds on, cannot be opened`, cause)
+    throw storageError(`the log's current snapshot file ${path} cannot be opened`, cause)
   })
   try {
     return await verify(path, file, isAnnex)
@@ -134,7 +134,7 @@ async function verify(path: string, file: DiskFile, isAnnex: boolean): Promise<R
       offsets.push(reader.offset)
       continue
     }
-    if (tag !== TAG.snapshotEnd) throw laterVersion(path, `it has a record of kind ${tag}`)
+    if (tag !== TAG.snapshotEnd) throw laterVersion(path, `the snapshot has a record of unknown kind ${tag}`)
     const counts = [offsets.length - 1, bytes]
     const belongsTo = isAnnex ? (decodeCanonical(body) as readonly number[])[2] : undefined
     const isEnd = Buffer.compare(body, canonical(belongsTo === undefined ? counts : [...counts, belongsTo])) === 0
@@ -144,11 +144,11 @@ async function verify(path: string, file: DiskFile, isAnnex: boolean): Promise<R
 }
 
 function headOf(path: string, { tag, body }: RawRecord): Described {
-  if (tag !== TAG.snapshotHead) throw laterVersion(path, `it begins with a record of kind ${tag}`)
+  if (tag !== TAG.snapshotHead) throw laterVersion(path, `the snapshot begins with a record of kind ${tag} instead of a header`)
   const { format, index, term, meta, ...more } = decodeCanonical(body) as unknown as Head
-  if (format !== FORMAT) throw laterVersion(path, `its format is ${format}, and this version reads format ${FORMAT}`)
+  if (format !== FORMAT) throw laterVersion(path, `the snapshot's format is ${format}, and this version reads format ${FORMAT}`)
   const [unknown] = Object.keys(more)
-  if (unknown !== undefined) throw laterVersion(path, `its header has the unknown field ${unknown}`)
+  if (unknown !== undefined) throw laterVersion(path, `the snapshot's header has the unknown field ${unknown}`)
   return { at: { index, term }, meta }
 }
 
@@ -166,7 +166,7 @@ export async function readChunk({ path, file, offsets }: ChunkFile, number: numb
   const bytes = await file.read(from, to - from)
   const record = parseStoredRecord(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length), 0)
   if (record?.tag !== TAG.chunk || record.body.length !== to - from - RECORD_HEAD)
-    throw corrupt(path, from, `chunk ${number} is unreadable`)
+    throw corrupt(path, from, `snapshot chunk ${number} is unreadable`)
   return record.body
 }
 
@@ -278,9 +278,10 @@ class SnapshotReader {
   async next(): Promise<RawRecord> {
     const head = await this.#bytes(RECORD_HEAD)
     const length = head.readUInt32BE(0)
-    if (length > MAX_STORED_CHUNK_BYTES) throw corrupt(this.#path, this.offset, `a record has ${length} bytes, more than the limit`)
+    if (length > MAX_STORED_CHUNK_BYTES)
+      throw corrupt(this.#path, this.offset, `a snapshot record has ${length} bytes; the limit is ${MAX_STORED_CHUNK_BYTES}`)
     const record = parseStoredRecord(await this.#bytes(RECORD_HEAD + length), 0)
-    if (record === undefined) throw corrupt(this.#path, this.offset, 'a record does not match its checksum')
+    if (record === undefined) throw corrupt(this.#path, this.offset, 'a snapshot record does not match its checksum')
     this.checksum = crc32(head, this.checksum)
     this.offset += RECORD_HEAD + length
     return record

@@ -62,7 +62,10 @@ it('every read is verified again, so data that is corrupted while the store is o
   const at = bytes.findIndex((_, i) => bytes.subarray(i, i + 200).every((byte, j) => byte === makeEntry(7, 1, 200).bytes[j]))
   const file = await disk.mount().open(path, 'write')
   await file.write(at + 100, new Uint8Array([(bytes[at + 100] as number) ^ 1]))
-  const refused = { code: 'ERR_STORAGE', message: expect.stringMatching(/log-0000000001\.seg is corrupt at byte \d+: entry 7/) as string }
+  const refused = {
+    code: 'ERR_STORAGE',
+    message: expect.stringMatching(/log-0000000001\.seg is corrupt at byte \d+: log entry 7/) as string,
+  }
   await expect(store.entries(5, 9)).rejects.toMatchObject(refused)
   expect(await store.entries(8, 40)).toHaveLength(33)
   await store.append([makeEntry(41, 1)])

@@ -71,6 +71,8 @@ it('a damaged format number is not taken for a later version', async () => {
   for (let bit = 0; bit < 32; bit++) {
     const disk = await stored(0)
     change(disk, SEGMENT, (bytes) => void bytes.writeUInt32BE((2 ^ (1 << bit)) >>> 0, 4))
-    await expect(fileLog('/log', { disk: disk.mount() }).open()).rejects.toThrow(/is corrupt at byte 0: .*Never continue from a backup/)
+    await expect(fileLog('/log', { disk: disk.mount() }).open()).rejects.toThrow(
+      /is corrupt at byte 0: .*Never restore the directory from a backup/,
+    )
   }
 })

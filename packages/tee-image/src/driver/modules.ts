@@ -46,7 +46,8 @@ export async function selectModules(kernel: ReadonlyMap<string, FileEntry>, name
       .map((line) => keyOf(line.replace(/^.*\/|\.ko$/g, ''))),
   )
   const unknown = names.find((name) => !found.has(keyOf(name)) && !isBuiltIn.has(keyOf(name)))
-  if (unknown !== undefined) throw new MosaikError('ERR_INVALID_OPTION', `modules names ${unknown}, which the kernel does not have`)
+  if (unknown !== undefined)
+    throw new MosaikError('ERR_INVALID_OPTION', `the modules option names ${unknown}, which the kernel does not have`)
 
   const modules = new Map<string, Module>()
   const loaded = [...new Set([...USUAL, ...names].map(keyOf))].filter((name) => found.has(name))

@@ -70,7 +70,10 @@ async function readLockFile({ lock: path, base }: PackageOptions): Promise<Lock 
   if (text === undefined) return undefined
   const lock = readLock(Buffer.from(text).toString(), path)
   if (lock.base === base) return lock
-  throw new MosaikError('ERR_INVALID_OPTION', `${path} is for base ${lock.base}, not ${base}; delete it to select the packages again`)
+  throw new MosaikError(
+    'ERR_INVALID_OPTION',
+    `the lock file ${path} is for base ${lock.base}, not ${base}; delete it to select the packages again`,
+  )
 }
 
 async function readDirectory(directory: string): Promise<readonly PackageFile[]> {
@@ -78,7 +81,7 @@ async function readDirectory(directory: string): Promise<readonly PackageFile[]>
     const names = (await readdir(directory)).filter((name) => PACKAGE.test(name))
     return await Promise.all(names.toSorted().map(async (name) => ({ bytes: await readFile(join(directory, name)) })))
   } catch (cause) {
-    throw new MosaikError('ERR_INVALID_OPTION', `packages cannot be read: ${(cause as Error).message}`, { cause })
+    throw new MosaikError('ERR_INVALID_OPTION', `the packages directory cannot be read: ${(cause as Error).message}`, { cause })
   }
 }
 
@@ -93,7 +96,7 @@ async function downloadAll(lock: Lock | undefined, options: PackageOptions): Pro
 async function chooseAnew({ names, repositories, snapshot, archive, logger }: PackageOptions): Promise<readonly Wanted[]> {
   const listed: Listed[] = []
   for (const line of repositories.map((given) => atSnapshot(given, snapshot))) {
-    logger.info('reading the packages of %s', line)
+    logger.info('reading the package index of the repository %s', line)
     listed.push(...(await readRepository(line, archive)))
   }
   return choosePackages(names, listed).map((one) => ({ url: one.url, isIn: (bytes) => isListed(one, bytes) }))
@@ -104,11 +107,14 @@ function lockedFiles({ packages }: Lock, { names, snapshot, lock: path }: Packag
   if (missing !== undefined)
     throw new MosaikError(
       'ERR_INVALID_OPTION',
-      `${path} has no package ${missing}, which the image needs; delete it to select the packages again`,
+      `the lock file ${path} has no package ${missing}, which the image needs; delete it to select the packages again`,
     )
   return packages.map(({ name, url, sha256: checksum }) => {
     if (url !== undefined) return { url: atSnapshot(url, snapshot), isIn: (bytes) => sha256Hex(bytes) === checksum }
-    throw new MosaikError('ERR_INVALID_OPTION', `${path} does not say where ${name} comes from; set packages to the directory that has it`)
+    throw new MosaikError(
+      'ERR_INVALID_OPTION',
+      `the lock file ${path} has no download URL for ${name}; set the packages option to a directory that contains this package`,
+    )
   })
 }
 
@@ -118,7 +124,7 @@ async function fetchFile({ url, isIn }: Wanted, { cacheDirectory, archive, logge
   if (known !== undefined && isIn(known)) return known
   logger.info('downloading %s', url)
   const bytes = await download(url, archive)
-  if (!isIn(bytes)) refusePackage(url, 'its checksum differs from the expected one')
+  if (!isIn(bytes)) refusePackage(url, "the package's checksum differs from the one in the index or lock file")
   await writeWhole(path, bytes)
   return bytes
 }

@@ -41,7 +41,7 @@ async function readEntry(entry: string): Promise<Uint8Array> {
   try {
     return await readFile(entry)
   } catch (cause) {
-    throw new MosaikError('ERR_INVALID_OPTION', `entry cannot be read: ${(cause as Error).message}`, { cause })
+    throw new MosaikError('ERR_INVALID_OPTION', `the entry program cannot be read: ${(cause as Error).message}`, { cause })
   }
 }
 
@@ -49,7 +49,7 @@ async function readNode(): Promise<Uint8Array> {
   try {
     return await readFile(await readlink('/proc/self/exe'))
   } catch (cause) {
-    const message = 'entry is JavaScript, for which the image needs the Node.js of this machine; build it on Linux'
+    const message = "entry is a JavaScript file, so this machine's Node.js is copied into the image; run the build on Linux"
     throw new MosaikError('ERR_INVALID_OPTION', message, { cause })
   }
 }
@@ -77,6 +77,6 @@ async function findLibrary(name: string): Promise<string> {
   }
   throw new MosaikError(
     'ERR_INVALID_OPTION',
-    `entry needs the library ${name}, which is in none of ${LIBRARIES.join(', ')}; install it, or link statically`,
+    `the entry program needs the library ${name}, which is in none of ${LIBRARIES.join(', ')}; install it, or link statically`,
   )
 }

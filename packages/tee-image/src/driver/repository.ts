@@ -76,15 +76,18 @@ export function refusePackage(what: string, why: string, cause?: unknown): never
 async function readAptRepository(url: string, suite: string, components: readonly string[], archive: Archive): Promise<readonly Listed[]> {
   const address = `${url}/dists/${suite}/InRelease`
   const message = Buffer.from(await download(address, archive)).toString()
-  const release = verifiedText(message, archive.keys) ?? refusePackage(address, 'none of the known keys has signed it')
+  const release = verifiedText(message, archive.keys) ?? refusePackage(address, 'the package index is not signed by a known key')
   const flaw = releaseProblem(release, suite, systemClock.now())
   if (flaw !== undefined) refusePackage(address, flaw)
   const lists = components.map(async (component) => {
-    const file = findPackagesFile(release, component) ?? refusePackage(address, `it has no component ${component} for x86-64`)
+    const file = findPackagesFile(release, component) ?? refusePackage(address, `the repository has no component ${component} for x86-64`)
     const at = `${url}/dists/${suite}/${file.path}`
     const bytes = await download(at, archive)
     if (sha256Hex(bytes) !== file.checksum)
-      refusePackage(at, 'its checksum differs from the one in the release file; the mirror may be updating, so try again')
+      refusePackage(
+        at,
+        'the checksum of the package list differs from the one in the release file; the mirror may be updating, so try again',
+      )
     return readPackagesFile(Buffer.from(await decompressed(bytes)).toString(), url)
   })
   return (await Promise.all(lists)).flat()
@@ -95,12 +98,12 @@ async function readApkRepository(url: string, archive: Archive): Promise<readonl
   const bytes = await download(address, archive)
   try {
     const [signatures, index] = readGzipMembers(bytes)
-    if (signatures === undefined || index === undefined) throw new Error('it is not an Alpine package index')
+    if (signatures === undefined || index === undefined) throw new Error('the file is not an Alpine package index')
     const isSigned = Array.from(await readTar(signatures.content)).some(([name, { data }]) => {
       const hash = { RSA: 'sha1', RSA256: 'sha256' }[SIGNATURE.exec(name)?.[1] ?? '']
       return hash !== undefined && archive.keys.some((key) => verify(hash, index.bytes, key, data))
     })
-    if (!isSigned) throw new Error('none of the known keys has signed it')
+    if (!isSigned) throw new Error('the package index is not signed by a known key')
     const text = (await readTar(index.content)).get('APKINDEX')?.data ?? new Uint8Array()
     return readApkIndex(Buffer.from(text).toString(), `${url}/x86_64`)
   } catch (cause) {

@@ -61,7 +61,7 @@ async function unpackDeb(members: ReadonlyMap<string, Buffer>): Promise<Unpacked
   const [control, data] = await Promise.all(
     ['control.tar', 'data.tar'].map(async (part) => {
       const name = [...members.keys()].find((one) => one.startsWith(part))
-      if (name === undefined) throw new Error(`it has no ${part}`)
+      if (name === undefined) throw new Error(`the Debian package has no ${part}`)
       return readTar(await decompressed(members.get(name) as Buffer))
     }),
   )
@@ -74,10 +74,10 @@ async function unpackDeb(members: ReadonlyMap<string, Buffer>): Promise<Unpacked
  */
 async function unpackApk(file: Uint8Array): Promise<Unpacked> {
   const [control, data] = readGzipMembers(file).slice(-2)
-  if (control === undefined || data === undefined) throw new Error('it is not a package')
+  if (control === undefined || data === undefined) throw new Error('the file is not a package for Debian, Ubuntu or Alpine')
   const { dataHash, ...described } = readPkgInfo(textOf(await readTar(control.content), '.PKGINFO'))
   if (dataHash !== createHash('sha256').update(data.bytes).digest('hex'))
-    throw new Error('its files do not match the checksum in its metadata')
+    throw new Error('the files of the Alpine package do not match the checksum in its metadata')
   return { ...described, files: await readTar(data.content) }
 }
 

@@ -28,7 +28,9 @@ export function writeLock({ base, packages }: Lock): string {
 /** Parses a lock file. Throws `ERR_INVALID_OPTION` if it is invalid. */
 export function readLock(text: string, path: string): Lock {
   const refuse = (why: string, cause?: unknown): never => {
-    throw new MosaikError('ERR_INVALID_OPTION', `${path} cannot be used: ${why}; delete it to select the packages again`, { cause })
+    throw new MosaikError('ERR_INVALID_OPTION', `the lock file ${path} cannot be used: ${why}; delete it to select the packages again`, {
+      cause,
+    })
   }
   let lock: Partial<Lock & { readonly format: string }> | null
   try {
@@ -37,8 +39,9 @@ export function readLock(text: string, path: string): Lock {
     return refuse((cause as Error).message, cause)
   }
   const { format, base, packages } = lock ?? {}
-  if (format !== FORMAT) refuse(`its format is ${JSON.stringify(format)}, not ${FORMAT}`)
-  if (typeof base !== 'string' || !Array.isArray(packages) || !packages.every(isLocked)) return refuse('it does not list packages')
+  if (format !== FORMAT) refuse(`the file's format is ${JSON.stringify(format)}; expected ${FORMAT}`)
+  if (typeof base !== 'string' || !Array.isArray(packages) || !packages.every(isLocked))
+    return refuse('the file has no valid base and list of packages')
   return { base, packages }
 }
 
@@ -49,11 +52,12 @@ export function checkLock(locked: readonly Locked[], found: readonly Locked[], p
   }
   for (const { name, version, sha256 } of found) {
     const known = locked.find((one) => one.name === name)
-    if (known === undefined) refuse(`the package ${name} ${version} is not in ${path}`)
-    else if (known.sha256 !== sha256) refuse(`the package ${name} ${version} is not the file of version ${known.version} in ${path}`)
+    if (known === undefined) refuse(`the package ${name} ${version} is not in the lock file ${path}`)
+    else if (known.sha256 !== sha256)
+      refuse(`the package ${name} ${version} has a different checksum than version ${known.version}, which ${path} pins`)
   }
   const missing = locked.find(({ name }) => !found.some((one) => one.name === name))
-  if (missing !== undefined) refuse(`the package ${missing.name} ${missing.version} in ${path} is missing`)
+  if (missing !== undefined) refuse(`the package ${missing.name} ${missing.version} is missing, although ${path} pins it`)
 }
 
 function isLocked(value: unknown): boolean {

@@ -42,7 +42,7 @@ export function choosePackages(names: readonly string[], listed: readonly Listed
     const found = alternatives.map(find).filter((one) => one !== undefined)
     const [first] = found
     if (first === undefined)
-      throw new MosaikError('ERR_INVALID_OPTION', `repositories have no package ${alternatives.join(' or ')}, which ${whom} needs`)
+      throw new MosaikError('ERR_INVALID_OPTION', `the repositories have no package ${alternatives.join(' or ')}, which ${whom} needs`)
     if (!found.some((one) => chosen.has(one))) chosen.add(first)
   }
   for (const name of names) add([name], 'the image')

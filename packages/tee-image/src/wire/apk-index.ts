@@ -30,7 +30,8 @@ export function readApkIndex(text: string, repository: string): readonly Listed[
  */
 export function readPkgInfo(text: string): { readonly name: string; readonly version: string; readonly dataHash: string } {
   const [name, version, dataHash] = ['pkgname', 'pkgver', 'datahash'].map((field) => new RegExp(`^${field} = (.*)$`, 'm').exec(text)?.[1])
-  if (name === undefined || version === undefined || dataHash === undefined) throw new Error('its name, version or checksum is missing')
+  if (name === undefined || version === undefined || dataHash === undefined)
+    throw new Error("the package's name, version or checksum is missing from .PKGINFO")
   return { name, version, dataHash }
 }
 

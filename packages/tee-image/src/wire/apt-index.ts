@@ -18,8 +18,8 @@ const LINE = /^ ([0-9a-f]{64}) +\d+ (\S+)$/gm
  */
 export function releaseProblem(release: string, suite: string, now: number): string | undefined {
   const [name, alias, end] = ['Codename', 'Suite', 'Valid-Until'].map((field) => fieldOf(release, field))
-  if (suite !== name && suite !== alias) return `it is for ${name ?? alias}, not for ${suite}`
-  return end !== undefined && !(Timestamp.parse(end) > now) ? `it was valid until ${end}` : undefined
+  if (suite !== name && suite !== alias) return `the release file is for ${name ?? alias}, not for ${suite}`
+  return end !== undefined && !(Timestamp.parse(end) > now) ? `the release file has expired; it was valid until ${end}` : undefined
 }
 
 /**
@@ -48,7 +48,7 @@ export function readPackagesFile(text: string, repository: string): readonly Lis
 /** Parses a package's name and version from its control file. Throws an `Error` if either is missing. */
 export function readControl(text: string): { readonly name: string; readonly version: string } {
   const [name, version] = ['Package', 'Version'].map((field) => fieldOf(text, field))
-  if (name === undefined || version === undefined) throw new Error('its name or version is missing')
+  if (name === undefined || version === undefined) throw new Error("the package's name or version is missing from its control file")
   return { name, version }
 }
 

@@ -13,7 +13,7 @@ export function readAr(file: Uint8Array): ReadonlyMap<string, Buffer> | undefine
     const field = (start: number, end: number): string => bytes.toString('latin1', at + start, at + end).trim()
     const [name, size] = [field(0, 16).replace(/\/$/, ''), Number(field(48, 58))]
     const start = at + HEADER_BYTES
-    if (!Number.isSafeInteger(size) || start + size > bytes.length) throw new Error(`the member ${name} is incomplete`)
+    if (!Number.isSafeInteger(size) || start + size > bytes.length) throw new Error(`the member ${name} of the ar archive is incomplete`)
     members.set(name, bytes.subarray(start, start + size))
     at = start + size + (size % 2)
   }

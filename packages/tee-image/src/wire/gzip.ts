@@ -28,7 +28,7 @@ export function readGzipMembers(file: Uint8Array): readonly GzipMember[] {
       readonly engine: { readonly bytesWritten: number }
     }
     const end = content + engine.bytesWritten + TRAILER_BYTES
-    if (end > bytes.length) throw new Error('it ends inside a compressed part')
+    if (end > bytes.length) throw new Error('the gzip file ends in the middle of a compressed stream')
     members.push({ bytes: bytes.subarray(start, end), content: buffer })
     start = end
   }
@@ -36,7 +36,7 @@ export function readGzipMembers(file: Uint8Array): readonly GzipMember[] {
 }
 
 function contentStart(bytes: Buffer, start: number): number {
-  if (start + HEADER_BYTES > bytes.length || bytes.readUInt16LE(start) !== MAGIC) throw new Error('it is not compressed with gzip')
+  if (start + HEADER_BYTES > bytes.length || bytes.readUInt16LE(start) !== MAGIC) throw new Error('the file is not compressed with gzip')
   const flags = bytes[start + 3] ?? 0
   let at = start + HEADER_BYTES
   if ((flags & EXTRA) !== 0) at += 2 + bytes.readUInt16LE(at)

@@ -28,7 +28,10 @@ export function patchKernel(kernel: Uint8Array, initrdBytes: number, memory: num
   const limit = Math.min(isFree ? 0xffff_ffff : bytes.readUInt32LE(INITRD_MAX), lowMemory - ACPI_BYTES - 1)
   const initrd = Math.floor((limit - initrdBytes) / PAGE) * PAGE
   if (initrd < 0)
-    throw new MosaikError('ERR_INVALID_OPTION', `initrd has ${initrdBytes} bytes, which do not fit into ${memory} bytes of memory`)
+    throw new MosaikError(
+      'ERR_INVALID_OPTION',
+      `initrd has ${initrdBytes} bytes, which do not fit into ${memory} bytes of memory; give the guest more memory, or shrink the initrd`,
+    )
   bytes.writeUInt8(QEMU, LOADER)
   bytes.writeUInt8(bytes.readUInt8(FLAGS) | CAN_USE_HEAP, FLAGS)
   bytes.writeUInt16LE(COMMAND_LINE_ADDRESS - SETUP_ADDRESS - 0x200, HEAP_END)

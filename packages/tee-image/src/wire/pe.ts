@@ -26,9 +26,9 @@ export function hashProgram(file: Uint8Array): Uint8Array {
 
 function hashParts(bytes: Buffer): Uint8Array {
   const pe = bytes.readUInt32LE(0x3c)
-  if (bytes.readUInt16LE(0) !== MZ || bytes.readUInt32LE(pe) !== PE) throw new Error('it has no PE header')
+  if (bytes.readUInt16LE(0) !== MZ || bytes.readUInt32LE(pe) !== PE) throw new Error('the file has no PE header')
   const [count, optional] = [bytes.readUInt16LE(pe + 6), pe + 24]
-  if (count > MAX_SECTIONS) throw new Error(`it has ${count} sections`)
+  if (count > MAX_SECTIONS) throw new Error(`the PE file has ${count} sections; the limit is ${MAX_SECTIONS}`)
   const checksum = optional + 64
   const signatures = optional + (bytes.readUInt16LE(optional) === PE32_PLUS ? 144 : 128)
   const headers = bytes.readUInt32LE(optional + 60)
@@ -44,7 +44,7 @@ function hashParts(bytes: Buffer): Uint8Array {
     return { size: bytes.readUInt32LE(at + 16), start: bytes.readUInt32LE(at + 20) }
   })
   for (const { size, start } of sections.filter((one) => one.size > 0).toSorted((a, b) => a.start - b.start)) {
-    if (start + size > bytes.length) throw new Error('a section is larger than the file')
+    if (start + size > bytes.length) throw new Error('a PE section extends beyond the end of the file')
     hash.update(bytes.subarray(start, start + size))
     hashed += size
   }

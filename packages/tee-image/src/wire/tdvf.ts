@@ -39,10 +39,11 @@ export function readFirmware(file: Uint8Array): readonly FirmwareSection[] {
   const bytes = Buffer.from(file.buffer, file.byteOffset, file.length)
   const start = bytes.length - metadataOffset(bytes)
   if (start < 0 || start + DESCRIPTOR_BYTES > bytes.length || bytes.toString('latin1', start, start + 4) !== SIGNATURE) {
-    return refuse('it has no TDX metadata')
+    return refuse('the file has no TDX metadata')
   }
   const count = bytes.readUInt32LE(start + 12)
-  if (count > MAX_SECTIONS || start + DESCRIPTOR_BYTES + count * SECTION_BYTES > bytes.length) return refuse(`it lists ${count} sections`)
+  if (count > MAX_SECTIONS || start + DESCRIPTOR_BYTES + count * SECTION_BYTES > bytes.length)
+    return refuse(`the TDX metadata lists ${count} sections, more than the file holds or the limit of ${MAX_SECTIONS} allows`)
   const sections = Array.from({ length: count }, (_, i) => readSection(bytes, start + DESCRIPTOR_BYTES + i * SECTION_BYTES))
   return sections.filter((section) => section !== undefined)
 }
@@ -53,7 +54,7 @@ export function readFirmware(file: Uint8Array): readonly FirmwareSection[] {
  */
 function metadataOffset(bytes: Buffer): number {
   const end = bytes.length - TABLE_END
-  if (end < ENTRY_BYTES || bytes.toString('hex', end - GUID_BYTES, end) !== FOOTER) return refuse('it has no table of GUIDs')
+  if (end < ENTRY_BYTES || bytes.toString('hex', end - GUID_BYTES, end) !== FOOTER) return refuse('the file has no table of GUIDs')
   const start = Math.max(0, end - bytes.readUInt16LE(end - ENTRY_BYTES))
   for (let at = end - ENTRY_BYTES; at - ENTRY_BYTES >= start;) {
     const length = bytes.readUInt16LE(at - ENTRY_BYTES)
@@ -61,14 +62,15 @@ function metadataOffset(bytes: Buffer): number {
     if (bytes.toString('hex', at - GUID_BYTES, at) === TDX_METADATA && length >= ENTRY_BYTES + 4) return bytes.readUInt32LE(at - length)
     at -= length
   }
-  return refuse('its table of GUIDs has no TDX metadata')
+  return refuse("the firmware's table of GUIDs has no TDX metadata")
 }
 
 function readSection(bytes: Buffer, at: number): FirmwareSection | undefined {
   const [offset, length, attributes] = [bytes.readUInt32LE(at), bytes.readUInt32LE(at + 4), bytes.readUInt32LE(at + 28)]
   const [address, size] = [Number(bytes.readBigUInt64LE(at + 8)), Number(bytes.readBigUInt64LE(at + 16))]
-  if (offset + length > bytes.length || length > size) return refuse('a section is larger than the file')
-  if (size > MAX_SECTION_BYTES) return refuse(`a section is too large (${size} bytes)`)
+  if (offset + length > bytes.length || length > size)
+    return refuse('a firmware section is larger than the file, or than its space in memory')
+  if (size > MAX_SECTION_BYTES) return refuse(`a firmware section has ${size} bytes; the limit is ${MAX_SECTION_BYTES}`)
   if ((attributes & ADDED_LATER) !== 0) return undefined
   return { data: bytes.subarray(offset, offset + length), address, size, isMeasured: (attributes & MEASURED) !== 0 }
 }

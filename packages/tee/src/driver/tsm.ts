@@ -33,8 +33,8 @@ const PLATFORMS: Readonly<Record<string, Platform>> = { tdx_guest: 'tdx', sev_gu
 const MAX_RAW_BYTES = 8 * 1024
 const REASONS: Readonly<Record<string, string>> = {
   ENOENT:
-    'the kernel interface is missing; mount configfs and load the platform module, for example tdx_guest. Guests on Azure get reports through a vTPM instead, and need a QuoteProvider of their own',
-  ENXIO: 'this is not a confidential guest',
+    'the kernel interface for attestation (configfs-tsm) is missing; mount configfs and load the platform module, for example tdx_guest. Guests on Azure get reports through a vTPM instead, and need a QuoteProvider of their own',
+  ENXIO: 'this machine is not a confidential guest',
   EACCES: 'permission denied; run as root',
   EPERM: 'permission denied; run as root',
 }
@@ -92,7 +92,7 @@ async function platformOf(entry: string, files: TsmFiles): Promise<Platform> {
   if (platform !== undefined) return platform
   throw new MosaikError(
     'ERR_TEE_UNAVAILABLE',
-    `the platform is ${JSON.stringify(provider)}; expected one of ${Object.keys(PLATFORMS).join(', ')}`,
+    `the kernel reports the unknown attestation provider ${JSON.stringify(provider)}; expected one of ${Object.keys(PLATFORMS).join(', ')}`,
   )
 }
 
@@ -106,11 +106,14 @@ async function readEvidence(platform: Platform, entry: string, files: TsmFiles, 
   // counter shows whether the write took effect.
   const written = (await generation()) - before
   if (written !== 1)
-    throw new MosaikError('ERR_TEE_UNAVAILABLE', `no attestation report: the report data was written ${written} times instead of once`)
+    throw new MosaikError(
+      'ERR_TEE_UNAVAILABLE',
+      `no attestation report: the kernel counted ${written} writes of the report data instead of one`,
+    )
   if (report.length === 0)
     throw new MosaikError('ERR_TEE_UNAVAILABLE', "no attestation report: the host's quoting service returned nothing")
   if (platform !== 'cca' && report.length > MAX_RAW_BYTES && (report[0] ?? 0) >= 0x80) {
-    refuserOf(platform, 'report')('unsupported', 'the platform returned CBOR, which is not supported')
+    refuserOf(platform, 'report')('unsupported', 'the platform returned a CBOR-encoded report, which is not supported')
   }
   const certificates = platform === 'snp' ? readCertificateTable(await files.readFile(`${entry}/auxblob`)) : []
   return certificates.length === 0 ? { platform, report } : { platform, report, certificates }

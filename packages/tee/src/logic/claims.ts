@@ -22,13 +22,16 @@ export function checkClaims(claims: TeeClaims, rules: ClaimRules, holder: Ticket
   if (claims.peerId !== holder.peerId) refuse('wrong-peer', `the ticket is for peer ${claims.peerId}; peer ${holder.peerId} presented it`)
   if (claims.networkId !== holder.networkId)
     refuse('wrong-network', `the ticket is for network ${claims.networkId}, not ${holder.networkId}`)
-  if (-age > rules.leeway) refuse('quoted-in-future', `quotedAt is ${-age} ms in the future; leeway is ${rules.leeway} ms`)
+  if (-age > rules.leeway) refuse('quoted-in-future', `the ticket's quotedAt is ${-age} ms in the future; leeway is ${rules.leeway} ms`)
   if (age > rules.maxAge) refuse('too-old', `the evidence is ${age} ms old; maxAge is ${rules.maxAge} ms`)
   if (rules.notBefore !== undefined && quotedAt < rules.notBefore) {
-    refuse('too-old', `quotedAt is ${rules.notBefore - quotedAt} ms before notBefore`)
+    refuse(
+      'too-old',
+      `the ticket's quotedAt is ${rules.notBefore - quotedAt} ms before notBefore, the earliest time that the validator accepts`,
+    )
   }
   if (expiresAt - quotedAt > rules.maxLifetime) {
-    refuse('lifetime-too-long', `the lifetime is ${expiresAt - quotedAt} ms; maxLifetime is ${rules.maxLifetime} ms`)
+    refuse('lifetime-too-long', `the ticket's lifetime is ${expiresAt - quotedAt} ms; maxLifetime is ${rules.maxLifetime} ms`)
   }
   if (now >= expiresAt) refuse('expired', `the ticket expired ${now - expiresAt} ms ago`)
   return Math.min(expiresAt, quotedAt + rules.maxAge + 1)

@@ -14,5 +14,8 @@ export function checkMeasurements(measurements: Readonly<Record<string, string>>
   const register = least[0]
   if (register === undefined) return
   const expected = criteria.map((one) => one[register]).filter((value) => value !== undefined)
-  refuse('wrong-measurement', `${register} is ${measurements[register]}, expected ${[...new Set(expected)].join(' or ')}`)
+  refuse(
+    'wrong-measurement',
+    `the guest's measurement ${register} is ${measurements[register]}, expected ${[...new Set(expected)].join(' or ')}`,
+  )
 }

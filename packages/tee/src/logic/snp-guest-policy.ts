@@ -29,5 +29,5 @@ export function checkGuestPolicy(report: SnpReport, { allow, vmpl }: SnpRules): 
 export function checkTcb({ tcb, committedTcb }: SnpReport, { minTcb }: SnpRules): void {
   const isOlder = (found: SnpTcb): boolean => Object.entries(minTcb).some(([name, least]) => (found[name as keyof SnpTcb] ?? 0) < least)
   const older = [tcb, committedTcb].find(isOlder)
-  if (older !== undefined) refuseSnp('old-tcb', `the platform has ${tcbText(older)}; minTcb is ${tcbText(minTcb)}`)
+  if (older !== undefined) refuseSnp('old-tcb', `the firmware is too old: the platform has ${tcbText(older)}; minTcb is ${tcbText(minTcb)}`)
 }

@@ -40,12 +40,15 @@ export function checkAttributes(report: TdReport, { allow }: Pick<TdxRules, 'all
   refuseUnless(
     'service-td',
     serviceTds.some((measurement) => !/^0*$/.test(measurement)),
-    'a service guest is bound to the guest',
+    'a service TD (a helper guest, for example for migration) is bound to this guest',
   )
   const unknown = attributes & ~(DEBUG | SEPT_VE_DISABLE | MIGRATABLE | PERFMON | HARMLESS)
-  if (unknown !== 0n) refuseTdx('attributes', `unknown attributes ${shown(unknown)}`)
+  if (unknown !== 0n) refuseTdx('attributes', `the guest has unknown attributes ${shown(unknown)}`)
   if ((xfam & XFAM_NEEDED) !== XFAM_NEEDED || (xfam & ~XFAM_KNOWN) !== 0n) {
-    refuseTdx('attributes', `the guest's processor state (XFAM) is ${shown(xfam)}; the known bits are ${shown(XFAM_KNOWN)}`)
+    refuseTdx(
+      'attributes',
+      `the guest's set of processor features (XFAM) is ${shown(xfam)}, which is not supported; the known bits are ${shown(XFAM_KNOWN)}`,
+    )
   }
 }
 

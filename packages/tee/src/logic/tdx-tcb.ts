@@ -85,7 +85,7 @@ export function levelOf(platform: PlatformTcb, tdx: Uint8Array, info: TcbInfo, e
     machine ??
       refuseTdx(
         'no-tcb-level',
-        `no TCB level covers the machine with versions ${platform.svns.join('.')}, PCE ${platform.pceSvn}, TDX ${tdx.join('.')}`,
+        `Intel lists no patch level (TCB level) for the machine with versions ${platform.svns.join('.')}, PCE ${platform.pceSvn}, TDX ${tdx.join('.')}`,
       ),
     ...(version > 0 ? [svnLevelOf('TDX module', tdx[0] ?? 0, moduleIdentity(info, version)?.levels ?? [])] : []),
     svnLevelOf('quoting enclave', platform.enclaveSvn, enclave.levels),
@@ -99,7 +99,10 @@ export function levelOf(platform: PlatformTcb, tdx: Uint8Array, info: TcbInfo, e
 }
 
 function svnLevelOf(what: string, svn: number, levels: readonly SvnLevel[]): TcbLevel {
-  return levels.find((level) => svn >= level.svn) ?? refuseTdx('no-tcb-level', `no TCB level covers the ${what} with version ${svn}`)
+  return (
+    levels.find((level) => svn >= level.svn) ??
+    refuseTdx('no-tcb-level', `Intel lists no patch level (TCB level) for the ${what} with version ${svn}`)
+  )
 }
 
 const FINE: readonly TcbStatus[] = ['UpToDate', 'SWHardeningNeeded', 'ConfigurationNeeded', 'ConfigurationAndSWHardeningNeeded']
@@ -161,11 +164,16 @@ export function checkStatus(status: TcbStatus, advisories: readonly string[], { 
   const open = advisories.length === 0 ? '' : `, with open advisories ${advisories.join(', ')}`
   if (status === 'UpToDate') return
   if (!allow.has(status)) {
-    const advice = status === 'Revoked' ? 'a status that cannot be allowed' : `update it, or allow '${status}'`
-    refuseTdx('tcb-status', `the platform is ${status}${open}; ${advice}`, detail)
+    const advice = status === 'Revoked' ? 'no policy can allow this status' : `update the platform, or allow '${status}'`
+    refuseTdx('tcb-status', `the platform's patch status is ${status}${open}; ${advice}`, detail)
   }
   const other = accepted === undefined ? undefined : advisories.find((advisory) => !accepted.has(advisory))
-  if (other !== undefined) refuseTdx('open-advisory', `the platform is ${status}, and ${other} is not in the policy's advisories`, detail)
+  if (other !== undefined)
+    refuseTdx(
+      'open-advisory',
+      `the platform's patch status is ${status}, and its open advisory ${other} is not in the policy's advisories`,
+      detail,
+    )
 }
 
 /**
@@ -174,5 +182,5 @@ export function checkStatus(status: TcbStatus, advisories: readonly string[], { 
  */
 export function checkEvaluation(evaluation: number, { minEvaluation = 0 }: TdxRules): void {
   if (evaluation >= minEvaluation) return
-  refuseTdx('old-evaluation', `the collateral has tcbEvaluationDataNumber ${evaluation}; minEvaluation is ${minEvaluation}`)
+  refuseTdx('old-evaluation', `the collateral is too old: it has tcbEvaluationDataNumber ${evaluation}; minEvaluation is ${minEvaluation}`)
 }

@@ -38,11 +38,14 @@ export function checkChain(certificates: readonly Certificate[], names: ChainNam
       )
   })
   if (chain.length !== names.length + 1 || !names.every((name, i) => name.test(chain[i]?.name ?? ''))) {
-    refuse('bad-certificate', `the chain is ${namesOf(chain)}; expected ${names.map((name) => name.source).join(', ')} and a root`)
+    refuse(
+      'bad-certificate',
+      `the certificate chain is ${namesOf(chain)}; expected ${names.map((name) => name.source).join(', ')} and a root`,
+    )
   }
   for (const { name, notBefore, notAfter } of chain) {
-    if (now < notBefore) refuse('expired-certificate', `${name} becomes valid in ${notBefore - now} ms`)
-    if (now >= notAfter) refuse('expired-certificate', `${name} expired ${now - notAfter} ms ago`)
+    if (now < notBefore) refuse('expired-certificate', `the certificate ${name} only becomes valid in ${notBefore - now} ms`)
+    if (now >= notAfter) refuse('expired-certificate', `the certificate ${name} expired ${now - notAfter} ms ago`)
   }
   return chain
 }

@@ -44,7 +44,10 @@ export function tdxMachineType(report: Uint8Array): TdxMachineType {
 export function snpChipType(report: Uint8Array): SnpChipType {
   const { product, signer, chipId, tcb } = readSnpReport(report)
   if (product === undefined)
-    return refuseSnp('unsupported', 'a version 2 report does not name its product, so its collateral cannot be fetched; add it as a bundle')
+    return refuseSnp(
+      'unsupported',
+      'a version 2 report does not name its processor generation, so its collateral cannot be fetched; supply the collateral as a bundle',
+    )
   return { product, signer, chipId: hex(product === 'Turin' ? chipId.subarray(0, 8) : chipId), tcb }
 }
 
@@ -67,7 +70,7 @@ export function lifetimeOf(collateral: Collateral): { readonly issued: number; r
     const ends = [tcbInfo.value, enclaveIdentity.value, pckCrl, rootCrl].map(({ nextUpdate }) => nextUpdate)
     return { issued: tcbInfo.value.issued, ends: Math.min(...ends) }
   }
-  const key = readCertificate(collateral.key) ?? refuseSnp('bad-collateral', 'key is not a certificate')
+  const key = readCertificate(collateral.key) ?? refuseSnp('bad-collateral', "the collateral's key field is not a certificate")
   const list = collateral.crl === undefined ? undefined : readRevocationList(collateral.crl)
   return { issued: list?.thisUpdate ?? key.notBefore, ends: Math.min(key.notAfter, list?.nextUpdate ?? Infinity) }
 }

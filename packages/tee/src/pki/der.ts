@@ -112,16 +112,17 @@ function constructed(node: DerValue | undefined): DerValue {
 /** Parses the value at `start`. `limit` is the offset at which the enclosing value ends. */
 function nodeAt(source: Buffer, start: number, limit: number): DerValue {
   const [tag = 0, first = 0] = [source[start], source[start + 1]]
-  if ((tag & LONG_TAG) === LONG_TAG) throw new Error(`the tag 0x${tag.toString(16)} is not known`)
+  if ((tag & LONG_TAG) === LONG_TAG) throw new Error(`unsupported multi-byte DER tag 0x${tag.toString(16)}`)
   const sizeBytes = first < 0x80 ? 0 : first - 0x80
   const contentStart = start + 2 + sizeBytes
   let length = first
   if (first >= 0x80) {
     length = 0
     for (let at = start + 2; at < contentStart; at++) length = length * 256 + (source[at] ?? 0)
-    if (sizeBytes > 4 || length < 0x80 || length < 256 ** (sizeBytes - 1)) throw new Error('a length is not in its shortest form')
+    if (sizeBytes > 4 || length < 0x80 || length < 256 ** (sizeBytes - 1))
+      throw new Error('a DER length is not encoded in its shortest form')
   }
   const end = contentStart + length
-  if (end > limit) throw new Error(`a value ends ${end - limit} bytes after the value that contains it`)
+  if (end > limit) throw new Error(`a DER value extends ${end - limit} bytes beyond its enclosing value or the end of the input`)
   return { tag, source, start, contentStart, end }
 }

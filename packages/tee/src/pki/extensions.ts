@@ -60,7 +60,7 @@ function fieldsOf(node: DerValue | undefined): ReadonlyMap<string, DerValue> {
 
 function hexOf(node: DerValue | undefined, bytes: number): string {
   const content = derContentOf(node)
-  if (content.length !== bytes) throw new Error(`expected ${bytes} bytes, found ${content.length}`)
+  if (content.length !== bytes) throw new Error(`a field of the certificate extension has ${content.length} bytes; expected ${bytes}`)
   return hex(content)
 }
 

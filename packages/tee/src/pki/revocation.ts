@@ -23,7 +23,7 @@ export function readRevocationList(der: Uint8Array): RevocationList {
   const first = fields[0]?.tag === INTEGER ? 1 : 0 // The leading version field is optional.
   const [, issuer, thisUpdate, nextUpdate, entries] = fields.slice(first)
   const serials = entries?.tag === SEQUENCE ? childrenOf(entries).map(firstChildOf) : []
-  if (serials.some(({ tag }) => tag !== INTEGER)) throw new Error('a serial number is not an integer')
+  if (serials.some(({ tag }) => tag !== INTEGER)) throw new Error('a serial number in the revocation list is not an integer')
   return {
     signed: bytesOf(list),
     signature: derContentOf(signature).subarray(1), // Skip the bit string's first byte, which counts its unused bits.

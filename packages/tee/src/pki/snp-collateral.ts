@@ -29,14 +29,18 @@ export function readSnpCollateral(
 ): ReadSnpCollateral {
   const all = given.filter((one) => one !== undefined)
   const certificates = [...all.map(({ key }) => key), ...withReport].map(
-    (der) => readCertificate(der) ?? refuseSnp('bad-collateral', 'a certificate cannot be read'),
+    (der) => readCertificate(der) ?? refuseSnp('bad-collateral', 'a certificate in the collateral or the evidence is not valid DER'),
   )
   const chains = all.flatMap(
     ({ chain }) => readCertificates(chain) ?? refuseSnp('bad-collateral', "the collateral's chain is not a list of PEM certificates"),
   )
   const keys = certificates.filter(({ name }) => REPORT_KEY.test(name))
   const key = keys.length > 1 ? (keys.find(signs) ?? keys[0]) : keys[0]
-  if (key === undefined) return refuseSnp('no-collateral', "no certificate for the platform's key; add a source or a bundle")
+  if (key === undefined)
+    return refuseSnp(
+      'no-collateral',
+      "no certificate for the platform's key is available; add a source or a bundle to the collateral store",
+    )
   const authorities = [...certificates, ...chains].filter((one) => !REPORT_KEY.test(one.name))
   const lists = all.flatMap(({ crl }) => (crl === undefined ? [] : [listOf(crl)]))
   return { certificates: [key, ...authorities], crl: lists.toSorted((a, b) => b.thisUpdate - a.thisUpdate)[0] }
@@ -46,11 +50,11 @@ function listOf(der: Uint8Array): RevocationList {
   const known = remembered.get(der)
   if (known !== undefined && Buffer.compare(der, known.copy) === 0) return known.list
   try {
-    if (der.length > MAX_CRL_BYTES) throw new Error(`it has ${der.length} bytes; the limit is ${MAX_CRL_BYTES}`)
+    if (der.length > MAX_CRL_BYTES) throw new Error(`the revocation list has ${der.length} bytes; the limit is ${MAX_CRL_BYTES}`)
     const list = readRevocationList(der)
     remembered.set(der, { copy: new Uint8Array(der), list })
     return list
   } catch (error) {
-    return refuseSnp('bad-crl', `crl cannot be read: ${(error as Error).message}`)
+    return refuseSnp('bad-crl', `AMD's revocation list (crl) cannot be read: ${(error as Error).message}`)
   }
 }

@@ -37,7 +37,8 @@ const remembered = new WeakMap<TdxCollateral, { readonly copy: TdxCollateral; re
  */
 export function newestTdxCollateral(given: readonly (TdxCollateral | undefined)[]): ReadTdxCollateral {
   const [first, ...others] = given.filter((one) => one !== undefined).map(readTdxCollateral)
-  if (first === undefined) return refuseTdx('no-collateral', 'no collateral for this machine; add a source or a bundle')
+  if (first === undefined)
+    return refuseTdx('no-collateral', 'no collateral for this machine; add a source or a bundle to the collateral store')
   return others.reduce(newest, first)
 }
 
@@ -55,8 +56,9 @@ function readTdxCollateral(collateral: TdxCollateral): ReadTdxCollateral {
   if (known !== undefined && isUnchanged(collateral, known.copy)) return known.read
   for (const part of PARTS) {
     const length = collateral[part]?.length ?? 0
-    if (length === 0) refuseTdx('no-collateral', `${part} is missing`)
-    if (length > MAX_CHARACTERS) refuseTdx('bad-collateral', `${part} has a length of ${length}; the limit is ${MAX_CHARACTERS}`)
+    if (length === 0) refuseTdx('no-collateral', `the collateral's ${part} is missing`)
+    if (length > MAX_CHARACTERS)
+      refuseTdx('bad-collateral', `the collateral's ${part} has a length of ${length}; the limit is ${MAX_CHARACTERS}`)
   }
   const read = {
     tcbInfo: {
@@ -75,13 +77,13 @@ function readTdxCollateral(collateral: TdxCollateral): ReadTdxCollateral {
 }
 
 function chainOf(collateral: TdxCollateral, part: 'tcbInfoChain' | 'qeIdentityChain'): readonly Certificate[] {
-  return readCertificates(collateral[part]) ?? refuseTdx('bad-collateral', `${part} is not a chain of PEM certificates`)
+  return readCertificates(collateral[part]) ?? refuseTdx('bad-collateral', `the collateral's ${part} is not a chain of PEM certificates`)
 }
 
 function orRefuse<T>(reason: TeeRefusalReason, part: string, read: () => T): T {
   try {
     return read()
   } catch (error) {
-    return refuseTdx(reason, `${part} cannot be read: ${(error as Error).message}`)
+    return refuseTdx(reason, `the collateral's ${part} cannot be read: ${(error as Error).message}`)
   }
 }

@@ -44,14 +44,14 @@ export function checkSigned(signed: Attributed<Dated>, id: string, version: numb
   const { value } = signed
   const { key, name } = chain[0] as Certificate
   if (!isSignedOnce(signed.bytes, key, () => isRawSignature(signed.signature, signed.bytes, key))) {
-    refuseTdx('bad-collateral', `${value.id} is not signed by ${name}`)
+    refuseTdx('bad-collateral', `Intel's document ${value.id} is not signed by ${name}`)
   }
   if (value.id !== id || value.version < version) {
     refuseTdx('bad-collateral', `the collateral is ${value.id} version ${value.version}; expected ${id} version ${version} or newer`)
   }
-  if (trust.now < value.issued) refuseTdx('stale-collateral', `${id} becomes valid in ${value.issued - trust.now} ms`)
+  if (trust.now < value.issued) refuseTdx('stale-collateral', `Intel's document ${id} only becomes valid in ${value.issued - trust.now} ms`)
   if (trust.now >= value.nextUpdate)
-    refuseTdx('stale-collateral', `${id} expired ${trust.now - value.nextUpdate} ms ago; fetch new collateral`)
+    refuseTdx('stale-collateral', `Intel's document ${id} expired ${trust.now - value.nextUpdate} ms ago; fetch new collateral`)
   return chain
 }
 
@@ -62,11 +62,14 @@ export function checkSigned(signed: Attributed<Dated>, id: string, version: numb
 export function checkEnclaveSignature(quote: TdxQuote, machine: Certificate): void {
   const { bytes, reportData } = quote.enclave
   if (!isRawSignature(quote.enclaveSignature, bytes, machine.key)) {
-    refuseTdx('bad-signature', `the quoting enclave's report is not signed by the machine`)
+    refuseTdx('bad-signature', `the quoting enclave's report is not signed by the machine's certified key`)
   }
   const expected = sha256(quote.key, quote.authData)
   if (compareBytes(reportData.subarray(0, HASH_BYTES), expected) !== 0 || !isZero(reportData.subarray(HASH_BYTES))) {
-    refuseTdx('bad-signature', `the quoting enclave attests a key other than the quote's signing key: ${hex(reportData)}`)
+    refuseTdx(
+      'bad-signature',
+      `the quoting enclave attests a key other than the quote's signing key; its report data is ${hex(reportData)}`,
+    )
   }
 }
 
@@ -79,7 +82,9 @@ export function checkQuoteSignature({ signature, signed, key }: TdxQuote): void 
  * machine type.
  */
 export function checkMachine(certificate: Certificate, info: TcbInfo): SgxMachine {
-  const machine = sgxMachineOf(certificate) ?? refuseTdx('bad-certificate', `${certificate.name} does not describe a machine`)
+  const machine =
+    sgxMachineOf(certificate) ??
+    refuseTdx('bad-certificate', `the certificate ${certificate.name} has no valid SGX extension that describes a machine`)
   if (machine.fmspc !== info.fmspc || machine.pceId !== info.pceId) {
     const [found, expected] = [machine, info].map(({ fmspc, pceId }) => `FMSPC ${fmspc} and PCEID ${pceId}`)
     refuseTdx('wrong-collateral', `the collateral is for machines with ${expected}; this machine has ${found}`)

@@ -47,7 +47,7 @@ const HASHES = { 'sha-256': 'sha256', 'sha-384': 'sha384', 'sha-512': 'sha512' }
 const REPORT_DATA_BYTES = 64
 
 export function readCcaToken(bytes: Uint8Array): CcaToken {
-  if (bytes.length > MAX_BYTES) refuseCca('malformed', `it has ${bytes.length} bytes; the limit is ${MAX_BYTES}`)
+  if (bytes.length > MAX_BYTES) refuseCca('malformed', `the token has ${bytes.length} bytes; the limit is ${MAX_BYTES}`)
   try {
     const collection = readCbor(bytes, ...Object.keys(COLLECTIONS).map(Number))
     const version = collection instanceof Tagged ? COLLECTIONS[collection.tag] : undefined
@@ -88,7 +88,7 @@ function realmOf(sign: CoseSign1): CcaRealm {
     key: claims.bytes(44237),
     keyHash: Object.hasOwn(HASHES, algorithm)
       ? HASHES[algorithm]
-      : refuseCca('unsupported', `unknown hash algorithm ${JSON.stringify(algorithm)}`),
+      : refuseCca('unsupported', `the realm token names the unknown hash algorithm ${JSON.stringify(algorithm)}`),
   }
 }
 
@@ -97,12 +97,12 @@ class Claims {
   readonly #map: ReadonlyMap<unknown, unknown>
 
   constructor(value: unknown) {
-    if (!(value instanceof Map)) throw new Error('claims are not a map')
+    if (!(value instanceof Map)) throw new Error("the token's claims are not a CBOR map")
     this.#map = value
   }
 
   get(key: number): unknown {
-    if (!this.#map.has(key)) throw new Error(`the claim ${key} is missing`)
+    if (!this.#map.has(key)) throw new Error(`the token's claim ${key} is missing`)
     return this.#map.get(key)
   }
 
@@ -112,18 +112,18 @@ class Claims {
 
   number(key: number): number {
     const value = this.get(key)
-    if (!Number.isSafeInteger(value)) throw new Error(`the claim ${key} is not a whole number`)
+    if (!Number.isSafeInteger(value)) throw new Error(`the token's claim ${key} is not a whole number`)
     return value as number
   }
 
   list(key: number): readonly unknown[] {
     const value = this.get(key)
-    if (!Array.isArray(value)) throw new Error(`the claim ${key} is not a list`)
+    if (!Array.isArray(value)) throw new Error(`the token's claim ${key} is not a list`)
     return value
   }
 }
 
 function bytesOf(value: unknown, key?: number): Uint8Array {
   if (value instanceof Uint8Array) return value
-  throw new Error(key === undefined ? 'a part of the token is not a byte string' : `the claim ${key} is not bytes`)
+  throw new Error(key === undefined ? 'a part of the token is not a byte string' : `the token's claim ${key} is not a byte string`)
 }

@@ -54,18 +54,18 @@ export function writeBundle(bundle: Bundle): Uint8Array {
 export function readBundle(bytes: Uint8Array): Bundle {
   try {
     const [format, entries] = decodeCanonical(bytes) as [unknown, Record<string, never>]
-    if (format !== FORMAT) throw new Error(`its format is ${JSON.stringify(format)}, which is not supported`)
+    if (format !== FORMAT) throw new Error(`the bundle's format is ${JSON.stringify(format)}, which is not supported`)
     return new Map(
       Object.entries(entries).map(([key, value]) => {
         const collateral = collateralFrom(value)
-        if (collateral === undefined) throw new Error(`the entry ${JSON.stringify(key)} is not valid collateral`)
+        if (collateral === undefined) throw new Error(`the bundle's entry ${JSON.stringify(key)} is not valid collateral`)
         return [key, collateral]
       }),
     )
   } catch (cause) {
     throw new MosaikError(
       'ERR_INVALID_OPTION',
-      `bundle cannot be read; give a file that export() has written: ${(cause as Error).message}`,
+      `bundle cannot be read: ${(cause as Error).message}; give a file that a collateral store's export() has written`,
       { cause },
     )
   }

@@ -33,6 +33,6 @@ export function readCoseSign1(bytes: Uint8Array): CoseSign1 {
   const algorithm = (readCbor(header) as ReadonlyMap<unknown, unknown>).get(ALGORITHM)
   const hash = HASHES[Number(algorithm)]
   if (hash === undefined)
-    throw new Error(`signed with the algorithm ${String(algorithm)}; expected one of ${Object.keys(HASHES).join(', ')}`)
+    throw new Error(`the COSE message is signed with the algorithm ${String(algorithm)}; expected one of ${Object.keys(HASHES).join(', ')}`)
   return { payload, hash, signed: canonical(['Signature1', header, new Uint8Array(), payload]), signature }
 }

@@ -28,12 +28,12 @@ const refuse = refuserOf(undefined, 'event log')
 
 /** Parses an event log. Refuses a log that is invalid or has no SHA-384 digests (`malformed`). */
 export function readEventLog(log: Uint8Array): readonly TcgEvent[] {
-  if (log.length > MAX_BYTES) refuse('malformed', `it has ${log.length} bytes; the limit is ${MAX_BYTES}`)
+  if (log.length > MAX_BYTES) refuse('malformed', `the event log has ${log.length} bytes; the limit is ${MAX_BYTES}`)
   const reader = new Reader(log, refuse)
   const sizes = readHeader(reader)
   const events: TcgEvent[] = []
   while (reader.left >= 8) {
-    const [index, type] = [reader.uint(4, 'a register'), reader.uint(4, 'a type')]
+    const [index, type] = [reader.uint(4, "an event's register number"), reader.uint(4, "an event's type")]
     if (ENDS.has(index) && ENDS.has(type)) break
     const digest = readDigests(reader, sizes)
     events.push({ index, type, digest, data: reader.bytes(reader.uint(4, 'the size of an event'), 'an event') })
@@ -45,20 +45,20 @@ export function readEventLog(log: Uint8Array): readonly TcgEvent[] {
 function readHeader(reader: Reader): ReadonlyMap<number, number> {
   reader.skip(8 + SHA1_BYTES, 'the first event')
   const header = new Reader(reader.bytes(reader.uint(4, 'the size of the first event'), 'the first event'), refuse)
-  header.skip(24, 'the specification')
+  header.skip(24, "the log's specification header")
   const count = header.uint(4, 'the number of algorithms')
-  if (count > MAX_ALGORITHMS) refuse('malformed', `it has ${count} algorithms; the limit is ${MAX_ALGORITHMS}`)
+  if (count > MAX_ALGORITHMS) refuse('malformed', `the event log lists ${count} hash algorithms; the limit is ${MAX_ALGORITHMS}`)
   const sizes = new Map(
-    Array.from({ length: count }, () => [header.uint(2, 'an algorithm'), header.uint(2, 'the size of a digest')] as const),
+    Array.from({ length: count }, () => [header.uint(2, "a hash algorithm's id"), header.uint(2, 'the size of a digest')] as const),
   )
-  return sizes.has(SHA384) ? sizes : refuse('malformed', 'it has no SHA-384 digests')
+  return sizes.has(SHA384) ? sizes : refuse('malformed', 'the event log has no SHA-384 digests')
 }
 
 function readDigests(reader: Reader, sizes: ReadonlyMap<number, number>): string {
   const count = reader.uint(4, 'the number of digests')
   let digest: string | undefined
   for (let i = 0; i < count; i++) {
-    const algorithm = reader.uint(2, 'an algorithm')
+    const algorithm = reader.uint(2, "a hash algorithm's id")
     const bytes = reader.bytes(sizes.get(algorithm) ?? refuse('malformed', `a digest uses the unknown algorithm ${algorithm}`), 'a digest')
     if (algorithm === SHA384) digest = hex(bytes)
   }

@@ -40,7 +40,7 @@ export class Reader {
 
   /** Skips bytes, and returns the offset at which they start. */
   skip(length: number, field: string): number {
-    if (length > this.left) this.#refuse('malformed', `it ends inside ${field}: ${length} bytes expected, ${this.left} left`)
+    if (length > this.left) this.#refuse('malformed', `the input ends inside ${field}: ${length} bytes expected, ${this.left} left`)
     this.position += length
     return this.position - length
   }

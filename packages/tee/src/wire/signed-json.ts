@@ -122,7 +122,7 @@ export function readEnclaveIdentity(body: string): SignedJson<EnclaveIdentity> {
 function readSigned<T>(body: string, name: string, read: (fields: Fields) => T): SignedJson<T> {
   const start = `{"${name}":`
   const end = /,"signature":"([0-9a-fA-F]{128})"\}\s*$/.exec(body.slice(-200))
-  if (!body.startsWith(start) || end === null) throw new Error(`it is not of the form ${start}{…},"signature":"…"}`)
+  if (!body.startsWith(start) || end === null) throw new Error(`the signed JSON document is not of the form ${start}{…},"signature":"…"}`)
   const text = body.slice(start.length, body.length - end[0].length)
   const value = read(new Fields(JSON.parse(text), name))
   return { value, bytes: Buffer.from(text), signature: Buffer.from(end[1] as string, 'hex') }
@@ -205,7 +205,7 @@ class Fields {
   /** Reads a list of strings. Returns an empty list if the field is missing. */
   texts(name: string): string[] {
     const value = this.#get(name) ?? []
-    return Array.isArray(value) && value.every((item) => typeof item === 'string') ? value : this.#refuse(name, 'a list of texts')
+    return Array.isArray(value) && value.every((item) => typeof item === 'string') ? value : this.#refuse(name, 'a list of strings')
   }
 
   #get(name: string): unknown {

@@ -34,19 +34,22 @@ const NUMBER_BYTES = 72
 const USED_BYTES = 48
 
 export function readSnpReport(bytes: Uint8Array): SnpReport {
-  if (bytes.length !== SNP_REPORT_BYTES) refuseSnp('malformed', `it has ${bytes.length} bytes, not ${SNP_REPORT_BYTES}`)
+  if (bytes.length !== SNP_REPORT_BYTES) refuseSnp('malformed', `the report has ${bytes.length} bytes, not ${SNP_REPORT_BYTES}`)
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length)
   const at = (offset: number, length: number): Uint8Array => bytes.subarray(offset, offset + length)
   const version = view.getUint32(0, true)
   if (version < 2 || version > 5) refuseSnp('unsupported', `the report has version ${version}; expected 2 to 5`)
   const algorithm = view.getUint32(0x34, true)
   if (algorithm !== ECDSA_P384) refuseSnp('unsupported', `the signature has type ${algorithm}; expected ${ECDSA_P384} (ECDSA P-384)`)
-  const signer = SIGNERS[(view.getUint32(0x48, true) >> 2) & 7] ?? refuseSnp('unsupported', 'it is not signed by a VCEK or VLEK')
+  const signer =
+    SIGNERS[(view.getUint32(0x48, true) >> 2) & 7] ??
+    refuseSnp('unsupported', "the report is not signed by a VCEK or VLEK (a chip's or a cloud provider's key)")
   const [family, model] = [bytes[0x188] ?? 0, bytes[0x189] ?? 0]
   const product =
     version === 2
       ? undefined
-      : (productOf(family, model) ?? refuseSnp('unsupported', `unknown processor of family ${family}, model ${model}`))
+      : (productOf(family, model) ??
+        refuseSnp('unsupported', `the report is from an unknown processor of family ${family}, model ${model}`))
   const [packedTcb, packedCommittedTcb] = [at(0x180, 8), at(0x1e0, 8)]
   return {
     version,
@@ -75,6 +78,7 @@ export function readSnpReport(bytes: Uint8Array): SnpReport {
 
 /** Converts r or s from the report's little-endian form to big-endian. */
 function numberAt(bytes: Uint8Array): Uint8Array {
-  if (!isZero(bytes.subarray(USED_BYTES))) refuseSnp('malformed', 'its signature has a value that is too large for the curve P-384')
+  if (!isZero(bytes.subarray(USED_BYTES)))
+    refuseSnp('malformed', 'the signature of the report has a value that is too large for the curve P-384')
   return bytes.subarray(0, USED_BYTES).toReversed()
 }

@@ -70,13 +70,14 @@ const BODIES: Readonly<Record<number, number>> = { 2: 584, 3: 648, 4: 885 }
 
 /** Parses a quote's header and report, but not its signature data. */
 export function readTdReport(bytes: Uint8Array): Pick<TdxQuote, 'version' | 'signed' | 'report'> {
-  if (bytes.length > MAX_QUOTE_BYTES) refuseTdx('malformed', `it has ${bytes.length} bytes; the limit is ${MAX_QUOTE_BYTES}`)
+  if (bytes.length > MAX_QUOTE_BYTES) refuseTdx('malformed', `the quote has ${bytes.length} bytes; the limit is ${MAX_QUOTE_BYTES}`)
   const reader = new Reader(bytes, refuseTdx)
   const version = readHeader(reader)
   const type = version === 4 ? 2 : reader.uint(2, 'the type of the body')
-  const size = BODIES[type] ?? refuseTdx('unsupported', `the body has type ${type}; expected one of ${Object.keys(BODIES).join(', ')}`)
+  const size =
+    BODIES[type] ?? refuseTdx('unsupported', `the quote's body has type ${type}; expected one of ${Object.keys(BODIES).join(', ')}`)
   const stated = version === 4 ? size : reader.uint(4, 'the size of the body')
-  if (stated !== size) refuseTdx('malformed', `a body of type ${type} has ${size} bytes, not ${stated}`)
+  if (stated !== size) refuseTdx('malformed', `a quote body of type ${type} must have ${size} bytes, but the quote declares ${stated}`)
   const report = readReport(reader.bytes(size, 'the report'))
   return { version, signed: bytes.subarray(0, reader.position), report }
 }
@@ -103,12 +104,12 @@ function readHeader(reader: Reader): number {
   const header = new Reader(reader.bytes(HEADER_BYTES, 'the header'), refuseTdx)
   const version = header.uint(2, 'version')
   if (version !== 4 && version !== 5) refuseTdx('unsupported', `the quote has version ${version}; expected 4 or 5`)
-  const keyType = header.uint(2, 'key type')
+  const keyType = header.uint(2, 'the type of the attestation key')
   if (keyType !== TYPE_ECDSA_P256)
     refuseTdx('unsupported', `the attestation key has type ${keyType}; expected ${TYPE_ECDSA_P256} (ECDSA P-256)`)
-  const tee = header.uint(4, 'TEE type')
+  const tee = header.uint(4, 'the TEE type')
   if (tee !== TEE_TDX) refuseTdx('unsupported', `the quote is from a TEE of type 0x${tee.toString(16)}; TDX is 0x${TEE_TDX.toString(16)}`)
-  header.skip(4, 'versions of the enclaves')
+  header.skip(4, 'the versions of the enclaves')
   const vendor = header.hex(16, 'vendor')
   if (vendor !== VENDOR_INTEL) refuseTdx('unsupported', `the quoting enclave's vendor is ${vendor}; expected Intel (${VENDOR_INTEL})`)
   return version
@@ -121,12 +122,12 @@ function readReport(bytes: Uint8Array): TdReport {
   const tcb = reader.bytes(16, 'TCB')
   const mrSeam = register()
   const moduleSigner = register()
-  const moduleAttributes = reader.hex(8, 'module attributes')
+  const moduleAttributes = reader.hex(8, "the TDX module's attributes")
   const [attributes, xfam] = [flags(), flags()]
   const [mrtd, mrConfigId, mrOwner, mrOwnerConfig] = [register(), register(), register(), register()]
   const [rtmr0, rtmr1, rtmr2, rtmr3] = [register(), register(), register(), register()]
-  const reportData = reader.bytes(64, 'report data')
-  const currentTcb = reader.left > 0 ? reader.bytes(16, 'current TCB') : undefined
+  const reportData = reader.bytes(64, 'the report data')
+  const currentTcb = reader.left > 0 ? reader.bytes(16, 'the current TCB versions') : undefined
   const serviceTds = currentTcb === undefined ? [] : [register()]
   if (reader.left > 0) serviceTds.push(...readServiceTds(reader))
   const measurements = { mrtd, rtmr0, rtmr1, rtmr2, rtmr3, mrSeam, mrConfigId, mrOwner, mrOwnerConfig }
@@ -138,30 +139,30 @@ function readReport(bytes: Uint8Array): TdReport {
  * Returns only two of them: the measurements of the initial and of the current service TD.
  */
 function readServiceTds(reader: Reader): string[] {
-  reader.skip(1 + 32 + 48, 'ids and devices')
-  const first = reader.hex(48, 'first service guest')
-  reader.skip(8 + 16 + 16 + 12, 'launch of the first service guest')
-  const current = reader.hex(48, 'current service guest')
-  reader.skip(8, 'attributes of the current service guest')
+  reader.skip(1 + 32 + 48, 'the ids and device information')
+  const first = reader.hex(48, 'the measurement of the initial service TD')
+  reader.skip(8 + 16 + 16 + 12, 'the launch values of the initial service TD')
+  const current = reader.hex(48, 'the measurement of the current service TD')
+  reader.skip(8, 'the attributes of the current service TD')
   return [first, current]
 }
 
 function readSignatures(section: Uint8Array): Omit<TdxQuote, 'version' | 'signed' | 'report'> {
   const reader = new Reader(section, refuseTdx)
   const [signature, key] = [reader.bytes(64, 'the signature'), reader.bytes(64, 'the attestation key')]
-  const type = reader.uint(2, 'type of the certification')
+  const type = reader.uint(2, 'the type of the certification data')
   if (type !== CERTIFIED_BY_ENCLAVE_REPORT)
-    refuseTdx('unsupported', `the certification has type ${type}; expected ${CERTIFIED_BY_ENCLAVE_REPORT}`)
-  const inner = new Reader(reader.bytes(reader.uint(4, 'the size of the certification'), 'the certification'), refuseTdx)
+    refuseTdx('unsupported', `the quote's certification data has type ${type}; expected ${CERTIFIED_BY_ENCLAVE_REPORT}`)
+  const inner = new Reader(reader.bytes(reader.uint(4, 'the size of the certification data'), 'the certification data'), refuseTdx)
   reader.end('the signature data')
   const enclave = readEnclave(inner.bytes(384, 'the report of the enclave'))
   const enclaveSignature = inner.bytes(64, 'the signature of the enclave')
   const authData = inner.bytes(inner.uint(2, 'the size of the authentication data'), 'the authentication data')
-  const innerType = inner.uint(2, 'type of the certificates')
+  const innerType = inner.uint(2, 'the type of the certificates')
   if (innerType !== CERTIFICATE_CHAIN)
-    refuseTdx('unsupported', `the certificates have type ${innerType}; expected ${CERTIFICATE_CHAIN} (a chain)`)
+    refuseTdx('unsupported', `the quote's certificates have type ${innerType}; expected ${CERTIFICATE_CHAIN} (a chain)`)
   const certificates = inner.bytes(inner.uint(4, 'the size of the certificates'), 'the certificates')
-  inner.end('the certification')
+  inner.end('the certification data')
   return { signature, key, enclave, enclaveSignature, authData, certificates }
 }
 

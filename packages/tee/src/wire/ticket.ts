@@ -36,14 +36,15 @@ export function writeTicket({ claims, evidence, collateral }: TicketContent): Ui
 /** Decodes a ticket's data. Refuses invalid data (`malformed`), and evidence of an unknown platform (`unsupported`). */
 export function readTicket(data: Uint8Array): TicketContent {
   const fields = readFields(data)
-  if (!Array.isArray(fields) || fields.length !== 8) return refuse('malformed', 'its content is not a list of 8 fields')
+  if (!Array.isArray(fields) || fields.length !== 8) return refuse('malformed', "the ticket's content is not a list of 8 fields")
   const [peerId, networkId, quotedAt, expiresAt, platform, report, certificates, shown] = fields as readonly CanonicalValue[]
-  if (!isPeerId(peerId) || !isUniqueId(networkId)) return refuse('malformed', 'its peer id or network id is missing or invalid')
-  if (!isTime(quotedAt) || !isTime(expiresAt)) return refuse('malformed', 'its times are not whole numbers of ms')
-  if (typeof platform !== 'string') return refuse('malformed', 'it names no platform')
-  if (!PLATFORMS.includes(platform as Platform)) return refuse('unsupported', `its platform is ${JSON.stringify(platform.slice(0, 20))}`)
-  if (!(report instanceof Uint8Array) || !isListOfBytes(certificates)) return refuse('malformed', 'it holds no evidence')
-  const collateral = shown === null ? undefined : (collateralFrom(shown) ?? refuse('malformed', 'its collateral is invalid'))
+  if (!isPeerId(peerId) || !isUniqueId(networkId)) return refuse('malformed', "the ticket's peer id or network id is missing or invalid")
+  if (!isTime(quotedAt) || !isTime(expiresAt)) return refuse('malformed', "the ticket's quotedAt and expiresAt must be whole numbers of ms")
+  if (typeof platform !== 'string') return refuse('malformed', 'the ticket names no platform')
+  if (!PLATFORMS.includes(platform as Platform))
+    return refuse('unsupported', `the ticket names the unknown platform ${JSON.stringify(platform.slice(0, 20))}`)
+  if (!(report instanceof Uint8Array) || !isListOfBytes(certificates)) return refuse('malformed', 'the ticket holds no evidence')
+  const collateral = shown === null ? undefined : (collateralFrom(shown) ?? refuse('malformed', "the ticket's collateral is invalid"))
   return {
     claims: { peerId, networkId, quotedAt, expiresAt },
     evidence: { platform: platform as Platform, report, ...(certificates.length > 0 && { certificates }) },
@@ -57,11 +58,12 @@ function readFields(data: Uint8Array): CanonicalValue {
     const { buffer, engine } = zstdDecompressSync(data, options) as unknown as { buffer: Uint8Array; engine: { bytesWritten: number } }
     // zstd ignores bytes after the end of a frame. They are refused here, because appending bytes would give the same
     // ticket any number of different ids.
-    if (engine.bytesWritten !== data.length) refuse('malformed', `${data.length - engine.bytesWritten} bytes follow its content`)
+    if (engine.bytesWritten !== data.length)
+      refuse('malformed', `${data.length - engine.bytesWritten} unexpected bytes follow the ticket's content`)
     return decodeCanonical(buffer)
   } catch (error) {
     if (MosaikError.is(error, 'ERR_ATTESTATION')) throw error
-    return refuse('malformed', `its content cannot be read: ${(error as Error).message}`)
+    return refuse('malformed', `the ticket's content cannot be read: ${(error as Error).message}`)
   }
 }
 

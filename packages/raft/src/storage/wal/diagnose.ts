@@ -88,13 +88,13 @@ function diagnoseHead(bytes: Buffer, marks: Uint8Array, at: number, length: numb
  * all-zero sector cannot be told apart from a torn one.
  */
 function diagnoseFirstFormat(bytes: Buffer, at: number, head: FrameHead | undefined, expected: number): Diagnosis {
-  if (hasFlippedBit(bytes, at, expected)) return corrupt('one bit of the frame has changed')
+  if (hasFlippedBit(bytes, at, expected)) return corrupt('one bit of the frame has changed since it was written')
   const end = head?.end ?? at + FRAME_HEAD
   if (head === undefined && areZero(bytes, end, bytes.length)) return torn('the file ends within the header of a frame')
   if (end > bytes.length) return torn('the file ends within a frame')
   if (head !== undefined && bytes[end - 1] === 0) return torn('the end of the frame is missing')
   if (hasLostSector(bytes, at, end)) return torn('a part of the frame is missing')
-  return corrupt(head === undefined ? 'no frame can be read' : 'the frame does not match its checksums')
+  return corrupt(head === undefined ? 'no frame can be read at this position of the log' : 'the frame does not match its checksums')
 }
 
 /**

@@ -107,7 +107,7 @@ export function openSegment(path: string, raw: Buffer): SegmentBytes | undefined
   if (raw.length < SEGMENT_HEADER_BYTES || raw.compare(HEADER_MAGIC, 0, HEADER_MAGIC.length, 0, HEADER_MAGIC.length) !== 0) return undefined
   if (crc32(raw.subarray(0, 12)) !== raw.readUInt32BE(12)) return undefined
   const format = raw.readUInt32BE(4)
-  if (format !== FORMAT) throw laterVersion(path, `its format is ${format}, and this version reads formats 1 and ${FORMAT}`)
+  if (format !== FORMAT) throw laterVersion(path, `the log segment's format is ${format}, and this version reads formats 1 and ${FORMAT}`)
   return { format, ...stripMarks(raw), begin: SEGMENT_HEADER_BYTES, salt: raw.readUInt32BE(8) }
 }
 

@@ -127,7 +127,9 @@ export function decodeControlRecord({ tag, body }: RawRecord): ControlRecord | U
   const control = tag === TAG.hardState ? ({ type: 'hardState', bytes: new Uint8Array(body) } as const) : controlOf(tag, valueOf(body))
   return (
     control ?? {
-      unknown: Object.values<number>(TAG).includes(tag) ? `a record of kind ${tag} with unexpected fields` : `a record of kind ${tag}`,
+      unknown: Object.values<number>(TAG).includes(tag)
+        ? `a record of kind ${tag} with unexpected fields`
+        : `a record of unknown kind ${tag}`,
     }
   )
 }

@@ -44,7 +44,7 @@ export async function recover(
   for (const number of numbers) await reader.read(number, !isEnded && number === numbers.at(-1))
   const { segments, end, size, salt, sequence, cut } = reader
   if (state.window.before > state.boundary.index) {
-    const lost = `entries up to ${state.window.before} are missing (pruned up to ${state.boundary.index})`
+    const lost = `entries up to ${state.window.before} are missing, but the log was only pruned up to ${state.boundary.index}`
     throw corrupt(segments[0]?.path ?? directory, 0, `${lost}: an earlier segment file has been removed`)
   }
   return { segments, end, size, salt, sequence, cut }
@@ -87,7 +87,7 @@ class SegmentReader {
     if (diagnosis?.torn === false) throw corrupt(path, offset, diagnosis.detail)
     const isWhole = diagnosis === undefined && read?.lastFrame !== undefined
     if (!isWhole && !mayBeCut)
-      throw corrupt(path, offset, `${diagnosis?.detail ?? 'it is empty'}, although the file had been written completely`)
+      throw corrupt(path, offset, `${diagnosis?.detail ?? 'the log segment is empty'}, although the file had been written completely`)
     if (diagnosis !== undefined) this.cut = { file: path, offset, bytes: length - offset }
     if (mayBeCut) this.#accept()
     // A segment whose first frame is torn contains nothing, so it is deleted.
@@ -123,7 +123,7 @@ class SegmentReader {
     if (items === undefined || !isNext || !isMarked(reading, at, head.end)) {
       return diagnoseFrame(reading, at, skips ? Math.max(head?.sequence ?? 0, expected) : expected)
     }
-    for (const item of items) if ('unknown' in item) throw laterVersion(segment.path, `it has ${item.unknown}`)
+    for (const item of items) if ('unknown' in item) throw laterVersion(segment.path, `the log segment has ${item.unknown}`)
     const first = items[0]
     const starts =
       first !== undefined && 'control' in first && first.control.type === 'start' && first.control.start.segment === segment.number
@@ -148,7 +148,8 @@ class SegmentReader {
     const file = await this.#disk.open(path, 'read')
     try {
       const size = await file.size()
-      if (size > MAX_SEGMENT_BYTES) throw storageError(`${path} has ${size} bytes: it is not a segment of a log`)
+      if (size > MAX_SEGMENT_BYTES)
+        throw storageError(`${path} has ${size} bytes, so it is not a segment of a log; the limit is ${MAX_SEGMENT_BYTES}`)
       const bytes = await file.read(0, size)
       return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
     } finally {

@@ -240,5 +240,5 @@ function entryOf(bytes: Buffer, { segment, from }: Run, index: Index, slot: Entr
   const record = parseStoredRecord(bytes, slot.offset - from)
   const entry = record?.tag === TAG.entry && record.body.length >= ENTRY_HEAD ? decodeEntryRecord(record.body) : undefined
   if (entry?.index === index && entry.term === slot.term && entry.bytes.length === slot.length) return entry
-  throw corrupt(segment.path, segment.format === 1 ? slot.offset : fileOffset(slot.offset), `entry ${index} is unreadable`)
+  throw corrupt(segment.path, segment.format === 1 ? slot.offset : fileOffset(slot.offset), `log entry ${index} is unreadable`)
 }
