@@ -68,7 +68,7 @@ export function measureBoot({ kernel, initrd, commandLine }: Boot, profile?: Mac
   const measured = machine.kernel === 'patched' ? patchKernel(kernelBytes, initrdBytes.length, machine.memory) : kernelBytes
   const kernelDigest = hashProgram(measured)
   const [calling, ...leaving] = BOOTING.map((text) => sha384(Buffer.from(text)))
-  // The firmware appends this option, with which the kernel's EFI stub finds the initrd.
+  // The firmware appends `initrd=initrd` to the command line, so that the kernel's EFI stub can find the initrd.
   const options = Buffer.from(`${check.text('commandLine', commandLine, { min: 0 })} initrd=initrd\0`, 'utf16le')
   return {
     rtmr1: registerOf([kernelDigest, calling as Uint8Array, ...(machine.separator ? [sha384(SEPARATOR)] : []), ...leaving]),

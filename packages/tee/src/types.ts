@@ -18,7 +18,10 @@ export interface Evidence {
 export interface TdxMeasurements {
   /** Measurement of the guest's initial memory, which contains only the firmware. */
   readonly mrtd: string
-  /** Configuration of firmware and virtual machine, which depends on the number of CPUs and the amount of memory. */
+  /**
+   * Measurement of the configuration of the firmware and the virtual machine. It depends on the number of CPUs and the
+   * amount of memory.
+   */
   readonly rtmr0: string
   /** Measurement of the kernel. */
   readonly rtmr1: string
@@ -293,8 +296,8 @@ export interface SnpPolicy {
    */
   readonly allow?: readonly ('debug' | 'migration' | 'no-crl')[]
   /**
-   * Highest privilege level number (VMPL) at which the report may have been requested. Default 0, the most privileged
-   * level.
+   * Least privileged level (VMPL) from which the guest may have requested the report. Higher numbers are less
+   * privileged. Default 0, the most privileged level.
    */
   readonly vmpl?: number
   /**
@@ -319,7 +322,7 @@ export interface SnpVerdict {
   /** Id of the chip, as hex. All zeros if the platform masks it. */
   readonly chipId: string
   readonly vmpl: number
-  /** Earliest expiry of certificates and revocation list, ms since the epoch. */
+  /** Time at which the first of the certificates or the revocation list expires, in ms since the epoch. */
   readonly validUntil: number
 }
 
@@ -341,7 +344,10 @@ export interface CcaPolicy {
   readonly keys: readonly CcaKey[]
   /** Accepted measurements (hex) of platform components. Default: any. */
   readonly software?: readonly string[]
-  /** `debug`: accepts a platform that is not in the secured lifecycle state. Default: none. */
+  /**
+   * Conditions to accept that are refused by default. `debug`: the platform is not in its "secured" lifecycle state.
+   * Default: none.
+   */
   readonly allow?: readonly 'debug'[]
 }
 

@@ -28,9 +28,12 @@ export interface TeeValidatorOptions {
   readonly maxAge?: Duration
   /** Maximum time from `quotedAt` to `expiresAt`. Default '1440m'. */
   readonly maxLifetime?: Duration
-  /** Minimum `quotedAt`, ms since the epoch, to refuse tickets from before an incident. Default: any. */
+  /**
+   * Refuses tickets whose evidence was requested (`quotedAt`) before this time, for example before a security incident.
+   * In ms since the epoch. Default: no limit.
+   */
   readonly notBefore?: number
-  /** How far the guest's clock may be ahead, up to '10m'. Default '30s'. */
+  /** How far the guest's clock may be ahead of this node's clock, up to '10m'. Default '30s'. */
   readonly leeway?: Duration
   /** Time after which an accepted ticket is verified again, with current collateral. Default '60m', at least '1s'. */
   readonly recheck?: Duration

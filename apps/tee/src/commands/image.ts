@@ -119,7 +119,7 @@ async function measure({ firmware, kernel, initrd, append, profile }: Options): 
   return { mrtd, rtmr1, rtmr2 }
 }
 
-/** Converts `--profile` pairs into a machine profile. The library validates the names and values. */
+/** Converts the `--profile` pairs into a machine profile. `@mosaik/tee-image` validates the names and values later. */
 function profileOf({ separator, memory, ...others }: Pairs): MachineProfile {
   return {
     ...others,

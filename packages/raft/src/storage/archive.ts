@@ -66,7 +66,7 @@ async function move(disk: Disk, directory: string, to: ArchivedLineage, names: r
   await disk.syncDirectory(directory)
 }
 
-/** Deletes an archive directory. Errors are ignored, because the next `open` tries again. */
+/** Deletes an archive directory. Errors are ignored, because the deletion is retried when the store is next opened. */
 async function remove(disk: Disk, directory: string): Promise<void> {
   const names = await disk.list(directory).catch(() => undefined)
   if (names === undefined) return
@@ -95,7 +95,8 @@ export function endedLog(disk: Disk, root: string, ended: ArchivedLineage, hande
     entries: async (from, to, maxBytes) => {
       reading ??= read()
       const state = await reading.catch((error: unknown) => {
-        reading = undefined // The next call tries again, because the disk may recover.
+        // Forget the failed read, so that the next call reads the archive again. The disk may have recovered by then.
+        reading = undefined
         throw error
       })
       return readRange(disk, state, { from, to, maxBytes })

@@ -115,7 +115,8 @@ export async function* chunksUntilAborted(chunks: NewSnapshot['chunks'], signal:
       yield next.value
     }
   } finally {
-    Promise.resolve(iterator.return?.()).catch(() => {}) // The iterator's cleanup is not awaited, because it may hang too.
+    // Close the iterator of chunks without waiting for it, because its `return` may hang just like its `next`.
+    Promise.resolve(iterator.return?.()).catch(() => {})
   }
 }
 

@@ -93,7 +93,8 @@ class FileLog implements LogStore {
     if (this.#opening || this.#store !== undefined) throw storageError(`${directory} is locked: this store is already open`)
     this.#opening = true
     try {
-      await this.#closing?.catch(() => {}) // Ignored here, because the caller of `close` gets the error.
+      // Wait for a running `close`. Its error is ignored here, because the caller of `close` receives it.
+      await this.#closing?.catch(() => {})
       const { store, opened } = await openDirectoryStore(this.#options, { owner, group })
       this.#store = store
       this.#plan(store)
@@ -180,7 +181,9 @@ class FileLog implements LogStore {
         await store.snapshots.discard(file)
         throw error
       }
-      await done // If this write fails, only the next `open` can tell whether the old or the new snapshot is current, so both are kept.
+      // If this write fails, only the next `open` can tell whether the old or the new snapshot is current, so the files
+      // of both snapshots are kept.
+      await done
       await store.snapshots.use(file)
       return file.mark
     })

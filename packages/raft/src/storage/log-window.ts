@@ -50,7 +50,7 @@ export class LogWindow<T> {
     const until = Math.min(upTo, this.last)
     for (; this.#before < until; this.#before++) {
       onDrop(this.#items[this.#gone] as T, this.#before + 1)
-      this.#items[this.#gone++] = undefined // Lets the item be garbage-collected.
+      this.#items[this.#gone++] = undefined // Clear the slot, so that the dropped item can be garbage-collected.
     }
     if (this.#gone < COMPACT_ABOVE || this.#gone * 2 < this.#items.length) return
     this.#items = this.#items.slice(this.#gone)

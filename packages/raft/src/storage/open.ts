@@ -51,7 +51,8 @@ export async function openDirectoryStore(options: StoreOptions, ownership: Store
       const opened = { fresh, clean: (fresh || read.isSealed) && found.cut === undefined, cut: found.cut }
       return { store: new DirectoryStore(options, { lock, snapshots }, log), opened }
     } catch (error) {
-      await snapshots.close().catch(() => {}) // Ignored, so that the original error is reported.
+      // Errors during cleanup are ignored, so that the error that made opening fail is the one reported.
+      await snapshots.close().catch(() => {})
       await lock.unlock()
       throw error
     }
@@ -107,7 +108,9 @@ function checkOwnership(directory: string, state: StoreOwnership, { owner, group
   }
 }
 
-/** Returns the records that store the owner and the group id in the log, for each of the two that is not stored yet. */
+/**
+ * Returns the log records needed to store the owner and the group id. A value that is already stored needs no record.
+ */
 function ownershipRecords(state: StoreOwnership, { owner, group }: StoreOwnership): ControlRecord[] {
   const controls: ControlRecord[] = []
   if (owner !== undefined && state.owner === undefined) controls.push({ type: 'owner', owner })
@@ -149,7 +152,9 @@ class DirectoryStore implements OpenStore {
   }
 
   async close(): Promise<void> {
-    await this.#succeeding?.catch(() => {}) // Ignored here, because the caller of `succeed` gets the error.
+    // Wait for a running switch of lineage (`succeed`). Its error is ignored here, because the caller of `succeed`
+    // receives it.
+    await this.#succeeding?.catch(() => {})
     const { directory } = this.#options
     const both = Promise.allSettled([this.snapshots.close(), this.journal.close()])
     const failed = (await both).find((outcome) => outcome.status === 'rejected')

@@ -80,7 +80,8 @@ export class SnapshotDirectory {
   /** Deletes a snapshot that is not current, and closes its files once it has no readers. */
   async discard(file: SnapshotFile): Promise<void> {
     for (const { path } of file.parts) {
-      if (!this.#closing.signal.aborted) await this.#disk.remove(path).catch(() => {}) // The next `open` removes any file that remains.
+      // A failure to delete is ignored, because leftover snapshot files are removed when the store is next opened.
+      if (!this.#closing.signal.aborted) await this.#disk.remove(path).catch(() => {})
     }
     await this.#release(file)
   }
@@ -96,7 +97,8 @@ export class SnapshotDirectory {
 
   async close(): Promise<void> {
     this.#closing.abort(notOpen(this.#directory))
-    await this.#writing?.catch(() => {}) // Ignored here, because the caller of `write` gets the error.
+    // Wait for a snapshot that is being written. Its error is ignored here, because the caller of `write` receives it.
+    await this.#writing?.catch(() => {})
     const files = [...this.#held.keys()].flatMap(({ parts }) => parts)
     this.#held.clear()
     this.#current = undefined

@@ -35,7 +35,7 @@ export function annexName(number: number): string {
 
 interface Work {
   readonly snapshot: NewSnapshot
-  /** Aborts the wait for further chunks. */
+  /** Signal that aborts the wait for the snapshot's next chunk. */
   readonly signal: AbortSignal
   /**
    * Rejects if the store's directory has been replaced by another. Writing the snapshot could then overwrite a
@@ -180,9 +180,9 @@ const WRITE_BYTES = 2 ** 20
 export interface ChunkFile {
   readonly path: string
   readonly file: DiskFile
-  /** Offset of each chunk's record, and the end of the last one. */
+  /** File offset of each chunk's record, followed by the offset at which the last of these records ends. */
   readonly offsets: readonly number[]
-  /** Total length of the chunks. */
+  /** Total size of the chunks, in bytes. */
   readonly bytes: number
   /** CRC-32 over the length, checksum and kind of all records in the file. It identifies the file's content. */
   readonly checksum: number
@@ -218,7 +218,7 @@ class SnapshotWriter implements ChunkFile {
     if (this.#size - this.#written >= WRITE_BYTES) await this.#flush()
   }
 
-  /** Writes the last record and makes the content durable. */
+  /** Writes the snapshot file's end record, and syncs the file to disk. */
   async end(body: Uint8Array): Promise<void> {
     this.#push(TAG.snapshotEnd, body)
     await this.#flush()

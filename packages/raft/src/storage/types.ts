@@ -107,9 +107,10 @@ export interface Opened {
   /** True if the store was closed cleanly, or is fresh. */
   readonly clean: boolean
   /**
-   * The incomplete write that `open` removed from the end of the log, if any. `open` assumes that a crash interrupted
-   * the last write if bytes are missing at the end of a disk sector, at the end of that write, or at the end of the
-   * file. Such a write was never acknowledged, unless the disk itself lost the bytes afterwards.
+   * The incomplete write that `open` removed from the end of the log, if any.
+   *
+   * The last write counts as interrupted by a crash if bytes are missing at the end of a disk sector, of the write, or
+   * of the file. Such a write was never acknowledged, unless the disk itself lost the bytes afterwards.
    */
   readonly cut: CutTail | undefined
 }

@@ -68,7 +68,9 @@ export function isListed({ format, checksum }: Listed, file: Uint8Array): boolea
   }
 }
 
-/** Throws `ERR_PACKAGE`. */
+/**
+ * Rejects a package or a package index by throwing `ERR_PACKAGE`. `what` names the file, and `why` gives the reason.
+ */
 export function refusePackage(what: string, why: string, cause?: unknown): never {
   throw new MosaikError('ERR_PACKAGE', `${what} was rejected: ${why}`, { cause })
 }

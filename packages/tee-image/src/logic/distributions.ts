@@ -32,7 +32,9 @@ export const distributions: Readonly<Record<'debian' | 'ubuntu' | 'alpine', Dist
     keys: ubuntuKeys,
     packages: ['busybox-static', 'linux-image-generic', 'ovmf'],
     ssh: 'dropbear-bin',
-    profile: { separator: false }, // Ubuntu's firmware (OVMF) dates from 2024, so it does not yet hash a separator event into the register RTMR1.
+    // Ubuntu's firmware (OVMF) dates from 2024. Unlike newer firmware, it does not hash a separator event into the
+    // measurement register RTMR1.
+    profile: { separator: false },
   },
   // Alpine's kernels cannot run as a TDX guest, so the kernel and the firmware come from Debian.
   alpine: {

@@ -47,8 +47,8 @@ export function initScript({ command, env, modules, hasSsh }: InitSettings): str
   return [
     '#!/bin/sh',
     'export PATH=/usr/sbin:/usr/bin:/sbin:/bin',
-    // Test for the file itself. `command -v mount` would also find busybox's built-in command, which only works once
-    // /proc is mounted.
+    // Test whether the file /bin/mount exists. `command -v mount` would also find busybox's built-in command, which
+    // only works once /proc is mounted.
     'if ! [ -e /bin/mount ]; then busybox mkdir -p /proc; busybox mount -t proc proc /proc; busybox --install -s /usr/bin; fi',
     ...MOUNTS.map(mount),
     ...modules.map((name) => `modprobe ${shellQuote(name)} || echo ${shellQuote(`init: cannot load the module ${name}`)}`),

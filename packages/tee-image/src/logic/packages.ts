@@ -18,8 +18,8 @@ export interface Listed {
 }
 
 /**
- * Matches kernel packages. They depend on tools that install the kernel and its modules on a disk, which an initrd does
- * not need.
+ * Matches the names of kernel packages. They depend on tools that install the kernel and its modules on a disk. An
+ * initrd does not need those tools.
  */
 const KERNEL = /^linux-/
 const KERNEL_PART = /^linux-(?:image|modules)/

@@ -20,7 +20,8 @@ export function putIfAbsent(files: FileTree, path: string, file: FileEntry): voi
 export function addDirectories(files: FileTree): void {
   for (const path of files.keys()) {
     const directory = path.slice(0, Math.max(0, path.lastIndexOf('/')))
-    if (directory !== '' && !files.has(directory)) files.set(directory, DIRECTORY) // The loop also visits this new entry, and adds its parent in turn.
+    // The loop later visits the directory that is added here, and then adds that directory's parent.
+    if (directory !== '' && !files.has(directory)) files.set(directory, DIRECTORY)
   }
 }
 

@@ -3,7 +3,7 @@ import type { Listed } from '../logic/packages.ts'
 /** An index file that is listed in a release file. */
 export interface IndexFile {
   readonly path: string
-  /** SHA-256, hex. */
+  /** SHA-256 of the index file, as hex. */
   readonly checksum: string
 }
 

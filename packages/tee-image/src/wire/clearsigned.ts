@@ -29,7 +29,7 @@ export function verifiedText(message: string, keys: readonly KeyObject[]): strin
     const signatures = readSignatures(Buffer.from(armor, 'base64'))
     return signatures.some((one) => keys.some((key) => isSignedBy(signed, one, key))) ? text : undefined
   } catch {
-    return undefined // The packets are truncated.
+    return undefined // The signature packets are truncated, so the message counts as unsigned.
   }
 }
 
@@ -57,7 +57,8 @@ function readSignature(packet: Buffer): readonly Signature[] {
   const hash = HASHES[packet[3] ?? 0]
   if (packet[0] !== VERSION || packet[1] !== TEXT || packet[2] !== RSA || hash === undefined) return []
   const hashed = 6 + packet.readUInt16BE(4)
-  const value = hashed + 2 + packet.readUInt16BE(hashed) + 2 // The signature value follows the unhashed subpackets and two bytes of the digest.
+  // Skip the unhashed subpackets and the two-byte digest prefix to reach the signature value (OpenPGP packet layout).
+  const value = hashed + 2 + packet.readUInt16BE(hashed) + 2
   const trailer = Buffer.from([VERSION, 0xff, 0, 0, 0, 0])
   trailer.writeUInt32BE(hashed, 2)
   return [{ hash, suffix: Buffer.concat([packet.subarray(0, hashed), trailer]), value: packet.subarray(value + 2) }]

@@ -28,7 +28,10 @@ const MAX_SECTIONS = 64
 /** Maximum size of a section. A guest's initial memory has only a few MiB. */
 const MAX_SECTION_BYTES = 2 ** 28
 const MEASURED = 1
-/** Attribute of a section that is added only when the guest requests it, and is therefore never measured. */
+/**
+ * Attribute bit of a firmware section that is added to memory only when the guest requests it. Such a section is never
+ * measured.
+ */
 const ADDED_LATER = 2
 
 /**
@@ -49,8 +52,8 @@ export function readFirmware(file: Uint8Array): readonly FirmwareSection[] {
 }
 
 /**
- * Returns the distance of the metadata from the end of the file. It is stored in a table of GUIDs that is read
- * backwards from the reset vector.
+ * Returns the distance of the TDX metadata from the end of the firmware file. This distance is stored in a table of
+ * GUIDs near the end of the file, which is read backwards from the processor's reset vector.
  */
 function metadataOffset(bytes: Buffer): number {
   const end = bytes.length - TABLE_END

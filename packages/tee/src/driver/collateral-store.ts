@@ -11,8 +11,8 @@ interface Entry {
   /** The store's private copy of the collateral, which is never handed to callers. */
   readonly collateral: Collateral
   /**
-   * The copy that is returned to callers. It is reused until a caller changes it, because verification caches its
-   * results by object identity.
+   * The copy of the collateral that is returned to callers. The same object is returned each time, because verification
+   * caches its results by object identity. It is replaced if a caller has changed it.
    */
   shared: Collateral
   readonly ends: number
@@ -170,8 +170,8 @@ class Store implements CollateralStore {
     }
     const now = this.#clock.now()
     if (entry === undefined) throw this.#failure(key, evidence, failures)
-    // Refresh halfway to the expiry, but not too often: a vendor may keep returning the same collateral until shortly
-    // before it expires.
+    // Refresh the collateral halfway to its expiry, but wait at least `RETRY_AFTER_MS`. A vendor may keep returning the
+    // same collateral until shortly before it expires.
     entry.refreshAt = now + Math.max(RETRY_AFTER_MS, (entry.ends - now) / 2)
     this.#keep()
     for (const error of failures) this.logger.warn('a source of collateral for %s has failed: %s', key, String(error))

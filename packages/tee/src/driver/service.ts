@@ -45,7 +45,7 @@ const FIRST_DELAY_MS = 1000
 const MAX_WAIT_MS = 30_000
 /** Maximum time for which requests to a URL are suspended because of a `Retry-After` header, in ms. */
 const MAX_SUSPENSION_MS = 3_600_000
-/** Maximum age of a cached document that is returned in place of a rate-limited request. */
+/** Maximum age of a cached response that may be returned when the service rate-limits a new request for it, in ms. */
 const MAX_REUSE_MS = 60_000
 const MAX_RECENT = 32
 

@@ -36,8 +36,8 @@ export interface IssuedTicket {
 const FIRST_RETRY = 1 / 256
 const LONGEST_RETRY = 1 / 16
 /**
- * Caps on the initial and the maximum delay between attempts to fetch collateral, in ms. They keep retries frequent,
- * because peers may refuse the current ticket while it has no collateral.
+ * Upper limits for the first and the longest delay between attempts to fetch collateral, in ms. Retries must stay
+ * frequent, because peers may refuse this node's ticket while the ticket has no collateral.
  */
 const FIRST_FETCH_RETRY_MS = 10_000
 const LONGEST_FETCH_RETRY_MS = 300_000

@@ -14,7 +14,7 @@ import type { CheckedCriteria } from './criteria.ts'
 import { checkCriteria, checkHex, checkNames, checkRoots, checkTexts } from './options.ts'
 import type { RegisterSizes } from './options.ts'
 
-/** A `TdxPolicy`, checked and copied. */
+/** A validated copy of a `TdxPolicy`. */
 export interface TdxRules {
   readonly measurements: CheckedCriteria
   readonly allow: ReadonlySet<string>
@@ -27,7 +27,7 @@ export interface TdxRules {
   readonly roots: readonly Uint8Array[]
 }
 
-/** An `SnpPolicy`, checked and copied. */
+/** A validated copy of an `SnpPolicy`. */
 export interface SnpRules {
   readonly measurements: CheckedCriteria
   readonly allow: ReadonlySet<string>
@@ -37,7 +37,7 @@ export interface SnpRules {
   readonly roots: readonly Uint8Array[]
 }
 
-/** A `CcaPolicy`, checked and copied. */
+/** A validated copy of a `CcaPolicy`. */
 export interface CcaRules {
   readonly measurements: CheckedCriteria
   readonly keys: readonly CcaKey[]

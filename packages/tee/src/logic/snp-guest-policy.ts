@@ -12,8 +12,8 @@ export function isSnpDebug({ policy }: Pick<SnpReport, 'policy'>): boolean {
 }
 
 /**
- * Refuses a guest that the host can debug (reason `debug`). Also refuses a guest that can be migrated, or whose report
- * was requested at a higher privilege level number (VMPL) than the policy allows (reason `attributes`).
+ * Refuses a guest that the host can debug (reason `debug`). Also refuses, with reason `attributes`, a guest that can be
+ * migrated, or whose report was requested from a less privileged level (a higher VMPL) than the policy allows.
  */
 export function checkGuestPolicy(report: SnpReport, { allow, vmpl }: SnpRules): void {
   if (isSnpDebug(report) && !allow.has('debug')) {

@@ -74,7 +74,9 @@ interface PlatformTcb {
  */
 export function levelOf(platform: PlatformTcb, tdx: Uint8Array, info: TcbInfo, enclave: EnclaveIdentity): TcbLevel {
   const version = moduleVersion(tdx)
-  const first = version > 0 ? 2 : 0 // If the TDX module's major version is above 0, the first two version numbers describe the module. They are skipped here, and checked against the module's own list of levels.
+  // If the TDX module's major version is above 0, the first two security version numbers in `tdx` describe the module.
+  // Skip those two here, because they are checked separately against Intel's patch levels for that module.
+  const first = version > 0 ? 2 : 0
   const machine = info.levels.find(
     (level) =>
       platform.pceSvn >= level.pce &&

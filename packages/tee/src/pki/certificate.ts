@@ -105,8 +105,8 @@ function parse(der: Buffer): Certificate | undefined {
 }
 
 /**
- * Parses a certificate's extensions. `field` is the certificate's last field, which holds extensions only if it has the
- * matching tag.
+ * Parses a certificate's extensions. `field` is the last field of the certificate's signed part. Extensions are
+ * optional, so that field holds them only if it has the DER tag for extensions.
  */
 function extensionsOf(field: DerValue | undefined): ReadonlyMap<string, Uint8Array> {
   if (field?.tag !== EXTENSIONS) return new Map()

@@ -4,7 +4,7 @@ import type { Certificate } from './certificate.ts'
 import { childrenOf, derContentOf, integerOf, oidOf, readDer } from './der.ts'
 import type { DerValue } from './der.ts'
 
-/** Properties of a machine that Intel certifies. */
+/** The properties of a machine that Intel states in the machine's certificate. */
 export interface SgxMachine {
   /** Machine type, 12 hex digits. */
   readonly fmspc: string
@@ -64,7 +64,7 @@ function hexOf(node: DerValue | undefined, bytes: number): string {
   return hex(content)
 }
 
-/** Properties of a chip that AMD certifies. */
+/** The properties of a chip that AMD states in the chip's certificate. */
 export interface SnpChip {
   readonly tcb: SnpTcb
   /** Id of the chip. Undefined if the certificate is for a VLEK, a signing key that is not bound to one chip. */
@@ -83,7 +83,7 @@ export function snpChipOf({ extensions }: Certificate): SnpChip | undefined {
     const id = extensions.get(`${AMD}.4`)
     return {
       tcb: extensions.has(`${AMD}.3.9`) ? { ...tcb, fmc: version(9) } : tcb,
-      // Some certificates contain the bare id, and others wrap it in an octet string.
+      // Some certificates contain the bare chip id, and others wrap it in a DER octet string.
       chipId: id === undefined || CHIP_ID_BYTES.includes(id.length) ? id : derContentOf(readDer(id)),
     }
   } catch {

@@ -20,7 +20,8 @@ export interface RevocationList {
 export function readRevocationList(der: Uint8Array): RevocationList {
   const [list, , signature] = childrenOf(readDer(Buffer.from(der))) // Copy the bytes so that the caller cannot change them later. The signature is checked only once, but serial numbers are read from these bytes on every lookup.
   const fields = childrenOf(list)
-  const first = fields[0]?.tag === INTEGER ? 1 : 0 // The leading version field is optional.
+  // A revocation list may begin with an optional version field. Skip it if it is present.
+  const first = fields[0]?.tag === INTEGER ? 1 : 0
   const [, issuer, thisUpdate, nextUpdate, entries] = fields.slice(first)
   const serials = entries?.tag === SEQUENCE ? childrenOf(entries).map(firstChildOf) : []
   if (serials.some(({ tag }) => tag !== INTEGER)) throw new Error('a serial number in the revocation list is not an integer')

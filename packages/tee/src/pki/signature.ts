@@ -54,7 +54,10 @@ export function isRawSignature(
   }
 }
 
-/** A public key that is still encoded. It is used only once, so it is parsed only at that point. */
+/**
+ * A public key that has not been parsed yet. Each such key verifies only one signature, so it is parsed during that
+ * verification.
+ */
 export interface EncodedKey {
   readonly key: Buffer
   readonly format: 'der'

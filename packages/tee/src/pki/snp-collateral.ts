@@ -14,7 +14,10 @@ export interface ReadSnpCollateral {
 
 const MAX_CRL_BYTES = 2 ** 20
 const REPORT_KEY = /^SEV-V[CL]EK$/
-/** Cache of parsed revocation lists. `copy` reveals whether the caller has changed the bytes since. */
+/**
+ * Cache of parsed revocation lists. `copy` holds the bytes as they were when parsed, to detect later changes by the
+ * caller.
+ */
 const remembered = new WeakMap<Uint8Array, { readonly copy: Uint8Array; readonly list: RevocationList }>()
 
 /**

@@ -73,7 +73,9 @@ export function createMockTee(options: MockTeeOptions = {}): MockTee {
     vendor: machine.vendor,
     revoke: () => {
       machine.revoke()
-      issued = Math.round((issued + now) / 2) // Advance the issue time, so that the collateral with the revocation is newer than that in any existing ticket, even a ticket of a mock that was created after this one.
+      // Advance the issue time of the collateral, so that the new revocation list wins over the older one in any
+      // existing ticket. That includes tickets of mocks that were created after this mock.
+      issued = Math.round((issued + now) / 2)
       collateral = undefined
     },
   }

@@ -21,12 +21,12 @@ export interface CcaToken {
 
 export interface CcaPlatform {
   readonly sign: CoseSign1
-  /** Hash of the realm's key. */
+  /** Hash of the realm's public key. By signing this hash, the platform vouches for that key. */
   readonly challenge: Uint8Array
   readonly instanceId: string
   readonly implementationId: string
   readonly lifecycle: number
-  /** Measurements of the components, hex. */
+  /** Measurements of the platform's software components, as hex. */
   readonly software: readonly string[]
 }
 
@@ -34,7 +34,10 @@ export interface CcaRealm {
   readonly sign: CoseSign1
   readonly challenge: Uint8Array
   readonly measurements: CcaMeasurements
-  /** The realm's public key as encoded in the token: a COSE_Key or, in earlier drafts, a bare point. */
+  /**
+   * The realm's public key as encoded in the token: a COSE_Key or, in earlier drafts of the specification, a bare
+   * elliptic curve point.
+   */
   readonly key: Uint8Array
   /** The hash algorithm that is applied to the realm's key to get the platform's `challenge` claim. */
   readonly keyHash: 'sha256' | 'sha384' | 'sha512'

@@ -1,6 +1,6 @@
 import type { Collateral, Evidence } from '../types.ts'
 
-/** A copy that shares no bytes with the original. */
+/** Returns a copy of the evidence that shares no memory with the original. */
 export function copyOfEvidence({ platform, report, certificates }: Evidence): Evidence {
   return {
     platform,
@@ -9,7 +9,7 @@ export function copyOfEvidence({ platform, report, certificates }: Evidence): Ev
   }
 }
 
-/** A copy that shares no bytes with the original. */
+/** Returns a copy of the collateral that shares no memory with the original. */
 export function copyOfCollateral<C extends Collateral>(collateral: C): C {
   const parts = Object.entries(collateral).map(([name, part]) => [name, part instanceof Uint8Array ? new Uint8Array(part) : part])
   return { ...collateral, ...Object.fromEntries(parts) }

@@ -10,8 +10,9 @@ export interface SignedJson<T> {
 }
 
 /**
- * The patch statuses that appear in Intel's documents. The two `TDRelaunch…` statuses do not: the verifier derives them
- * by comparing the status at the guest's launch with the current one.
+ * The patch statuses that appear in Intel's documents. The two `TDRelaunch…` statuses are excluded, because Intel does
+ * not publish them. The verifier derives those two by comparing the status at the guest's launch with the current
+ * status.
  */
 export type PublishedStatus = Exclude<TcbStatus, 'TDRelaunchAdvised' | 'TDRelaunchAdvisedConfigurationNeeded'>
 

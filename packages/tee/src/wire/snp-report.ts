@@ -29,7 +29,7 @@ export const SNP_REPORT_BYTES = 1184
 const SIGNED_BYTES = 0x2a0
 const ECDSA_P384 = 1
 const SIGNERS = ['vcek', 'vlek'] as const
-/** Bytes that a report reserves for each of r and s. Only 48 are used. */
+/** Number of bytes that an SNP report reserves for each of the signature's ECDSA values r and s. Only 48 are used. */
 const NUMBER_BYTES = 72
 const USED_BYTES = 48
 
@@ -76,7 +76,7 @@ export function readSnpReport(bytes: Uint8Array): SnpReport {
   }
 }
 
-/** Converts r or s from the report's little-endian form to big-endian. */
+/** Converts one ECDSA signature value (r or s) from the report's little-endian form to big-endian. */
 function numberAt(bytes: Uint8Array): Uint8Array {
   if (!isZero(bytes.subarray(USED_BYTES)))
     refuseSnp('malformed', 'the signature of the report has a value that is too large for the curve P-384')

@@ -43,7 +43,7 @@ export interface TdReport {
   readonly serviceTds: readonly string[]
 }
 
-/** The processor's report about the quoting enclave. */
+/** The processor's report about the quoting enclave, the Intel enclave that signs quotes. */
 export interface EnclaveReport {
   readonly bytes: Uint8Array
   readonly miscSelect: string

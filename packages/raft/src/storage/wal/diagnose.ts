@@ -170,8 +170,9 @@ function isOneOff(bytes: Buffer, from: number, end: number): boolean {
 }
 
 /**
- * Returns the XOR of a record's stored checksum and the checksum computed for this `length`. Returns undefined if such
- * a record is too long or does not fit into the frame.
+ * Returns the XOR of a record's stored checksum and its actual checksum, assuming that the record has this `length`.
+ * The result shows which bits differ. Returns undefined if such a record would be too long, or would extend beyond the
+ * frame.
  */
 function changeOf(bytes: Buffer, at: number, length: number, end: number): number | undefined {
   const body = at + RECORD_HEAD

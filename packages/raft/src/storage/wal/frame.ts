@@ -33,7 +33,7 @@ export const END_BYTE = 0xa5
 
 export interface FrameHead {
   readonly sequence: number
-  /** Offset at which the frame ends. */
+  /** Offset in the segment at which the frame ends. */
   readonly end: number
 }
 

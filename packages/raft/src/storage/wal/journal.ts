@@ -29,13 +29,13 @@ export interface JournalOptions {
   readonly state: LogState
   /** Size in bytes at which a new segment is started. */
   readonly segmentBytes: number
-  /** Rejects if the directory or one of these files has been deleted, moved or replaced. */
+  /** Checks the store's directory and the given files. Rejects if any of them has been deleted, moved or replaced. */
   readonly verify: ((paths: readonly string[]) => Promise<void>) | undefined
   /** Returns the paths of the files of the snapshot with this number. */
   readonly snapshotPaths: (number: number) => readonly string[]
 }
 
-/** Writes that share one frame, and so become durable together. */
+/** Queued writes that are stored in one frame of the log, and therefore become durable with the same sync. */
 interface Batch {
   readonly parts: FramePart[]
   bytes: number
@@ -223,7 +223,9 @@ export class Journal {
     const sequence = this.#sequence + 1
     const offsets: number[] = []
     const { block, salt, end } = encodeWalFrame(sequence, parts, active, (at) => offsets.push(at), this.#allocate)
-    const verified = isAcknowledged ? this.#verify() : undefined // The check of the files runs concurrently with the write, which takes longer anyway.
+    // Check that the store's files are still in place while the frame is being written. The write takes longer, so the
+    // check adds no delay.
+    const verified = isAcknowledged ? this.#verify() : undefined
     verified?.catch(() => {}) // Avoids an unhandled rejection if the write fails first.
     await this.#write(active, block)
     if (verified !== undefined) await verified
@@ -281,14 +283,17 @@ export class Journal {
       active.size = end
     } catch {
       active.isDiskFull = true
-      await active.file.truncate(active.size) // Release the space that the failed write has taken.
+      // Preallocation has failed, so truncate the file to release any space that the partial write has taken.
+      await active.file.truncate(active.size)
     }
     return !active.isDiskFull
   }
 
   async #roll(): Promise<ActiveSegment> {
     const { disk, directory } = this.#options
-    await this.#verify() // Check first that the store's directory has not been replaced, so that the file is not created in another one.
+    // Check first that the store's directory has not been replaced, so that the new segment file is not created in a
+    // different directory.
+    await this.#verify()
     const previous = this.#segments.at(-1)
     const segment = newSegment(directory, this.nextSegment, SEGMENT_FORMAT)
     const file = await disk.open(segment.path, 'create')
@@ -300,8 +305,8 @@ export class Journal {
   }
 
   /**
-   * Deletes segment files that are no longer needed. These are the oldest segments, up to the first that still holds an
-   * entry of the log, and any segment that held no such entry when the next segment was started.
+   * Deletes the segment files that are no longer needed. There are two kinds: the oldest segments, up to the first one
+   * that still holds a live log entry, and segments that already held no live entry when their successor was started.
    */
   async #removeEmpty(): Promise<void> {
     const segments = this.#segments

@@ -3,7 +3,10 @@ import { canonical, decodeCanonical } from '@mosaik/core'
 import type { Cursor, Index } from '../../logic/types.ts'
 import type { LogEntry } from '../types.ts'
 
-/** A record other than an entry. The records of a frame take effect in the order in which they are written. */
+/**
+ * A record of the write-ahead log that is not a log entry, such as a change of the hard state. The records of a frame
+ * take effect in the order in which they are written.
+ */
 export type ControlRecord =
   | { readonly type: 'start'; readonly start: SegmentStart }
   | { readonly type: 'owner'; readonly owner: string }
@@ -222,8 +225,8 @@ export interface ArchivedLineage {
 }
 
 /**
- * Field names of a start record on disk; format 1 has only the first seven. Absent values are stored as null, and
- * positions as `[index, term]`.
+ * Field names of a segment's start record on disk. File format 1 has only the first seven. Absent values are stored as
+ * null, and log positions as `[index, term]`.
  */
 const FIELDS = ['segment', 'owner', 'hardState', 'snapshot', 'boundary', 'last', 'format', 'group', 'since', 'ended']
 const ENDED_FIELDS = ['name', 'directory', 'snapshot', 'first', 'last', 'isHandedOver']
@@ -254,7 +257,7 @@ function startBody({ owner, group, hardState, boundary, ended, ...rest }: Segmen
   })
 }
 
-/** Decodes a start record. Returns undefined if a later version has written it. */
+/** Decodes a segment's start record. Returns undefined if a later version of this library has written the record. */
 function startOf(value: unknown): { readonly type: 'start'; readonly start: SegmentStart } | undefined {
   if (!hasFields(value, FIELDS, 6)) return undefined
   const { format = 1, owner, group, hardState, boundary, since = 1, ended = [], ...rest } = value as unknown as Written

@@ -116,8 +116,8 @@ class SegmentReader {
     const head = readHead(bytes, at, salt)
     const items = head === undefined ? undefined : readItems(bytes, at, head)
     const expected = this.sequence + 1
-    // Frame sequence numbers may have a gap here, if the previous segment was deleted because none of its entries was
-    // needed any more.
+    // Sequence numbers may have a gap before a segment's first frame, if the previous segment was deleted because none
+    // of its entries was needed any more.
     const skips = at === begin && this.segments.at(-1)?.number !== segment.number - 1
     const isNext = head !== undefined && (skips ? head.sequence >= expected : head.sequence === expected)
     if (items === undefined || !isNext || !isMarked(reading, at, head.end)) {
@@ -158,9 +158,9 @@ class SegmentReader {
   }
 
   /**
-   * Rewrites and syncs the last frame, and truncates any torn write after it. The frame may exist only in the page
-   * cache, because its sync was never requested or has failed. It must be written again, because repeating a failed
-   * sync without a new write has no effect.
+   * Makes the log's last frame durable by writing and syncing it again, and truncates any torn write after it. The
+   * frame may exist only in the page cache, because its sync was never requested or has failed. Syncing alone is not
+   * enough, because repeating a failed sync without a new write has no effect.
    */
   async #settle(reading: Reading, lastFrame: number, end: number): Promise<void> {
     const at = lastFrame === reading.begin ? 0 : lastFrame // The segment header is written together with the first frame.

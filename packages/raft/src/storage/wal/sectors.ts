@@ -28,9 +28,9 @@ export function sectorEnd(sector: number): number {
 }
 
 /**
- * Inserts the marker byte at the end of each sector, in place. Before the call, `block` holds `marks` spare bytes
- * followed by the log data, which belongs at the logical offset `at`. Afterwards, the data and the marker bytes fill
- * the whole block.
+ * Inserts the marker byte at the end of each disk sector, in place. `marks` is the number of markers to insert, and
+ * `at` is the offset of the data in the segment, not counting markers. Before the call, `block` holds `marks` spare
+ * bytes followed by the data. Afterwards, data and markers fill the whole block.
  */
 export function insertMarks(block: Buffer, marks: number, at: number): void {
   let [from, to, length] = [marks, 0, LOG_BYTES - (at % LOG_BYTES)]

@@ -117,9 +117,9 @@ export class LogState {
   }
 
   /**
-   * Applies the first record of a segment, which holds the state at the time when the segment was started. Earlier
-   * segments may have been deleted since. The record may therefore move the end of the replayed log backwards, or
-   * forwards over pruned entries.
+   * Applies a segment's start record, which holds the store's state at the time when the segment was started. Earlier
+   * segments may have been deleted since, so the entries replayed so far may not match this state. In that case the end
+   * of the replayed log is moved backwards, or forwards over pruned entries.
    */
   #begin({ owner, group, since, ended, hardState, snapshot, boundary, last }: SegmentStart): void {
     this.owner = owner
