@@ -6,7 +6,7 @@ import { logFailure } from '../guard.ts'
 import { componentsOf, type ServiceHost } from '../host.ts'
 import { framed } from './frames.ts'
 import { observedAddress } from './observed-address.ts'
-import { publicHost } from './public-address.ts'
+import { publicHost } from './public-ip-ranges.ts'
 
 /** Protocol in which a node asks a peer to dial it back on some ports, at the IP address that the peer observes. */
 export const DIAL_BACK_PROTOCOL = '/mosaik/reach/1.0'

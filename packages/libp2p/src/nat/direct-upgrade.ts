@@ -7,7 +7,7 @@ import { framed } from './frames.ts'
 import { type PunchedPort, HolePuncher } from './hole-punch.ts'
 import { createPunchPlan, type PunchPlan, COOLDOWN_MS } from './logic/punch-plan.ts'
 import { MAX_OFFERED, type UpgradeOffer, offerFrame, readPunchedPort, readOffer } from './logic/upgrade-offer.ts'
-import { publicUdpAddress } from './public-address.ts'
+import { publicUdpAddress } from './public-ip-ranges.ts'
 
 /**
  * Protocol in which two peers on a relayed connection exchange their direct addresses. Version 1.0 has no hole

@@ -8,7 +8,7 @@ import type { PunchPlan } from './logic/punch-plan.ts'
 import type { UdpAddress } from '../transport/quic/address.ts'
 import type { PunchPort } from '../transport/quic/punch-port.ts'
 import type { ServiceHost } from '../host.ts'
-import { publicUdpAddress } from './public-address.ts'
+import { publicUdpAddress } from './public-ip-ranges.ts'
 import { observedAddressAt, quicOf } from './observed-address.ts'
 
 /** Maximum number of punched ports that a node has open. Further peers stay on their relay. */

@@ -7,7 +7,7 @@ import { componentsOf, type ServiceHost } from '../host.ts'
 import type { UdpAddress } from '../transport/quic/address.ts'
 import type { NativeConnection } from '../transport/quic/native.ts'
 import { isOwnQuic, type OwnQuic } from '../transport/quic/transport.ts'
-import { publicUdpAddress } from './public-address.ts'
+import { publicUdpAddress } from './public-ip-ranges.ts'
 
 /**
  * Protocol that tells a node its observed address. The server sends the connection's remote address as one line, and

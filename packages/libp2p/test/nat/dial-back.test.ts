@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { afterCheck, readPorts } from '../../src/nat/dial-back.ts'
-import { isPublicHost, publicUdpAddress } from '../../src/nat/public-address.ts'
+import { isPublicHost, publicUdpAddress } from '../../src/nat/public-ip-ranges.ts'
 
 describe('addresses at which a node was reached', () => {
   const answers = (...entries: [string, boolean][]): ReadonlyMap<string, boolean> => new Map(entries)
