@@ -29,8 +29,8 @@ export function guardedClock(clock: Clock, logger: Logger): Clock {
   return {
     now: () => clock.now(),
     monotonic: () => clock.monotonic(),
-    after: (ms, task) => clock.after(ms, guarded(logger, 'a timer', task)),
-    turn: (task) => clock.turn(guarded(logger, 'a timer', task)),
+    after: (ms, task) => clock.after(ms, guarded(logger, 'a timer callback', task)),
+    turn: (task) => clock.turn(guarded(logger, 'a timer callback', task)),
   }
 }
 

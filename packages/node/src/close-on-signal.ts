@@ -25,7 +25,8 @@ export class SignalCloser {
   watch(network: Network): void {
     const { clock, logger } = network.discovery.endpoint
     const timeout = this.#timeout
-    const late = (): Error => new MosaikError('ERR_TIMEOUT', `it took longer than ${timeout} ms; raise closeOnSignal.timeout`)
+    const late = (): Error =>
+      new MosaikError('ERR_TIMEOUT', `closeOnSignal.drain took longer than ${timeout} ms; raise closeOnSignal.timeout`)
     this.#unregister = onStopSignal(async (willExit) => {
       this.isDraining = true
       this.willExit = willExit

@@ -46,12 +46,13 @@ async function readKey(disk: Disk, directory: string): Promise<SecretKey | undef
   const path = `${directory}/${KEY_FILE}`
   const advice = 'Restore that file or pass the former secretKey. With an empty directory, the node starts as a new member'
   if (!names.includes(KEY_FILE)) {
-    if (names.includes('groups')) throw new UnusableKey(`${directory} has logs, but ${KEY_FILE} is missing. ${advice}`)
+    if (names.includes('groups'))
+      throw new UnusableKey(`${directory} contains Raft logs, but the node's key file ${KEY_FILE} is missing. ${advice}`)
     return undefined
   }
   const file = await disk.open(path, 'read')
   const text = new TextDecoder().decode(await file.read(0, MAX_KEY_BYTES).finally(() => file.close())).trim()
-  if (!/^[0-9a-f]{64}$/i.test(text)) throw new UnusableKey(`${path} does not hold 64 hex digits. ${advice}`)
+  if (!/^[0-9a-f]{64}$/i.test(text)) throw new UnusableKey(`${path} does not hold a secret key of 64 hex digits. ${advice}`)
   return secretKey(text.toLowerCase())
 }
 

@@ -51,11 +51,15 @@ export function quorumVariable(env: Environment): number | undefined {
  * true if the option `env` is on.
  */
 export function ignoredVariables(env: Environment, isRead: boolean, hasSecret: boolean): readonly string[] {
-  if (!isRead) return env[SECRET] && !hasSecret ? [`${SECRET} is not read, so the network is open; pass env: true to createNetwork`] : []
+  if (!isRead)
+    return env[SECRET] && !hasSecret
+      ? [`${SECRET} is set but ignored, so the network is open to nodes without the secret; pass env: true to createNetwork`]
+      : []
   return Object.keys(env).flatMap((name) => {
     if (!/^mosai[ck]_/i.test(name) || VARIABLES.includes(name) || !env[name]) return []
-    if (name === 'MOSAIK_SECRET') return hasSecret ? [] : [`${name} is not read, so the network is open; did you mean ${SECRET}?`]
+    if (name === 'MOSAIK_SECRET')
+      return hasSecret ? [] : [`${name} is set but ignored, so the network is open to nodes without the secret; did you mean ${SECRET}?`]
     const meant = VARIABLES.find((known) => editDistance(name.toUpperCase(), known) <= MAX_TYPOS)
-    return meant === undefined ? [] : [`${name} is not read; did you mean ${meant}?`]
+    return meant === undefined ? [] : [`the environment variable ${name} is not read; did you mean ${meant}?`]
   })
 }

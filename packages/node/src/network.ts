@@ -84,7 +84,7 @@ export async function buildNetwork(endpoint: Endpoint, options: LayerOptions, li
         wait(
           given,
           (signal) => endpoint.online.until(Boolean, { signal }),
-          () => 'waited for a public address or a relay; none is known',
+          () => 'waited for a public address or a relay, but this node has neither',
         ),
     },
     get discovery() {

@@ -71,10 +71,10 @@ describe('a data directory', () => {
     writeFileSync(file, `\uFEFF${key.toUpperCase()}\r\n`)
     expect(await idOfRun()).toBe(id)
     writeFileSync(file, key.slice(1))
-    await expect(idOfRun()).rejects.toThrow('does not hold 64 hex digits')
+    await expect(idOfRun()).rejects.toThrow('does not hold a secret key of 64 hex digits')
     expect(readFileSync(file, 'utf8')).toBe(key.slice(1))
     rmSync(file)
-    await expect(idOfRun()).rejects.toThrow('has logs, but secret-key is missing')
+    await expect(idOfRun()).rejects.toThrow("contains Raft logs, but the node's key file secret-key is missing")
   })
 
   it('does not write down a key that the program gives', async () => {

@@ -38,9 +38,17 @@ it('treats empty variables as unset, except for the secret', () => {
 })
 
 it.each([
-  [{ MOSAIK_NETWORK_SECRET: 's' }, false, 'MOSAIK_NETWORK_SECRET is not read, so the network is open; pass env: true to createNetwork'],
-  [{ MOSAIK_SECRET: 's' }, true, 'MOSAIK_SECRET is not read, so the network is open; did you mean MOSAIK_NETWORK_SECRET?'],
-  [{ MOSAIC_DATADIR: '/data' }, true, 'MOSAIC_DATADIR is not read; did you mean MOSAIK_DATA_DIR?'],
+  [
+    { MOSAIK_NETWORK_SECRET: 's' },
+    false,
+    'MOSAIK_NETWORK_SECRET is set but ignored, so the network is open to nodes without the secret; pass env: true to createNetwork',
+  ],
+  [
+    { MOSAIK_SECRET: 's' },
+    true,
+    'MOSAIK_SECRET is set but ignored, so the network is open to nodes without the secret; did you mean MOSAIK_NETWORK_SECRET?',
+  ],
+  [{ MOSAIC_DATADIR: '/data' }, true, 'the environment variable MOSAIC_DATADIR is not read; did you mean MOSAIK_DATA_DIR?'],
   [{ MOSAIK_PORT: 'tcp://10.0.0.1:80', MOSAIK_ZERO_CONFIG: 'off', ...ENV }, true, undefined],
 ])('warns of %j', (env, isRead, warning) => {
   expect(ignoredVariables(env, isRead, false)).toEqual(warning === undefined ? [] : [warning])

@@ -174,7 +174,8 @@ function portsIn(body: Uint8Array): number[] {
 
 function attemptIn(body: Uint8Array): number {
   const attempt = new DataView(body.buffer, body.byteOffset).getBigUint64(ATTEMPT_AT)
-  if (attempt > BigInt(Number.MAX_SAFE_INTEGER)) throw new Error(`the sequence number ${attempt} of a hello is too large`)
+  if (attempt > BigInt(Number.MAX_SAFE_INTEGER))
+    throw new Error(`the sequence number ${attempt} of a hello is too large to be a safe integer`)
   return Number(attempt)
 }
 

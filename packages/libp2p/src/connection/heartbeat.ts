@@ -43,13 +43,13 @@ export function startHeartbeat({ clock, logger, metrics, conns, onSuspect }: Hea
     const silence = Math.round(now - liveness.lastReceivedAt)
     if (verdict === 'suspect') {
       metrics.suspects.add()
-      logger.info('%s has been silent for %d ms', conn.peer, silence)
+      logger.info('peer %s has been silent for %d ms', conn.peer, silence)
       onSuspect?.(conn)
     } else if (verdict === 'recovered') {
       logger.info('%s is responding again', conn.peer)
     } else if (verdict === 'dead') {
       metrics.lost('silent').add()
-      conn.abort(new MosaikError('ERR_TIMEOUT', `${conn.peer} was silent for ${silence} ms`))
+      conn.abort(new MosaikError('ERR_TIMEOUT', `the connection was closed because ${conn.peer} was silent for ${silence} ms`))
     }
   }
   arm()

@@ -88,7 +88,10 @@ export function createHelloExchange({ id, networkId, secrets, keys }: HelloExcha
     },
     checkAck: (peer, { version, proof }) => {
       if (version !== CONTROL_VERSION) {
-        return new MosaikError('ERR_UNREACHABLE', `${peer} speaks control version ${version}, not ${CONTROL_VERSION}`)
+        return new MosaikError(
+          'ERR_UNREACHABLE',
+          `${peer} speaks control version ${version}, not ${CONTROL_VERSION}; run compatible Mosaik releases on both nodes`,
+        )
       }
       if (keys.some((key) => isEqual(proof, secretProof(key, 'ack', peer, id)))) return undefined
       return secrets.isOpen && provesName(networkId, peer, proof) ? undefined : differentNetwork(peer)

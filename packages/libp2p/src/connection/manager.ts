@@ -224,7 +224,9 @@ export class ConnectionManager {
       return
     }
     this.#init.metrics.streamRefused('unverified').add()
-    stream.abort(new Error('the stream was refused: the connection has not passed its handshake, or has too many streams waiting for it'))
+    stream.abort(
+      new Error('the stream was refused: its connection is not verified, or too many streams are already waiting for the handshake'),
+    )
   }
 
   /**
@@ -317,16 +319,19 @@ export class ConnectionManager {
     } catch (error) {
       if (conn.state === 'closed' && this.current(conn.peer) !== undefined) return // Another connection replaced this one.
       const foreign = (error as Error).name === 'UnsupportedProtocolError'
-      const what = foreign ? 'the peer does not speak Mosaik' : `the connection broke before the hello: ${(error as Error).message}`
+      const what = foreign
+        ? "the peer does not speak Mosaik's control protocol"
+        : `the connection broke before the hello: ${(error as Error).message}`
       return this.#refuse(conn, foreign ? 'foreign' : 'broken', new MosaikError('ERR_UNREACHABLE', what, { cause: error }))
     }
-    if (conn.state !== 'new') return stream.abort(new Error('the connection is no longer needed'))
+    if (conn.state !== 'new')
+      return stream.abort(new Error('the connection is no longer needed, so no hello is sent on its control stream'))
     this.#attachControl(conn, stream)
     if (stream.protocol === PORTS_PROTOCOL) conn.successor = await selector.dialTls(conn.connection, await conn.tlsPorts.promise)
     if (conn.successor !== undefined) {
       this.#init.metrics.dialsAbandoned('superseded').add()
       conn.outcome.resolve()
-      return conn.abort(new Error('a TLS connection replaces this connection'))
+      return conn.abort(new Error('this connection was closed because a TLS connection to the same peer replaces it'))
     }
     if (conn.state === 'new') conn.control?.send({ type: 'hello', ...this.#helloExchange.hello(conn.peer), attempt, upgrade })
   }
@@ -350,10 +355,13 @@ export class ConnectionManager {
     switch (frame.type) {
       case 'hello':
         if (dialled || conn.hasHello || conn.state !== 'new')
-          return conn.abort(new MosaikError('ERR_PROTOCOL', 'the peer sent an unexpected hello'))
+          return conn.abort(
+            new MosaikError('ERR_PROTOCOL', 'the peer sent an unexpected hello: only the dialer may send one, and only once'),
+          )
         return this.#onHello(conn, frame)
       case 'ack':
-        if (!dialled || conn.state !== 'new') return conn.abort(new MosaikError('ERR_PROTOCOL', 'the peer sent an unexpected ack'))
+        if (!dialled || conn.state !== 'new')
+          return conn.abort(new MosaikError('ERR_PROTOCOL', 'the peer sent an unexpected ack: this node has no hello awaiting a reply'))
         return this.#onAck(conn, frame)
       case 'refuse': {
         this.#warnIfDuplicateKey(conn.peer, frame.code)
@@ -407,7 +415,7 @@ export class ConnectionManager {
   /** Refuses a hello: sends the reason, and closes the connection once the peer has had time to read it. */
   #refuseHello(conn: PeerConnection, { reason, label, detail }: HelloRefusal): void {
     this.#init.metrics.refused(label).add()
-    this.#init.logger.info('refused %s: %s', conn.peer, detail)
+    this.#init.logger.info('refused a connection from %s: %s', conn.peer, detail)
     conn.control?.send({ type: 'refuse', code: reason.code, detail })
     conn.cancelDeadline()
     if (reason === CloseReasons.DifferentNetwork && this.#keepForeign(conn, differentNetwork(conn.peer))) return

@@ -37,7 +37,7 @@ export function watchNetworkChanges(
     // cable was unplugged briefly.
     if (was === undefined || is === undefined || is === was || hosts.has(was) || !conn.usable) return
     metrics.lost('silent').add()
-    conn.abort(new MosaikError('ERR_CLOSED', `this machine's address has changed from ${was} to ${is}`))
+    conn.abort(new MosaikError('ERR_CLOSED', `the connection was closed because this machine's address has changed from ${was} to ${is}`))
   }
   const probe = async (conn: PeerConnection): Promise<void> => {
     const controller = new AbortController()
@@ -61,12 +61,13 @@ export function watchNetworkChanges(
     offset = clock.now() - clock.monotonic()
     if (offset - before.offset > SLEPT_MS || hasLost(before.hosts, hosts)) {
       const usable = [...conns()].filter((conn) => conn.usable)
-      logger.info('this machine has lost an address or was asleep; probing %d connections', usable.length)
+      logger.info('this machine has lost an IP address or was asleep; probing %d connections to see whether they still work', usable.length)
       for (const conn of usable) void probe(conn)
       probingUntil = clock.monotonic() + PROBE_MS
     }
     // Keep checking the routes for a while, because a new address may appear only shortly after the old one has gone.
-    if (clock.monotonic() < probingUntil) for (const conn of conns()) endIfMoved(conn).catch(logFailure(logger, 'a route check'))
+    if (clock.monotonic() < probingUntil)
+      for (const conn of conns()) endIfMoved(conn).catch(logFailure(logger, "checking a connection's local address"))
   }
   cancel = clock.after(toNextTick(clock.monotonic(), POLL_MS), poll)
   return () => cancel()

@@ -44,7 +44,8 @@ export async function fallBackToQuic(conn: PeerConnection, init: QuicFallbackIni
   const { peer, connection } = conn
   if (!isTcpText(connection.remoteAddr.toString())) return
   const address = await answeringQuicAddress(peer, init)
-  if (address === undefined || signal.aborted) return logger.debug('%s does not answer over QUIC either', peer)
+  if (address === undefined || signal.aborted)
+    return logger.debug('keeping the silent TCP connection, because %s does not answer over QUIC either', peer)
   const answer = connection.newStream(PROBE_PROTOCOL, { signal }).then(
     () => true,
     () => true,
@@ -62,7 +63,7 @@ export async function fallBackToQuic(conn: PeerConnection, init: QuicFallbackIni
   logger.warn('the connection to %s moves to %s, because TCP no longer carries data; check the MTU of the path to that peer', peer, address)
   init.selector.avoidTcp(peer)
   if (init.current(peer) === conn) await init.upgrade(peer, address)
-  conn.abort(new MosaikError('ERR_TIMEOUT', 'TCP no longer carries data'))
+  conn.abort(new MosaikError('ERR_TIMEOUT', 'the connection was closed because TCP no longer carries data to the peer, while QUIC does'))
 }
 
 async function answeringQuicAddress(peer: PeerId, { book, libp2p, signal: closing }: QuicFallbackInit): Promise<string | undefined> {

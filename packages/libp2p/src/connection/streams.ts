@@ -54,7 +54,7 @@ export class OpenStreams {
   /** Passes a stream that a verified peer has opened to the protocol's handler, or refuses it. */
   inbound(conn: PeerConnection, protocol: string, stream: Stream): void {
     const accept = this.#handlers.get(protocol)
-    if (accept === undefined) return this.#refuse(stream, 'unhandled', `this node does not serve ${protocol}`)
+    if (accept === undefined) return this.#refuse(stream, 'unhandled', `this node does not serve the protocol ${protocol}`)
     if (conn.inbound >= MAX_INBOUND_PER_PEER)
       return this.#refuse(stream, 'peer-limit', `${conn.peer} has reached the limit of ${MAX_INBOUND_PER_PEER} open streams`)
     if (this.#inbound >= MAX_INBOUND)
@@ -63,7 +63,7 @@ export class OpenStreams {
     try {
       accept(opened)
     } catch (error) {
-      this.#init.logger.error('the handler of %s threw: %s', protocol, (error as Error)?.stack ?? error)
+      this.#init.logger.error('the stream handler of %s threw: %s', protocol, (error as Error)?.stack ?? error)
       this.#init.metrics.streamRefused('handler-threw').add()
       opened.abort(error)
       return
@@ -81,7 +81,8 @@ export class OpenStreams {
     const duplex = duplexOf(stream)
     const { ingress, egress } = this.#init.metrics
     const progress = (): void => this.#init.onProgress(conn)
-    const onBug = (error: unknown): void => this.#init.logger.error('a reader of %s threw: %s', protocol, (error as Error)?.stack ?? error)
+    const onBug = (error: unknown): void =>
+      this.#init.logger.error('the reader of a stream for protocol %s threw: %s', protocol, (error as Error)?.stack ?? error)
     const opened = createByteStream({ peerId: conn.peer, protocol, direction, duplex, ingress, egress, onEnd: progress, onBug })
     const weight = direction === 'inbound' ? 1 : 0
     conn.streams.add(opened)

@@ -99,7 +99,7 @@ export class TransportSelector {
         return better
       } catch (error) {
         logger.info(
-          'the connection to %s stays on %s, because %s cannot be dialled: %s',
+          'the connection to %s stays on %s, because the preferred address %s cannot be dialled: %s',
           peer,
           remoteAddr.toString(),
           address,
@@ -125,7 +125,7 @@ export class TransportSelector {
     if ((await tcpAnswers(host, port, NEAR_MS)) || !connection.isSilent) return
     this.#init.logger.info('the connection to %s moves to %s, because TCP no longer gets through to %s', peer, quic, address)
     this.#markFailed(address)
-    connection.abort(new Error('TCP no longer gets through'))
+    connection.abort(new Error('the connection was replaced by a QUIC connection, because TCP no longer gets through to the peer'))
   }
 
   #markFailed(address: string): void {

@@ -82,7 +82,7 @@ export class Dialer {
   async connect(to: string, signal: AbortSignal): Promise<PeerConnection> {
     const { address, peerId } = splitAddress(to)
     if (peerId === undefined) return this.#reachAny(address, signal)
-    if (peerId === this.#init.id) throw new MosaikError('ERR_UNREACHABLE', `${to} is this node itself`)
+    if (peerId === this.#init.id) throw new MosaikError('ERR_UNREACHABLE', `cannot dial: ${to} is this node itself`)
     const current = this.#init.connections.current(peerId)
     if (current !== undefined) return current
     if (address !== '') return this.#reach(peerId, this.#init.book.get(peerId), signal, to)
@@ -102,7 +102,7 @@ export class Dialer {
   async #reachAny(address: string, signal: AbortSignal): Promise<PeerConnection> {
     const { candidates, id, listensAt } = this.#init
     const others = (await candidates(address, signal)).filter((each) => !listensAt(each) && splitAddress(each).peerId !== id)
-    if (others.length === 0) throw new MosaikError('ERR_UNREACHABLE', `${address} is this node itself`)
+    if (others.length === 0) throw new MosaikError('ERR_UNREACHABLE', `cannot dial: ${address} is this node itself`)
     return this.#share(address, others, undefined, signal)
   }
 
@@ -131,7 +131,7 @@ export class Dialer {
     }
     throw new MosaikError(
       'ERR_UNREACHABLE',
-      `no address is known for ${peer}: looked among the peers known to this node${searchedPlaces.map((place) => `, ${place}`).join('')}; use an address ending in /p2p/${peer}, or learn(peer, addresses) first`,
+      `no address is known for ${peer}: looked among the peers known to this node${searchedPlaces.map((place) => `, ${place}`).join('')}; use an address ending in /p2p/${peer}, or call learn(peer, addresses) first`,
     )
   }
 
@@ -178,7 +178,9 @@ export class Dialer {
     } finally {
       if (--shared.waiting === 0)
         shared.controller.abort(
-          new MosaikError('ERR_CLOSED', 'the last caller that waited for this dial has given up', { cause: signal.reason }),
+          new MosaikError('ERR_CLOSED', 'the dial was cancelled because every caller that waited for it has given up', {
+            cause: signal.reason,
+          }),
         )
     }
   }
@@ -237,7 +239,9 @@ export class Dialer {
     const controller = new AbortController()
     const onAbort = (): void => controller.abort(signal.reason)
     signal.addEventListener('abort', onAbort, { once: true })
-    const cancel = clock.after(ADDRESS_MS, () => controller.abort(new MosaikError('ERR_TIMEOUT', `no answer within ${ADDRESS_MS} ms`)))
+    const cancel = clock.after(ADDRESS_MS, () =>
+      controller.abort(new MosaikError('ERR_TIMEOUT', `the dial got no answer within ${ADDRESS_MS} ms`)),
+    )
     try {
       return await this.#handshakes.dial(address, controller.signal)
     } catch (error) {

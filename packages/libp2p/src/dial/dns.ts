@@ -12,7 +12,7 @@ export async function resolve(address: string, signal: AbortSignal): Promise<rea
   signal.throwIfAborted()
   const addresses = results.flatMap((result) => (result.status === 'fulfilled' ? result.value : []))
   const failure = results.find((result) => result.status === 'rejected')
-  if (addresses.length === 0) throw resolveError(address, failure?.reason ?? new Error('it has only link-local addresses'))
+  if (addresses.length === 0) throw resolveError(address, failure?.reason ?? new Error('the DNS name has only link-local addresses'))
   return [...new Set(addresses)].slice(0, MAX_RESOLVED)
 }
 

@@ -34,11 +34,11 @@ export class HappyEyeballs {
     this.#init = init
     this.#signal = AbortSignal.any([init.signal, this.#over.signal])
     this.result = abortable(this.#end.promise, init.signal).finally(() =>
-      this.#over.abort(new Error('the attempt was cancelled because the dial has finished')),
+      this.#over.abort(new Error('the attempt at this address was cancelled because the dial as a whole has finished')),
     )
     init.arrival?.(this.#signal).then(this.#end.resolve, () => undefined)
     this.add(addresses)
-    if (this.#candidates.length === 0) this.#lose(['none of its addresses can be dialled'])
+    if (this.#candidates.length === 0) this.#lose(["none of the peer's addresses can be dialled"])
   }
 
   /** Adds addresses to try. Returns false if the dial has already failed or been aborted. */

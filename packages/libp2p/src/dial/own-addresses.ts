@@ -78,7 +78,12 @@ export function watchAddresses(node: Libp2pNode, options: ResolvedOptions, clock
     announce: (source, addresses) => {
       // Relays and peers supply some of these addresses, and one malformed address would invalidate this node's entry.
       const valid = addresses.filter((address) => isAddress(address) && dialableOf([address]).length > 0)
-      if (valid.length < addresses.length) logger.info('ignoring %d malformed addresses (%s)', addresses.length - valid.length, source)
+      if (valid.length < addresses.length)
+        logger.info(
+          'ignoring %d malformed addresses that were reported for this node (source: %s)',
+          addresses.length - valid.length,
+          source,
+        )
       announced.set(source, valid)
       refresh()
     },

@@ -102,7 +102,7 @@ export class PendingHandshakes {
       handshake.isStalled = true
       resolve()
     }
-    const late = (): MosaikError => new MosaikError('ERR_TIMEOUT', `no answer within ${BUSY_PEER_MS} ms`)
+    const late = (): MosaikError => new MosaikError('ERR_TIMEOUT', `the TLS handshake got no answer within ${BUSY_PEER_MS} ms`)
     const connection = deadline(clock, BUSY_PEER_MS, (inner) => dial(address, inner, onStalled), late, { signal })
     const handshake: Handshake = {
       target: targetOf(address),

@@ -129,7 +129,7 @@ class GossipOverRouter implements Gossip {
   #needRouter(): void {
     this.#starting ??= this.#startRouter().catch((error: unknown) => {
       this.#starting = undefined
-      this.#logger.error('the gossip router could not be started, and will be tried again with the next peer: %o', error)
+      this.#logger.error('the gossip router could not be started, and the start will be retried when the next peer connects: %o', error)
     })
   }
 
@@ -159,7 +159,7 @@ class GossipOverRouter implements Gossip {
   }
 
   join(name: string, receive: Topic['receive']): GossipTopic {
-    if (this.#closed) throw new MosaikError('ERR_CLOSED', `cannot join the topic ${name}: gossip is closed`)
+    if (this.#closed) throw new MosaikError('ERR_CLOSED', `cannot join the topic ${name}: the gossip service is closed`)
     if (this.#topics.has(name)) throw new MosaikError('ERR_ALREADY_EXISTS', `the gossip topic ${name} has already been joined`)
     const topic: Topic = { receive, neighbours: createWatch<ReadonlySet<PeerId>>(new Set()) }
     this.#topics.set(name, topic)
@@ -215,7 +215,7 @@ class GossipOverRouter implements Gossip {
     if (data.byteLength > MAX_GOSSIP_BYTES) {
       throw new MosaikError(
         'ERR_TOO_LARGE',
-        `a gossip message is at most ${MAX_GOSSIP_BYTES} bytes, not ${data.byteLength}; send a digest and let peers pull the rest`,
+        `a gossip message may have at most ${MAX_GOSSIP_BYTES} bytes, not ${data.byteLength}; send a digest and let peers pull the rest`,
       )
     }
     // Do not publish while no connected peer subscribes to the topic. The router would mark the message as seen, and

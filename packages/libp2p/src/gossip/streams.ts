@@ -93,7 +93,7 @@ export class GossipStreams {
     const peerStreams = this.#peers.get(peer)
     if (peerStreams === undefined) return
     this.#peers.delete(peer)
-    release(peerStreams, 'the connection is gone')
+    release(peerStreams, 'the connection that carried this gossip stream has closed')
     void this.#topology?.onDisconnect?.(peerStreams.connection.remotePeer)
   }
 
@@ -115,7 +115,7 @@ export class GossipStreams {
   }
 
   close(): void {
-    const reason = 'gossip is closed'
+    const reason = 'the gossip service is closed'
     this.#closed.abort(new Error(reason))
     for (const entry of this.#parked) {
       entry.cancel()
@@ -159,7 +159,7 @@ export class GossipStreams {
         runOnLimitedConnection: true,
       })
       if (this.#peers.get(peer) !== peerStreams || peerStreams.connection !== connection)
-        stream.abort(new Error('the connection was replaced'))
+        stream.abort(new Error('the connection was replaced while its gossip stream was being opened'))
       else this.#adopt(peer, peerStreams, stream)
     } catch (error) {
       this.#options.logger.debug('gossip stream to %s did not open: %o', peer, error)
@@ -214,7 +214,7 @@ export class GossipStreams {
    */
   #deliver(peerStreams: PeerStreams, stream: Stream): void {
     const slot = peerStreams.ready ? 'inbound' : 'waiting'
-    peerStreams[slot]?.abort(new Error('replaced by a newer gossip stream'))
+    peerStreams[slot]?.abort(new Error('this gossip stream was replaced by a newer one'))
     peerStreams[slot] = stream
     if (peerStreams.ready) void this.#accept?.(inboundProxy(stream), inboundConnection(peerStreams.connection))
   }
@@ -226,7 +226,7 @@ export class GossipStreams {
     }
     const cancel = this.#options.clock.after(PARK_TIMEOUT, () => {
       this.#parked.delete(entry)
-      stream.abort(new Error('the connection was not verified in time'))
+      stream.abort(new Error(`the gossip stream was dropped: its connection did not finish the handshake within ${PARK_TIMEOUT} ms`))
     })
     const entry: Parked = { stream, connection, cancel }
     this.#parked.add(entry)

@@ -100,7 +100,7 @@ class DialBack {
     this.#cancel = clock.after(Math.max(0, time - clock.monotonic()), () => {
       this.#due = Number.POSITIVE_INFINITY
       this.#notBefore = clock.monotonic() + ASK_INTERVAL
-      this.#checks = this.#checks.then(() => this.#check()).catch(logFailure(this.#logger, 'an address check'))
+      this.#checks = this.#checks.then(() => this.#check()).catch(logFailure(this.#logger, "checking this node's public address"))
     })
   }
 
@@ -141,7 +141,7 @@ class DialBack {
     const pause = [...reached.values()].some((failures) => failures > 0) ? RETRY_INTERVAL : CHECK_INTERVAL
     this.#learn(family, { host, reached, dueAt: now + pause })
     if (ports.length > 0) this.#count(reached.size > 0 ? 'reached' : 'unreached')
-    this.#logger.debug('the observed address is %s, where %d of %d ports are reachable', host, reached.size, ports.length)
+    this.#logger.debug('peers see this node at %s, and can reach %d of its %d ports there', host, reached.size, ports.length)
     return pause
   }
 
@@ -166,8 +166,9 @@ class DialBack {
   #learn(family: Family, observation: Observation): void {
     const before = this.#observations.get(family)?.reached ?? NONE_REACHED
     this.#observations.set(family, observation)
-    for (const address of observation.reached.keys()) if (!before.has(address)) this.#logger.info('reachable at %s', address)
-    for (const address of before.keys()) if (!observation.reached.has(address)) this.#logger.info('no longer reachable at %s', address)
+    for (const address of observation.reached.keys()) if (!before.has(address)) this.#logger.info('this node is reachable at %s', address)
+    for (const address of before.keys())
+      if (!observation.reached.has(address)) this.#logger.info('this node is no longer reachable at %s', address)
     this.#host.announce(
       'reach',
       [...this.#observations.values()].flatMap(({ reached }) => [...reached.keys()]),
@@ -184,7 +185,7 @@ class DialBack {
       if (host === undefined || !isPublic(connection) || this.#host.connection(peer) !== connection || !this.#tryAdmit(peer))
         throw new MosaikError(
           'ERR_PROTOCOL',
-          `only verified peers on the internet are dialled back, at most once in ${ANSWER_INTERVAL / 1_000} s`,
+          `refused a dial-back request: only verified peers with a public address are dialled back, at most once in ${ANSWER_INTERVAL / 1_000} s`,
         )
       const frames = framed(stream)
       const ports = readPorts(await frames.read(signal))

@@ -109,7 +109,9 @@ class DirectUpgrades {
   }
 
   #track(work: Promise<void>): void {
-    const done: Promise<void> = work.catch(logFailure(this.#logger, 'an upgrade')).finally(() => this.#running.delete(done))
+    const done: Promise<void> = work
+      .catch(logFailure(this.#logger, 'upgrading a relayed connection'))
+      .finally(() => this.#running.delete(done))
     this.#running.add(done)
   }
 
@@ -135,12 +137,14 @@ class DirectUpgrades {
     const delays = backoff(RETRY, prng)
     const cooldown = this.#plan.cooldown(peer, clock.monotonic())
     if (cooldown > 0) {
-      this.#logRelayReason(peer, 'direct connections to it keep breaking')
+      this.#logRelayReason(peer, 'direct connections to the peer keep breaking')
       await pause(cooldown)
     }
     while (!this.#closed.signal.aborted && this.#host.connection(peer) === relayed && relayed.status === 'open') {
       const attempt: Attempt = { peer, relayed }
-      await this.#ask(attempt).catch((error) => this.#logger.debug('the direct upgrade with %s failed: %o', peer, error))
+      await this.#ask(attempt).catch((error) =>
+        this.#logger.debug('the upgrade from a relayed to a direct connection with %s failed: %o', peer, error),
+      )
       const result = this.#conclude(attempt)
       if (result !== undefined) metrics.counter('mosaik.relay.upgrades', { ...labels, result }).add()
       if (result !== 'relayed') return
@@ -169,7 +173,7 @@ class DirectUpgrades {
   }
 
   #logRelayReason(peer: PeerId, why: string): void {
-    if (this.#plan.isNewReason(peer, why)) this.#logger.info('%s stays on the relay: %s', peer, why)
+    if (this.#plan.isNewReason(peer, why)) this.#logger.info('the connection to %s stays on the relay: %s', peer, why)
   }
 
   /** Runs one attempt to connect directly, on the side that dialled the relayed connection. */
@@ -209,7 +213,7 @@ class DirectUpgrades {
       stream.abort(
         new MosaikError(
           'ERR_PROTOCOL',
-          'refused an upgrade request: one is already running, or this is not the current relayed connection',
+          'refused a request to connect directly: an attempt is already running, or the request did not arrive on the current relayed connection',
         ),
       )
       return
@@ -231,7 +235,7 @@ class DirectUpgrades {
       if (answer !== true) await frames.write(await this.#dial(attempt, { ...theirs, door: readPunchedPort(answer) }), signal)
       await stream.close({ signal })
     } catch (error) {
-      this.#logger.debug('the direct upgrade with %s ended: %o', peer, error)
+      this.#logger.debug('the upgrade to a direct connection that %s requested ended with an error: %o', peer, error)
       stream.abort(error as Error)
     } finally {
       this.#answering.delete(peer)
@@ -270,7 +274,7 @@ class DirectUpgrades {
       this.#logger.debug('%s cannot be dialled directly: %s', peer, why)
       return false
     } finally {
-      race.abort(new MosaikError('ERR_CLOSED', 'the direct dials have finished'))
+      race.abort(new MosaikError('ERR_CLOSED', 'this dial was cancelled because the attempt to connect directly has finished'))
     }
   }
 
@@ -290,4 +294,5 @@ function direct(host: ServiceHost): string[] {
 }
 
 const whyRelayed = (why: string | undefined, theirs: UpgradeOffer): string =>
-  why ?? (theirs.from === undefined ? 'the peer cannot use UDP' : 'hole punching failed (symmetric NAT?)')
+  why ??
+  (theirs.from === undefined ? 'the peer cannot use UDP' : 'hole punching failed, perhaps because one side is behind a symmetric NAT')

@@ -63,7 +63,9 @@ export class HolePuncher {
     if (relay === undefined) return { why: 'the relay has no public QUIC address' }
     try {
       const seen = await observedAddressAt(quic, relay, relayOf(relayed), AbortSignal.any([outer, AbortSignal.timeout(ASK_TIMEOUT)]))
-      return publicUdpAddress(seen) === undefined ? { why: `the relay sees this node at ${seen}` } : { from: seen }
+      return publicUdpAddress(seen) === undefined
+        ? { why: `the relay sees this node at ${seen}, which is not a public UDP address` }
+        : { from: seen }
     } catch (error) {
       return { why: MosaikError.is(error) ? error.message : 'this node cannot use UDP' }
     }
@@ -182,6 +184,6 @@ function forward(socket: Socket, relay: UdpAddress, logger: Logger): void {
       if (sender.port === inner.port) socket.send(data, relay.port, relay.host)
     }
   }
-  socket.on('error', (error) => logger.debug('cannot forward a datagram: %s', error.message))
+  socket.on('error', (error) => logger.debug('cannot forward a datagram through a hole-punched port: %s', error.message))
   socket.on('message', guarded(logger, 'forwarding a datagram', onMessage))
 }

@@ -62,7 +62,7 @@ export async function observedAddress(libp2p: Libp2p, connection: Connection, si
       .toString()
       .trim()
   } finally {
-    stream.abort(new MosaikError('ERR_CLOSED', 'the observed address has been received'))
+    stream.abort(new MosaikError('ERR_CLOSED', "the stream is no longer needed: the query for this node's observed address has finished"))
   }
 }
 
@@ -94,6 +94,7 @@ async function ask(connection: NativeConnection): Promise<string> {
     answer = Buffer.concat([answer, chunk])
   }
   const [, agreed, seen] = answer.toString().split('\n')
-  if (!agreed?.endsWith(OBSERVED_ADDRESS_PROTOCOL) || seen === undefined) throw new Error('no answer')
+  if (!agreed?.endsWith(OBSERVED_ADDRESS_PROTOCOL) || seen === undefined)
+    throw new Error(`the peer sent no valid response to ${OBSERVED_ADDRESS_PROTOCOL}`)
   return seen
 }

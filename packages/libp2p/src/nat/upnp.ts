@@ -31,7 +31,7 @@ export async function createPortMapping(host: ServiceHost): Promise<{ close(): P
       try {
         await stop(mapper)
       } catch (error) {
-        logger.debug('port mapping did not stop cleanly: %o', error)
+        logger.debug('UPnP port mapping did not stop cleanly: %o', error)
       }
     },
   }
@@ -72,7 +72,7 @@ export function replaceSearch(client: GatewayClient, search: (signal: AbortSigna
         known.set(key, found)
         yield validated(found)
       } catch (error) {
-        logger.info('cannot use the gateway at %s: %s', location.href, (error as Error).message)
+        logger.info('cannot use the UPnP gateway at %s: %s', location.href, (error as Error).message)
       }
     }
   }
@@ -85,12 +85,12 @@ function validated(gateway: Gateway): Gateway {
   gateway.externalIp = async (...args) => {
     const ip = await externalIp(...args)
     if (typeof ip === 'string' && isIP(ip) !== 0 && !ip.includes('%')) return ip
-    throw new Error(`the gateway reports the external address ${JSON.stringify(ip)}, which is not an IP address`)
+    throw new Error(`the UPnP gateway reports the external address ${JSON.stringify(ip)}, which is not an IP address`)
   }
   gateway.mapPort = async (...args) => {
     const port = await mapPort(...args)
     if (Number.isInteger(port) && port > 0 && port < 65_536) return port
-    throw new Error(`the gateway reports the external port ${port}, which is not between 1 and 65535`)
+    throw new Error(`the UPnP gateway reports the external port ${port}, which is not between 1 and 65535`)
   }
   return gateway
 }
@@ -122,7 +122,7 @@ export async function searchGateways(init: SearchInit): Promise<URL[]> {
       await using socket = system.createSocket(from.family === 'IPv4' ? 'udp4' : 'udp6')
       return await searchFrom(socket, from, init)
     } catch (error) {
-      if (!signal.aborted) logger.debug('cannot search for a gateway from %s: %s', from.address, (error as Error).message)
+      if (!signal.aborted) logger.debug('cannot search for a UPnP gateway from %s: %s', from.address, (error as Error).message)
       return []
     }
   })
@@ -131,7 +131,7 @@ export async function searchGateways(init: SearchInit): Promise<URL[]> {
 
 async function searchFrom(socket: Socket, { address, family }: InterfaceAddress, { clock, logger, signal }: SearchInit): Promise<URL[]> {
   const found = new Map<string, URL>()
-  socket.on('error', (error) => logger.debug('SSDP socket at %s: %s', address, error.message))
+  socket.on('error', (error) => logger.debug('the socket at %s that searches for UPnP gateways failed: %s', address, error.message))
   socket.on('message', (packet, sender) => {
     const url = gatewayLocation(packet.toString('latin1'), sender.address)
     if (url !== undefined && found.size < MAX_GATEWAYS_PER_INTERFACE) found.set(url.href, url)

@@ -40,7 +40,7 @@ export class Reservations {
     try {
       while (connection !== undefined && !closed.aborted) {
         const given = await reserveSlot(connection, AbortSignal.any([closed, AbortSignal.timeout(RESERVE_TIMEOUT)]))
-        if (!this.#addresses.has(relay)) this.logger.info('reachable through the relay %s', relay)
+        if (!this.#addresses.has(relay)) this.logger.info('this node is reachable through the relay %s', relay)
         this.#publish(relay, relayedAddresses(this.#host, relay, connection, given))
         await renewalDue(this.#host, connection, closed)
         connection = openConnection(this.#host, connection)
@@ -96,8 +96,8 @@ const MAX_ANSWER_BYTES = 16 * 1024
 const RESERVE = new Uint8Array([0x08, 0x00])
 const OK = 100
 const REFUSALS: Readonly<Record<number, string>> = {
-  200: 'it has no free slot',
-  201: 'it has reached a resource limit',
+  200: 'the relay has no free slot for another client',
+  201: 'the relay has reached a resource limit',
   202: 'permission denied; is the relay in the same network as this node?',
 }
 
@@ -149,7 +149,7 @@ function* fieldsOf(message: Uint8Array): Generator<readonly [number, number | Ui
     const value = next()
     if ((tag & 7) === 0) yield [tag >>> 3, value]
     else if ((tag & 7) === 2) yield [tag >>> 3, message.subarray(at, (at += value))]
-    else throw new MosaikError('ERR_PROTOCOL', `the relay's response has a field of the unexpected wire type ${tag & 7}`)
+    else throw new MosaikError('ERR_PROTOCOL', `the relay's response has a protobuf field of the unexpected wire type ${tag & 7}`)
   }
 }
 

@@ -270,9 +270,13 @@ class MachineDirectory {
     else if (user !== undefined && (mode & 0o022) !== 0) problem = `can be written by others (mode ${mode.toString(8)} instead of 700)`
     if (problem === undefined) return found.mtimeMs
     const what = `${this.#path}, through which processes on this machine find each other, ${problem}`
-    throw new MosaikError('ERR_STORAGE', `${what}; remove it, name another in MOSAIK_MACHINE_DIR, or set MOSAIK_ZERO_CONFIG=off`, {
-      value: this.#path,
-    })
+    throw new MosaikError(
+      'ERR_STORAGE',
+      `${what}; remove it, name another directory in MOSAIK_MACHINE_DIR, or set MOSAIK_ZERO_CONFIG=off`,
+      {
+        value: this.#path,
+      },
+    )
   }
 }
 

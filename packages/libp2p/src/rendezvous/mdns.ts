@@ -183,7 +183,7 @@ export async function openMulticast(
         socket.send(packet, PORT, GROUP, (error) => (error === null ? resolve() : reject(error)))
       })
     } catch (error) {
-      logger.debug('cannot send multicast from %s: %s', address, (error as Error).message)
+      logger.debug('cannot send mDNS multicast packets from %s: %s', address, (error as Error).message)
     }
   }
   const sendFromAll = async (packet: Uint8Array): Promise<void> => {

@@ -45,7 +45,7 @@ export class PeerListeners {
     try {
       listener(addresses)
     } catch (error) {
-      this.#logger.error('a listener for found peers threw: %o', error)
+      this.#logger.error('a listener threw while it was notified of a discovered peer: %o', error)
     }
   }
 }

@@ -41,7 +41,8 @@ export class Libp2pDuplex implements Duplex {
     stream.addEventListener('remoteCloseWrite', () => this.#onFinish())
     stream.addEventListener('drain', this.#onRoom)
     stream.addEventListener('idle', this.#onRoom)
-    if (stream.status !== 'open' && stream.status !== 'closing') this.#onClose(new Error(`the stream is ${stream.status}`))
+    if (stream.status !== 'open' && stream.status !== 'closing')
+      this.#onClose(new Error(`the stream cannot be used, because its status is already '${stream.status}'`))
     else if (stream.remoteWriteStatus === 'closed') this.#inbound = 'ended'
   }
 

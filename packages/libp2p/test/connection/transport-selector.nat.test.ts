@@ -146,7 +146,9 @@ describeInLab('a silent connection over TLS', () => {
     using directory = mkdtempDisposableSync(join(tmpdir(), 'mosaik-'))
     const [near, far] = await connectedPair(lab)
     far.blockUntil(join(directory.path, 'go'))
-    await near.until('the probe', ({ lines }) => lines.includes(`${far.id} does not answer over QUIC either`))
+    await near.until('the probe', ({ lines }) =>
+      lines.includes(`keeping the silent TCP connection, because ${far.id} does not answer over QUIC either`),
+    )
     writeFileSync(join(directory.path, 'go'), '')
     await near.echo(far.id)
     expect(transports(near)).toEqual([TLS])

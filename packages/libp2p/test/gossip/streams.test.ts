@@ -26,5 +26,5 @@ it('parks gossip streams before the router has started, and refuses them after t
   expect(await open()).not.toHaveBeenCalled()
   gossipStreams.close()
   // A parked stream has a timer, which would keep the process alive.
-  expect(await open()).toHaveBeenCalledWith(new Error('gossip is closed'))
+  expect(await open()).toHaveBeenCalledWith(new Error('the gossip service is closed'))
 })

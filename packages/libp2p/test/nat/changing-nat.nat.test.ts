@@ -65,7 +65,7 @@ describeInLab('nodes behind NATs', () => {
     await lost(home1, home2, before)
     await meet(home1, home2)
     await home1.until('a rest on the relay', ({ lines }) =>
-      lines.includes(`${home2.id} stays on the relay: direct connections to it keep breaking`),
+      lines.includes(`the connection to ${home2.id} stays on the relay: direct connections to the peer keep breaking`),
     )
   }, 60_000)
 

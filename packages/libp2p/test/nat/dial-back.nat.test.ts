@@ -9,7 +9,7 @@ describeInLab('public addresses', () => {
     const relay = await startRelay(lab)
     const peers = await startBehind(lab, relay, ['cloud', 'docker', 'home', 'bare', 'sym'])
     for (const [i, peer] of peers.entries()) {
-      await peer.until('a check of its addresses', ({ lines }) => lines.some((line) => line.startsWith('the observed address is')))
+      await peer.until('a check of its addresses', ({ lines }) => lines.some((line) => line.startsWith('peers see this node at')))
       const places = i < 2 ? ['udp/4001/quic-v1', 'tcp/4001'] : []
       const expected = places.map((place) => `/ip4/${publicAddress(i + 2)}/${place}/p2p/${peer.id}`)
       await peer.until('its public addresses', ({ addresses }) => expected.every((address) => addresses.includes(address)))
@@ -19,6 +19,6 @@ describeInLab('public addresses', () => {
     lab.renumber('cloud')
     const isGone = (address: string): boolean => !address.startsWith(`/ip4/${publicAddress(2)}/`)
     await cloud.until('the end of its old addresses', ({ addresses }) => addresses.every(isGone), 30_000)
-    expect(relay.lines.filter((line) => line.startsWith('reachable at'))).toEqual([])
+    expect(relay.lines.filter((line) => line.startsWith('this node is reachable at'))).toEqual([])
   }, 120_000)
 })

@@ -21,7 +21,7 @@ describeInLab('two nodes that connect through a relay', () => {
     const relay = await startRelay(lab)
     const peers = await startBehind(lab, relay, Object.keys(sites))
     const reachable = peers.filter((_, i) => ['cloud', 'docker'].includes(KINDS[i % KINDS.length]!))
-    const isReachable = (line: string): boolean => line.startsWith('reachable at')
+    const isReachable = (line: string): boolean => line.startsWith('this node is reachable at')
     await Promise.all(reachable.map((peer) => peer.until('its public address', ({ lines }) => lines.some(isReachable))))
     // Each host is busy with two others at a time.
     for (let round = 0; round < KINDS.length; round += 2) {

@@ -117,5 +117,5 @@ export const isRelayed = (address: string): boolean => address.includes('/p2p-ci
 export const ROUTES = {
   punched: (id: string) => (line: string) => line === `connected to ${id} directly, through both NATs`,
   direct: (id: string) => (line: string) => line.startsWith(`connected to ${id} at `) && !line.includes('/p2p-circuit'),
-  relayed: (id: string) => (line: string) => line.startsWith(`${id} stays on the relay: `),
+  relayed: (id: string) => (line: string) => line.startsWith(`the connection to ${id} stays on the relay: `),
 } as const

@@ -17,7 +17,7 @@ const ACTIONS: ((pipe: Pipe) => unknown)[] = [
 ]
 /** Every way in which a peer can break the rules. Any other failure is an exception of the multiplexer itself. */
 const VIOLATION =
-  /^(?:(?:received )?a frame of type|received (?:data (?:on|for) stream|more data|an echo without)|the credit for stream|stream \d+ ended twice|a credit frame has)/
+  /^(?:(?:received )?a multiplexer frame of type|received data (?:on|for) stream|the peer sent (?:more data|a ping reply)|the credit for stream|stream \d+ ended twice|a credit frame has)/
 
 it('survives arbitrary frames, closes every stream exactly once, and leaves other connections intact', async () => {
   const prng = seededPrng(1)

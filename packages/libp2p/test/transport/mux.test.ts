@@ -252,11 +252,11 @@ describe('frames that break the rules end the connection', () => {
     ['data for a stream that only this side can open', [data(2)], /not opened/],
     ['a credit for a stream that is not open', [frame(MuxFrameType.Credit, 1, uint32(1))], /not open/],
     ['data without credit', [data(1, 64 * KIB), data(1, 64 * KIB), data(1)], /credit/],
-    ['data behind the end', [data(1), frame(MuxFrameType.End, 1), data(1)], /after its end/],
+    ['data behind the end', [data(1), frame(MuxFrameType.End, 1), data(1)], /after its End frame/],
     ['two ends', [data(1), frame(MuxFrameType.End, 1), frame(MuxFrameType.End, 1)], /ended twice/],
     ['a short credit', [data(1), frame(MuxFrameType.Credit, 1, 'abc')], /credit frame has a payload of 3 bytes/],
     ['endless credit', [data(1), frame(MuxFrameType.Credit, 1, uint32(MAX_STREAM_WINDOW))], /credit for stream 1 exceeds/],
-    ['an echo without a mark', [frame(MuxFrameType.Echo, 0)], /echo without a ping/],
+    ['an echo without a mark', [frame(MuxFrameType.Echo, 0)], /no ping is awaiting a reply/],
   ]
   const acceptor = (): MuxSide => muxSide(false, (_, done) => setImmediate(done))
 

@@ -31,7 +31,8 @@ export function offerFrame({ addresses, from, door }: UpgradeOffer, isOld: boole
  */
 export function readOffer(frame: CanonicalValue, peer: PeerId): UpgradeOffer {
   const { addresses, from, door } = (Array.isArray(frame) ? { addresses: frame } : (frame ?? {})) as Readonly<Record<string, unknown>>
-  if (!Array.isArray(addresses)) throw new MosaikError('ERR_PROTOCOL', 'an upgrade offer must contain a list of addresses')
+  if (!Array.isArray(addresses))
+    throw new MosaikError('ERR_PROTOCOL', "a peer's offer of a direct connection must contain a list of addresses")
   const own = addresses.slice(0, MAX_OFFERED).filter((text) => isAddress(text))
   return {
     addresses: own.filter((text) => !text.includes('/p2p-circuit') && splitAddress(text).peerId === peer),

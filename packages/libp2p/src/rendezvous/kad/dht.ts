@@ -340,7 +340,7 @@ async function keepBootstrap({ host, address, signal, populated, introduce }: Bo
       }
       if (!populated()) await introduce(connection)
     } catch (error) {
-      if (!signal.aborted) host.logger.debug('bootstrap node %s is not reachable: %o', address.toString(), error)
+      if (!signal.aborted) host.logger.debug('DHT bootstrap node %s is not reachable: %o', address.toString(), error)
     }
     const pause = connection === undefined || !populated() ? delays.next().value : CHECK_INTERVAL
     await sleep(host.clock, pause, { signal }).catch(() => {})

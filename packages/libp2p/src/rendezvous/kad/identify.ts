@@ -38,7 +38,10 @@ export function createIdentify(host: ServiceHost): Identify {
     const onUpdate = (): void => {
       cancelPush()
       if (!host.signal.aborted)
-        cancelPush = host.clock.after(PUSH_MS, () => void pusher.push().catch(logFailure(host.logger, 'an identify push')))
+        cancelPush = host.clock.after(
+          PUSH_MS,
+          () => void pusher.push().catch(logFailure(host.logger, "pushing this node's identify message to peers")),
+        )
     }
     host.libp2p.addEventListener('self:peer:update', onUpdate)
     const pinger = ping()(components)
@@ -46,7 +49,7 @@ export function createIdentify(host: ServiceHost): Identify {
       try {
         await asker.identify(connection, { signal: AbortSignal.any([AbortSignal.timeout(IDENTIFY_TIMEOUT), host.signal]) })
       } catch (error) {
-        host.logger.debug('%s did not identify itself: %o', connection.remotePeer.toString(), error)
+        host.logger.debug('the libp2p identify request to %s failed: %o', connection.remotePeer.toString(), error)
       }
     }
     const parts = [asker, pusher, pinger]

@@ -51,7 +51,8 @@ export function createRecordStore(limits: RecordStoreLimits, now: () => number):
   }
 
   const put = (key: Key, value: Uint8Array): Key => {
-    if (value.byteLength > limits.valueBytes) throw new RangeError(`a DHT record may have at most ${limits.valueBytes} bytes`)
+    if (value.byteLength > limits.valueBytes)
+      throw new RangeError(`a DHT record may have at most ${limits.valueBytes} bytes, not ${value.byteLength}`)
     const name = key.toString()
     const provider = name.slice(name.lastIndexOf('/') + 1)
     remove(name)
@@ -65,7 +66,7 @@ export function createRecordStore(limits: RecordStoreLimits, now: () => number):
   }
   const get = (key: Key): Uint8Array => {
     const entry = live(key.toString())
-    if (entry === undefined) throw new NotFoundError(`no record under ${key}`)
+    if (entry === undefined) throw new NotFoundError(`no DHT record is stored under the key ${key}`)
     return entry.value
   }
   async function* query({ prefix = '' }: { prefix?: string }): AsyncGenerator<{ key: string; value: Uint8Array }> {

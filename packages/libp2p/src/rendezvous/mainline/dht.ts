@@ -62,11 +62,11 @@ export async function openMainlineDht(
 
   const query = async <T>(ask: (done: (error: Error | null, answer: T) => void) => void): Promise<T> => {
     const answer = (): Promise<T> => new Promise((resolve, reject) => ask((error, got) => (error === null ? resolve(got) : reject(error))))
-    const late = (): Error => new MosaikError('ERR_TIMEOUT', `the Mainline DHT took more than ${QUERY_MS} ms`)
+    const late = (): Error => new MosaikError('ERR_TIMEOUT', `a query to the Mainline DHT took more than ${QUERY_MS} ms`)
     const got = await deadline(clock, QUERY_MS, answer, late, closed)
     if (dht.nodes.toArray().length > 0) return got
     const why = failure === undefined ? '' : ` (${failure.message})`
-    throw new MosaikError('ERR_UNREACHABLE', `no node of the Mainline DHT answered${why}; asked ${nodes.join(', ')}`)
+    throw new MosaikError('ERR_UNREACHABLE', `no node of the Mainline DHT answered${why}; the bootstrap nodes are ${nodes.join(', ')}`)
   }
 
   return {

@@ -193,7 +193,7 @@ class MainlinePeers implements PeerSource {
       await dht.put(dhtKey, { bytes: seal(this.#host.networkId, own), seq: Math.max(own.at, seq + 1) })
       return true
     } catch (error) {
-      this.#logger.debug('could not publish a record, retrying: %s', (error as Error).message)
+      this.#logger.debug("could not publish this node's addresses in the Mainline DHT, retrying: %s", (error as Error).message)
       return false
     }
   }
@@ -203,7 +203,7 @@ class MainlinePeers implements PeerSource {
       const { record } = await this.#read(await this.#open(), dhtKeyOf(this.#host.networkId, peer))
       if (record?.peer === peer) this.#host.learn(peer, record.addresses)
     } catch (error) {
-      this.#logger.debug('could not look for %s: %s', peer, (error as Error).message)
+      this.#logger.debug('could not look up peer %s in the Mainline DHT: %s', peer, (error as Error).message)
     }
   }
 }

@@ -87,7 +87,8 @@ export class MuxFrameReader {
     this.#missing = ((bytes[at + 1] as number) << 16) | ((bytes[at + 2] as number) << 8) | (bytes[at + 3] as number)
     this.#stream = uint32(bytes, at + 4)
     const longest = this.#type === MuxFrameType.Data ? MAX_DATA_BYTES : MAX_PAYLOAD_BYTES
-    if (this.#missing > longest) throw new Error(`a frame of type ${this.#type} has ${this.#missing} bytes; at most ${longest} are allowed`)
+    if (this.#missing > longest)
+      throw new Error(`a multiplexer frame of type ${this.#type} has ${this.#missing} bytes; at most ${longest} are allowed`)
     if (this.#missing === 0) this.#take(EMPTY)
   }
 

@@ -106,7 +106,7 @@ export class Mux implements PipeSource, PipeHost, MuxFrameHandler {
     if (type > MuxFrameType.Echo) return // Skip unknown frame types, which later protocol versions may add.
     const pipe = this.#pipes.get(stream)
     if (pipe !== undefined) return pipe.onFrame(type, payload)
-    if (!this.#isPast(stream)) throw new Error(`received a frame of type ${type} for stream ${stream}, which is not open`)
+    if (!this.#isPast(stream)) throw new Error(`received a multiplexer frame of type ${type} for stream ${stream}, which is not open`)
   }
 
   control(type: MuxFrameType, stream: number, payload: Uint8Array): void {

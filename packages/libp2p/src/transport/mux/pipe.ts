@@ -186,9 +186,10 @@ export class MuxPipe implements Pipe, SendSource {
 
   /** Handles a chunk of data from the peer. Throws on a protocol violation. */
   onData(piece: Uint8Array): void {
-    if (this.#inbound === 'ended' || this.#inbound === 'delivered') throw new Error(`received data on stream ${this.#stream} after its end`)
+    if (this.#inbound === 'ended' || this.#inbound === 'delivered')
+      throw new Error(`received data on stream ${this.#stream} after its End frame`)
     this.#allowed -= piece.length
-    if (this.#allowed < 0) throw new Error(`received more data on stream ${this.#stream} than it has credit for`)
+    if (this.#allowed < 0) throw new Error(`the peer sent more data on stream ${this.#stream} than its flow-control credit allows`)
     if (this.#closed || this.#inbound === 'stopped' || piece.length === 0) return
     if (this.#sink === undefined || this.#paused || this.#held.length > 0) this.#hold(piece)
     else this.#deliver(this.#sink, piece)
@@ -208,7 +209,8 @@ export class MuxPipe implements Pipe, SendSource {
       case MuxFrameType.Credit:
         if (payload.length < 4) throw new Error(`a credit frame has a payload of ${payload.length} bytes instead of 4`)
         this.#credit += uint32(payload, 0)
-        if (this.#credit > MAX_STREAM_WINDOW) throw new Error(`the credit for stream ${this.#stream} exceeds the maximum window`)
+        if (this.#credit > MAX_STREAM_WINDOW)
+          throw new Error(`the credit for stream ${this.#stream} exceeds the maximum window of ${MAX_STREAM_WINDOW} bytes`)
         return this.#askForTurn()
       case MuxFrameType.Stop:
         if (this.#outbound !== 'open' && this.#outbound !== 'ending') return
@@ -265,7 +267,7 @@ export class MuxPipe implements Pipe, SendSource {
 
   /** Resets the stream, because there is data to send and the peer has stopped reading. */
   #onStopped(): void {
-    this.reset(new PipeResetError('the peer has stopped reading'))
+    this.reset(new PipeResetError('the peer has stopped reading this stream'))
   }
 
   #hold(piece: Uint8Array): void {

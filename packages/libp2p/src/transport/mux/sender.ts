@@ -167,7 +167,7 @@ export class MuxSender {
    */
   echoed(): void {
     const mark = this.#marks.shift()
-    if (mark === undefined) throw new Error('received an echo without a ping: no Mark frame is awaiting a reply')
+    if (mark === undefined) throw new Error('the peer sent a ping reply (Echo frame), but no ping is awaiting a reply')
     this.#bulkRead = mark.bulk
     this.#flight = afterEcho(this.#flight, this.#now() - mark.at, this.#isFull)
     this.#isFull = false

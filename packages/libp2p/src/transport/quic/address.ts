@@ -22,7 +22,7 @@ export async function udpAddresses(address: Multiaddr, signal?: AbortSignal): Pr
   await dnsAnswers(address, signal)
   const found = await raceSignal(lookup(ip.value, { family: wanted, all: true }), signal)
   const [first, ...others] = found.map((each): UdpAddress => ({ family: each.family === 6 ? 6 : 4, host: each.address, port }))
-  if (first === undefined) throw new Error(`no address is known for ${ip.value}`)
+  if (first === undefined) throw new Error(`the host name ${ip.value} resolves to no IP address`)
   return [first, ...others]
 }
 

@@ -68,7 +68,7 @@ export class QuicListener extends TypedEventEmitter<ListenerEvents> implements L
     this.#socket = undefined
     clearTimeout(this.#pollTimer)
     this.#closing.abort()
-    for (const connection of this.#connections) connection.abort(new Error('the listener is closed'))
+    for (const connection of this.#connections) connection.abort(new Error('the QUIC listener that accepted this connection is closed'))
     await server.abort()
     this.safeDispatchEvent('close')
   }
@@ -106,13 +106,13 @@ export class QuicListener extends TypedEventEmitter<ListenerEvents> implements L
           this.#provide(server)
           this.#upgrade(native)
         } catch (error) {
-          this.#log.error('could not accept a connection: %e', error)
+          this.#log.error('could not accept a QUIC connection: %e', error)
           native.abort()
         }
       },
       (error: Error) => {
         answered()
-        this.#log.trace('a handshake failed: %s', error.message)
+        this.#log.trace('an inbound QUIC handshake failed: %s', error.message)
       },
     )
   }

@@ -105,7 +105,7 @@ class QuicTransport implements Transport, OwnQuic {
         .catch((error: Error) => connection.abort(error))
       return connection
     }
-    const onFailure = (error: unknown): void => logger.forComponent('libp2p:mosaik:quic').trace('a handshake failed: %e', error)
+    const onFailure = (error: unknown): void => logger.forComponent('libp2p:mosaik:quic').trace('a QUIC handshake failed: %e', error)
     return new PunchPort({ server, peer, enter, onClosed, onFailure })
   }
 
@@ -142,7 +142,7 @@ class QuicTransport implements Transport, OwnQuic {
       const connection = await this.connectTo(udpAddress, signal)
       // Two attempts may succeed at the same moment; only the first is kept.
       if (race.signal.aborted) connection.abort()
-      race.abort(new Error('the attempt was cancelled because another address connected first'))
+      race.abort(new Error('the QUIC dial was cancelled because another address connected first'))
       return connection
     })
     try {

@@ -46,7 +46,7 @@ export class TlsAcceptor {
       const server = await this.server
       if (!socket.destroyed) server.emit('connection', socket)
     } catch (error) {
-      this.#log.error('could not accept a connection: %e', error)
+      this.#log.error('could not accept a TLS connection: %e', error)
       socket.destroy()
     }
   }
@@ -73,10 +73,10 @@ export class TlsAcceptor {
     })
     server.on('tlsClientError', (error, socket) => {
       this.#handshakes--
-      this.#log.trace('a handshake failed: %s', error.message)
+      this.#log.trace('an inbound TLS handshake failed: %s', error.message)
       socket.destroy() // Destroy the socket, because node:tls leaves it open after a handshake timeout.
     })
-    server.on('error', (error) => this.#log.error('the server socket failed: %e', error))
+    server.on('error', (error) => this.#log.error('the TLS server socket failed: %e', error))
     return server
   }
 
@@ -86,14 +86,15 @@ export class TlsAcceptor {
     this.#handshakes++
     const { maxHandshakes = MAX_HANDSHAKES } = this.#init
     if (this.#handshakes <= maxHandshakes && !this.#closing.signal.aborted) return
-    this.#log.trace('refused a connection while %d handshakes are half open', maxHandshakes)
+    this.#log.trace('refused a TLS connection: the limit of %d unfinished handshakes is reached, or the listener is closing', maxHandshakes)
     socket.destroy()
   }
 
   async #onSecure(socket: TLSSocket): Promise<void> {
-    socket.on('error', (error) => this.#log.trace('a connection failed: %s', error.message))
+    socket.on('error', (error) => this.#log.trace('an inbound TLS connection failed: %s', error.message))
     try {
-      if (socket.alpnProtocol !== MUX_PROTOCOL) throw new Error(`the peer did not offer ${MUX_PROTOCOL}`)
+      if (socket.alpnProtocol !== MUX_PROTOCOL)
+        throw new Error(`the peer did not offer the ALPN protocol ${MUX_PROTOCOL} in its TLS handshake`)
       const remotePeer = await verifyCertificate(socket.getPeerX509Certificate())
       const connection = new TlsConnection({ socket, direction: 'inbound', remotePeer, log: this.#log })
       const { muxerFactory } = connection
@@ -102,7 +103,7 @@ export class TlsAcceptor {
         .upgradeInbound(connection, { skipEncryption: true, skipProtection: true, remotePeer, muxerFactory, signal })
         .catch((error: Error) => connection.abort(error))
     } catch (error) {
-      this.#log.trace('refused a connection: %s', (error as Error).message)
+      this.#log.trace('refused a TLS connection: %s', (error as Error).message)
       socket.destroy()
     }
   }

@@ -66,11 +66,11 @@ export async function createCertificate(identity: PrivateKey): Promise<{ readonl
  * peer.
  */
 export async function verifyCertificate(certificate: X509Certificate | undefined): Promise<PeerId> {
-  if (certificate === undefined) throw new Error('the peer has no certificate')
+  if (certificate === undefined) throw new Error('the peer presented no certificate in the TLS handshake')
   // A plain byte search for libp2p's extension is safe, wherever in the certificate it matches. The extension must
   // contain a signature of this connection's key, and only the owner of the peer id can have made that signature.
   const at = certificate.raw.indexOf(OID.identity)
-  if (at === -1) throw new Error("the certificate names no peer: libp2p's extension is missing")
+  if (at === -1) throw new Error('the TLS certificate names no peer id, because it lacks the libp2p extension')
   const behind = certificate.raw.subarray(at + OID.identity.length)
   const isCritical = behind.subarray(0, CRITICAL.length).equals(CRITICAL)
   const [extension] = read(TAG.octets, isCritical ? behind.subarray(CRITICAL.length) : behind)
@@ -79,7 +79,7 @@ export async function verifyCertificate(certificate: X509Certificate | undefined
   const identity = publicKeyFromProtobuf(key)
   const fresh = certificate.publicKey.export({ type: 'spki', format: 'der' })
   if (!(await identity.verify(Buffer.concat([SIGNED_PREFIX, fresh]), signature)))
-    throw new Error('the certificate is not signed by the peer that it names')
+    throw new Error('the TLS certificate is not signed by the peer that it names')
   return peerIdFromPublicKey(identity)
 }
 
@@ -99,9 +99,11 @@ function read(tag: number, bytes: Buffer): readonly [Buffer, Buffer] {
   const [found, first = 0] = bytes
   const more = first < 0x80 ? 0 : first - 0x80
   const start = 2 + more
-  if (found !== tag || more > 2 || bytes.length < start) throw new Error('the certificate is malformed')
+  if (found !== tag || more > 2 || bytes.length < start)
+    throw new Error('the TLS certificate is malformed: its libp2p extension has an invalid DER tag or length')
   const length = more === 0 ? first : bytes.readUIntBE(2, more)
-  if (bytes.length < start + length) throw new Error('the certificate is truncated')
+  if (bytes.length < start + length)
+    throw new Error(`the TLS certificate is truncated: a DER value of ${length} bytes in its libp2p extension is incomplete`)
   return [bytes.subarray(start, start + length), bytes.subarray(start + length)]
 }
 

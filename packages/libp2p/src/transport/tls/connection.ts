@@ -56,7 +56,10 @@ export class TlsConnection extends AbstractMultiaddrConnection {
       ask: () => this.#mux.mark(),
       onStalled: () => onStalled?.(this),
       onSilent: () => {
-        if (isDialer) this.#probe(host, port).catch((error: unknown) => log.error('a probe failed: %e', error))
+        if (isDialer)
+          this.#probe(host, port).catch((error: unknown) =>
+            log.error("checking whether the peer's host still responds over TCP failed: %e", error),
+          )
       },
     })
     this.#keepAlive = keepAlive

@@ -45,7 +45,7 @@ class Reader {
   }
 
   read(depth: number): Value {
-    if (depth > MAX_DEPTH) throw new RangeError('too deep')
+    if (depth > MAX_DEPTH) throw new RangeError(`the DHT response is nested more than ${MAX_DEPTH} levels deep`)
     const kind = this.#text[this.#at]
     if (kind === 'i') return Number(this.#match(/i(-?\d{1,20})e/y))
     if (kind !== 'l' && kind !== 'd') return this.#string()
@@ -73,7 +73,7 @@ class Reader {
   #string(): string {
     const length = Number(this.#match(/(\d{1,5}):/y))
     const text = this.#text.slice(this.#at, this.#at + length)
-    if (text.length < length) throw new RangeError('cut short')
+    if (text.length < length) throw new RangeError(`the DHT response ends in the middle of a string of ${length} bytes`)
     this.#at += length
     return text
   }
@@ -81,7 +81,7 @@ class Reader {
   #match(pattern: RegExp): string {
     pattern.lastIndex = this.#at
     const found = pattern.exec(this.#text)
-    if (found === null) throw new SyntaxError('not bencode')
+    if (found === null) throw new SyntaxError(`the DHT response is not valid bencode at byte ${this.#at}`)
     this.#at = pattern.lastIndex
     return found[1] as string
   }
