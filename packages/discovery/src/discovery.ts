@@ -93,7 +93,7 @@ class DiscoveryHandle implements Discovery {
     warnUnknownOptions(this.endpoint.logger, waitNames, options)
     const { signal } = options
     const to = checkDialTarget('address', address)
-    await explained(this.#node.syncWith(to, signal), signal, () => `waited for a sync with ${to}, which has not answered`)
+    await explained(this.#node.syncWith(to, signal), signal, () => `waited for a catalog sync with ${to}, but that node has not answered`)
   }
 
   addTags(...text: string[]): void {
@@ -175,9 +175,13 @@ class DiscoveryHandle implements Discovery {
   advertise(what: Advertisement): () => void {
     const id = 'stream' in what ? what.stream : what.group
     if (!isUniqueId(id))
-      throw new MosaikError('ERR_INVALID_OPTION', `advertise takes the id of a stream or group, not ${JSON.stringify(id)}`, { value: id })
+      throw new MosaikError('ERR_INVALID_OPTION', `advertise() expects the id of a stream or group, but got ${JSON.stringify(id)}`, {
+        value: id,
+      })
     if ('hint' in what && what.hint !== undefined && !isHint(what.hint))
-      throw new MosaikError('ERR_INVALID_OPTION', 'hint must be 16 lower-case hex digits, not all 0', { value: what.hint })
+      throw new MosaikError('ERR_INVALID_OPTION', 'the hint of an advertised group must be 16 lower-case hex digits, and not all zeros', {
+        value: what.hint,
+      })
     if (this.isHidden)
       throw new MosaikError(
         'ERR_INVALID_OPTION',

@@ -74,7 +74,7 @@ export class DiscoveryNode {
     const { endpoint, config, log } = this.#node
     if (config.announceInterval * (1 + config.announceJitter) >= config.purgeAfter)
       log.warn(
-        'announceInterval is too long for purgeAfter: peers with the same options remove this node between two announcements; lower announceInterval or raise purgeAfter',
+        'announceInterval is too long for purgeAfter: peers with the same options would drop this node from their catalogs between two announcements; lower announceInterval or raise purgeAfter',
       )
     this.#serve(SYNC_PROTOCOL, (stream) => this.#syncer.accept(stream))
     this.#serve(PING_PROTOCOL, (stream) => this.pinger.accept(stream))
@@ -92,7 +92,8 @@ export class DiscoveryNode {
     const { endpoint } = this.#node
     const either = signal === undefined ? this.#scope.signal : AbortSignal.any([signal, this.#scope.signal])
     const peer = isPeerId(to) ? to : splitAddress(to).peerId
-    if (peer === endpoint.id) throw new MosaikError('ERR_INVALID_OPTION', `syncWith: ${to} is this node itself`)
+    if (peer === endpoint.id)
+      throw new MosaikError('ERR_INVALID_OPTION', `syncWith: ${to} is this node itself; pass the address or id of another node`)
     const found = await endpoint.connect(to, { signal: either })
     if (!isPeerId(to)) this.connector.remember(found, [to])
     await this.#syncer.sync(found, either)
@@ -189,7 +190,8 @@ async function announceLeave(node: DiscoveryContext, announcer: Announcer, synce
   const statement = node.state.signDeparture()
   if (neighbours.size === 0 || node.config.hidden) return
   announcer.announce(statement)
-  const late = (): Error => new MosaikError('ERR_TIMEOUT', `not every neighbour has confirmed the departure within ${LEAVE_TIMEOUT_MS} ms`)
+  const late = (): Error =>
+    new MosaikError('ERR_TIMEOUT', `some neighbours did not acknowledge this node's departure within ${LEAVE_TIMEOUT_MS} ms`)
   try {
     await deadline(
       clock,

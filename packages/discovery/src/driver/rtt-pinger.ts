@@ -98,7 +98,7 @@ export class RttPinger {
     let count = 0
     link.onMessage(() => {
       count++
-      if (count > MAX_PINGS) throw new Error(`more than ${MAX_PINGS} pings on one link`)
+      if (count > MAX_PINGS) throw new Error(`the peer sent more than ${MAX_PINGS} pings on one link`)
       link.send(NOTHING)
     })
     void link.closed.then(() => {

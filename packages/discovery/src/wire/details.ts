@@ -46,7 +46,8 @@ export function encodeDetails(details: Details): EncodedDetails {
  * peer.
  */
 export function decodeDetails(bytes: Uint8Array, peerId: PeerId): EncodedDetails {
-  if (bytes.length > MAX_DETAILS_BYTES) throw malformedError('entry: its content exceeds the size limit')
+  if (bytes.length > MAX_DETAILS_BYTES)
+    throw malformedError(`peer entry: its content has ${bytes.length} bytes, but at most ${MAX_DETAILS_BYTES} are allowed`)
   const [addresses, tags, streams, groups, tickets, hints] = asList(decodeCanonical(bytes), 'details', 5, 6)
   const streamIds = splitIds(asBytes(streams, 'streams', MAX_ENTRY_STREAMS * ID_BYTES, ID_BYTES), 'streams')
   const groupIds = splitIds(asBytes(groups, 'groups', MAX_GROUPS * ID_BYTES, ID_BYTES), 'groups')
@@ -105,9 +106,9 @@ export function detailsId(bytes: Uint8Array): UniqueId {
 }
 
 function asAddress(value: unknown, peerId: PeerId): string {
-  if (!isAddress(value)) throw malformedError('entry: one of its addresses is invalid')
+  if (!isAddress(value)) throw malformedError('peer entry: one of its addresses is invalid')
   const { peerId: named } = splitAddress(value)
-  if (named !== undefined && named !== peerId) throw malformedError('entry: it lists an address of another peer')
+  if (named !== undefined && named !== peerId) throw malformedError('peer entry: it lists an address of another peer')
   return value
 }
 
@@ -118,7 +119,7 @@ function asTickets(values: readonly unknown[]): Ticket[] {
   })
   for (let i = 1; i < tickets.length; i++)
     if (byId(tickets[i - 1] as Ticket, tickets[i] as Ticket) >= 0)
-      throw malformedError('entry: its tickets are not in strictly ascending order')
+      throw malformedError('peer entry: its tickets are not in strictly ascending order')
   return tickets
 }
 
@@ -152,7 +153,7 @@ function splitHints(bytes: Uint8Array, groups: readonly UniqueId[]): (readonly [
   const hex = Buffer.from(bytes).toString('hex')
   const all = groups.map((group, i) => [group, hex.slice(i * NO_HINT.length, (i + 1) * NO_HINT.length)] as const)
   const hints = all.filter(([, hint]) => hint !== NO_HINT)
-  if (hints.length === 0) throw malformedError('entry: its list of group hints is all zeros and should have been omitted')
+  if (hints.length === 0) throw malformedError('peer entry: its list of group hints is all zeros and should have been omitted')
   return hints
 }
 
@@ -161,7 +162,7 @@ function splitIds(bytes: Uint8Array, what: string): UniqueId[] {
   for (let at = 0; at < bytes.length; at += ID_BYTES) {
     const id = idFromBytes(bytes.subarray(at, at + ID_BYTES))
     const last = ids.at(-1)
-    if (last !== undefined && last >= id) throw malformedError(`entry: its ${what} are not in strictly ascending order`)
+    if (last !== undefined && last >= id) throw malformedError(`peer entry: its ${what} are not in strictly ascending order`)
     ids.push(id)
   }
   return ids

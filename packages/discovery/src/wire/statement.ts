@@ -92,8 +92,8 @@ export function forgetStatements(peerId: PeerId): void {
 
 function readHead(bytes: Uint8Array, signature: Uint8Array): ReadHead {
   const [format, network, peerId, startedAt, updatedAt, details] = asList(decodeCanonical(bytes), 'head', 6)
-  if (format !== FORMAT) throw malformedError('entry: its signed head has an unknown format version')
-  if (!isPeerId(peerId)) throw malformedError('peer id')
+  if (format !== FORMAT) throw malformedError(`peer entry: its signed part has an unknown format version; expected version ${FORMAT}`)
+  if (!isPeerId(peerId)) throw malformedError('peer entry: its peer id is invalid')
   const head = {
     peerId,
     startedAt: asTime(startedAt, 'startedAt'),
@@ -120,7 +120,7 @@ export function decodeDetailsOf(head: Head, bytes: Uint8Array): EncodedDetails {
   const known = allDetails.get(name)
   if (known !== undefined && compareBytes(known.bytes, bytes) === 0) return known
   const details = decodeDetails(new Uint8Array(bytes), head.peerId)
-  if (details.id !== head.details) throw malformedError('entry: its content does not match the signed digest')
+  if (details.id !== head.details) throw malformedError('peer entry: its content does not match the signed digest')
   return bytes.length > MAX_ANNOUNCED_BYTES ? details : allDetails.add(name, details, head.peerId)
 }
 
@@ -165,6 +165,7 @@ export function encodeAnnouncement(head: Head, details?: EncodedDetails): Uint8A
 /** Decodes the output of `encodeAnnouncement`. Throws `ERR_PROTOCOL` if it is malformed. */
 export function decodeAnnouncement(bytes: Uint8Array): WireStatement {
   const [head, signature, details] = decodeStatement(bytes)
-  if (details !== null && details.length > MAX_ANNOUNCED_BYTES) throw malformedError('announcement: the entry content in it is too long')
+  if (details !== null && details.length > MAX_ANNOUNCED_BYTES)
+    throw malformedError(`announcement: its entry content is too long (${details.length} bytes; the limit is ${MAX_ANNOUNCED_BYTES})`)
   return [head, signature, details]
 }

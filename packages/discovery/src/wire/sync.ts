@@ -83,7 +83,7 @@ export function decodeSync(bytes: Uint8Array): SyncMessage {
       return { type: 'fetch', wanted: splitWanted(wanted, MAX_FETCH) }
     }
     default:
-      throw malformedError('sync message: unknown type')
+      throw malformedError('catalog sync message: its type is unknown')
   }
 }
 

@@ -178,6 +178,10 @@ function join(endpoint: Endpoint, receive: (data: Uint8Array, from: PeerId) => G
     return endpoint.gossip.join(announceTopic(endpoint.networkId), receive)
   } catch (cause) {
     if (!MosaikError.is(cause, 'ERR_ALREADY_EXISTS')) throw cause
-    throw new MosaikError('ERR_ALREADY_EXISTS', 'this endpoint has a discovery already; use that one, or close it first', { cause })
+    throw new MosaikError(
+      'ERR_ALREADY_EXISTS',
+      'this endpoint has a discovery already; use the existing discovery, or close it before creating another',
+      { cause },
+    )
   }
 }

@@ -136,7 +136,7 @@ export class CatalogState {
       this.#endpoint.departed?.(peerId)
     }
     this.#metrics[change.type].add()
-    this.#log.debug('%s %s', change.type, peerId)
+    this.#log.debug('catalog event %s for peer %s', change.type, peerId)
     this.events.publish(change)
     this.touch(peerId)
     this.#armPurge()

@@ -215,7 +215,7 @@ export class StatementIngress {
 
   #invalid(reason: StatementRefusal, error?: unknown): IngressOutcome {
     this.#metrics.refused(reason).add()
-    this.#log.debug('refused a statement: %s', MosaikError.is(error) ? error.message : reason)
+    this.#log.debug('refused an invalid signed entry or departure of a peer: %s', MosaikError.is(error) ? error.message : reason)
     return 'invalid'
   }
 }

@@ -64,7 +64,7 @@ export class DialQueue {
   reportAnswer(to: string): void {
     const { config, log } = this.#node
     if (config.bootstrap.includes(to)) this.#proven.add(to)
-    if (this.#reported.delete(to)) log.info('the bootstrap address %s answers now', to)
+    if (this.#reported.delete(to)) log.info('the bootstrap address %s answers now, after earlier dials failed', to)
   }
 
   /**

@@ -168,7 +168,7 @@ export class PeerFailureDetector {
   async #isBack(peer: PeerId, signal: AbortSignal): Promise<boolean> {
     const { clock, connections } = this.#node.endpoint
     const until = clock.monotonic() + RECONNECT_MS
-    const late = (): Error => new MosaikError('ERR_TIMEOUT', `${peer} was not reached within ${RECONNECT_MS} ms`)
+    const late = (): Error => new MosaikError('ERR_TIMEOUT', `could not reconnect to ${peer} within ${RECONNECT_MS} ms`)
     try {
       await deadline(clock, RECONNECT_MS, (inner) => this.#node.endpoint.connect(peer, { signal: inner }), late, { signal })
     } catch {
@@ -186,7 +186,7 @@ export class PeerFailureDetector {
     const statement = this.#latest(key)
     // A node of release 0.1.0 cannot refute a suspicion, so this node marks it locally and does not gossip.
     if (statement === undefined) return void state.markUnreachable(peer, since)
-    log.debug('the connection to %s is lost, and it cannot be dialled', peer)
+    log.debug('lost the connection to %s and could not reconnect', peer)
     // Many nodes may have lost this peer. To avoid duplicates, gossip the suspicion only if no other node's report has
     // arrived yet.
     if (this.#suspicions.add({ key, statement: abbreviated(statement), since }, this.#now()) === 'news') this.#gossip.broadcast([key])
@@ -219,7 +219,7 @@ export class PeerFailureDetector {
       await sleep(endpoint.clock, Math.max(0, this.#refutedAt + REFUTE_PAUSE_MS - this.#now()), { signal })
       this.#isRefuting = false
       this.#refutedAt = this.#now()
-      log.info('a peer suspects that this node is unreachable; renewing the entry of this node to refute that')
+      log.info('a peer suspects that this node is unreachable; renewing the entry of this node to show that it is alive')
       state.changeOwn((own, now) => {
         own.renew(now)
         return true
@@ -257,7 +257,7 @@ export class PeerFailureDetector {
     const since = clock.now()
     this.#cancelAlone = clock.after(RECONNECT_MS + REFUTATION_MS, () => {
       this.#isCutOff = true
-      this.#node.log.info('this node is cut off: it reaches none of its %d peers', this.#node.state.store.livePeers)
+      this.#node.log.info('this node is cut off: it cannot reach any of its %d peers', this.#node.state.store.livePeers)
       for (const { key } of [...this.#node.state.store.held()]) if (key !== this.#selfKey) this.#mark(key, since)
     })
   }

@@ -118,7 +118,11 @@ export class SuspicionGossip {
       // Forward the message only if it has a new suspicion. This node has already forwarded the known ones.
       return this.#receive(data, from).length > 0 ? 'accept' : 'ignore'
     } catch (error) {
-      this.#node.log.debug('refused suspicions from %s: %s', from, error instanceof Error ? error.message : error)
+      this.#node.log.debug(
+        'refused a message from %s about peers suspected to be unreachable: %s',
+        from,
+        error instanceof Error ? error.message : error,
+      )
       return 'reject'
     }
   }
@@ -161,7 +165,8 @@ export class SuspicionGossip {
    */
   async #send(peer: PeerId, suspicions: readonly ReportedSuspicion[], signal: AbortSignal): Promise<boolean> {
     const { endpoint, log, metrics } = this.#node
-    const late = (): Error => new MosaikError('ERR_TIMEOUT', `${peer} has not answered within ${SEND_TIMEOUT_MS} ms`)
+    const late = (): Error =>
+      new MosaikError('ERR_TIMEOUT', `${peer} did not acknowledge a message about unreachable peers within ${SEND_TIMEOUT_MS} ms`)
     try {
       const stream = await deadline(endpoint.clock, SEND_TIMEOUT_MS, (inner) => this.#open(peer, inner), late, { signal })
       const link = createLink(stream, { clock: endpoint.clock, maxMessageBytes: 0, firstMessageMs: SEND_TIMEOUT_MS })
@@ -171,7 +176,12 @@ export class SuspicionGossip {
       return code === CloseReasons.Success.code
     } catch (error) {
       signal.throwIfAborted()
-      log.debug('could not send %s %d suspicions: %s', peer, suspicions.length, error instanceof Error ? error.message : error)
+      log.debug(
+        'could not notify %s of %d peers suspected to be unreachable: %s',
+        peer,
+        suspicions.length,
+        error instanceof Error ? error.message : error,
+      )
       return false
     }
   }

@@ -48,14 +48,17 @@ export class SyncStream {
   /** Returns the next message. Throws `ERR_PROTOCOL` unless it has one of these types. */
   async receive<T extends SyncMessage['type']>(...types: readonly T[]): Promise<Extract<SyncMessage, { type: T }>> {
     const cancel = this.#clock.after(IDLE_TIMEOUT_MS, () =>
-      this.link.abort({ ...CloseReasons.Timeout, detail: `no message within ${IDLE_TIMEOUT_MS} ms` }),
+      this.link.abort({ ...CloseReasons.Timeout, detail: `the catalog sync received no message within ${IDLE_TIMEOUT_MS} ms` }),
     )
     try {
       const bytes = await this.link.receive({ signal: this.#signal })
       this.#metrics.bytesReceived.add(bytes.length)
       const message = decodeSync(bytes)
       if (!(types as readonly string[]).includes(message.type))
-        throw new MosaikError('ERR_PROTOCOL', `a ${message.type} message instead of the expected ${types.join(' or ')} message`)
+        throw new MosaikError(
+          'ERR_PROTOCOL',
+          `expected a sync message of type ${types.join(' or ')}, but received one of type ${message.type}`,
+        )
       return message as Extract<SyncMessage, { type: T }>
     } finally {
       cancel()
@@ -103,7 +106,10 @@ export class SyncStream {
     for (;;) {
       count += page.statements.length
       if (count > maxStatements || (page.more && page.statements.length === 0))
-        throw new MosaikError('ERR_PROTOCOL', 'more catalog entries than allowed, or an empty page of entries before the last page')
+        throw new MosaikError(
+          'ERR_PROTOCOL',
+          `the peer sent more than ${maxStatements} catalog entries, or an empty page of entries that was not the last page`,
+        )
       take(page.statements)
       if (!page.more) return page.wanted
       page = await this.receive('statements')
@@ -124,7 +130,7 @@ export function explain(error: unknown, what: string, peer: string): Error {
   const reason = MosaikError.is(error, 'ERR_CLOSED') ? (error.value as CloseReason | undefined) : undefined
   if (reason === undefined || typeof reason.code !== 'number') {
     return MosaikError.is(error, 'ERR_PROTOCOL')
-      ? new MosaikError('ERR_PROTOCOL', `${what} ${peer} failed: it sent ${error.message}`, { cause: error })
+      ? new MosaikError('ERR_PROTOCOL', `${what} ${peer} failed because of a protocol violation: ${error.message}`, { cause: error })
       : (error as Error)
   }
   const detail = reason.detail === undefined ? '' : ` (${reason.detail})`
