@@ -132,7 +132,7 @@ async function reach(sim: MembersSim, goals: readonly Goal[], within: number): P
   for (;;) {
     const goal = goals.find((one) => one.missing(sim) !== undefined)
     if (goal === undefined || sim.violation !== undefined) return
-    if (sim.now >= until) return sim.fail(goal.name, goal.rule, `${goal.missing(sim)}, ${within} ms after the goal became reachable`)
+    if (sim.now >= until) return sim.fail(goal.name, goal.rule, `the goal was not reached within ${within} ms: ${goal.missing(sim)}`)
     await elapse(sim, POLL_MS)
   }
 }
@@ -158,7 +158,7 @@ async function freshWrites<Run extends MemberRun>(sim: MembersSim<Run>, write: S
     sim.fail(
       'writes-succeed-again',
       'with a leader, commands of every member succeed (docs/consistency.md, calls)',
-      `change ${late.change.id} at ${late.run.name} is ${late.state} after ${WRITE_MS} ms`,
+      `change ${late.change.id} at ${late.run.name} has not succeeded: its state is '${late.state}' after ${WRITE_MS} ms`,
     )
 }
 

@@ -122,7 +122,8 @@ async function reach(sim: NetworkSim, goals: readonly NetworkGoal[], within: num
   for (;;) {
     const goal = goals.find((one) => one.missing(sim) !== undefined)
     if (goal === undefined || sim.violation !== undefined) return
-    if (sim.now >= until) return sim.fail(goal.name, goal.rule, `${goal.missing(sim)}, ${within} ms after everything healed`)
+    if (sim.now >= until)
+      return sim.fail(goal.name, goal.rule, `the goal was not reached within ${within} ms after all faults ended: ${goal.missing(sim)}`)
     await elapseNetwork(sim, 250)
   }
 }

@@ -83,7 +83,7 @@ export class Operator {
       isSettled = answers.every(Boolean) && isUnited()
       isProbing = false
     }
-    await this.#await('the system does not settle', () => {
+    await this.#await('the cluster did not settle', () => {
       if (!isSettled && !isProbing && isUnited()) void probe()
       return isSettled
     })
@@ -101,13 +101,19 @@ export class Operator {
     if (cluster.writers.length === 0) await cluster.start(this.#createMachine('writer'))
     await this.settle()
     const isLevel = (all: readonly ObservedReplica[]): boolean => new Set(all.map(({ handle }) => versionText(handle.version))).size === 1
-    await this.#await('the replicas do not reach one version', () => cluster.running.every(isOnline) && this.#byCollection().every(isLevel))
+    await this.#await(
+      'the replicas did not reach the same version',
+      () => cluster.running.every(isOnline) && this.#byCollection().every(isLevel),
+    )
     cluster.observe()
     for (const all of this.#byCollection()) {
       const [first] = all as [ObservedReplica]
       const other = all.find((replica) => replica.shown() !== first.shown())
       if (other !== undefined)
-        run.violate('replicas-converge', `${first.name} and ${other.name} differ at ${versionText(first.handle.version)}`)
+        run.violate(
+          'replicas-converge',
+          `${first.name} and ${other.name} have different states at version ${versionText(first.handle.version)}`,
+        )
       first.oracle.checkEnd(first.content)
     }
   }

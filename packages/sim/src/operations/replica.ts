@@ -130,7 +130,7 @@ export class ObservedReplica {
     if (shown !== text(this.content)) {
       this.#run.violate(
         'changes-tell-all',
-        `${this.name} shows ${shown.slice(0, 300)}, but its changes lead to ${text(this.content).slice(0, 300)}`,
+        `${this.name} shows ${shown.slice(0, 300)}, but replaying its changes() gives ${text(this.content).slice(0, 300)}`,
       )
     }
     return shown

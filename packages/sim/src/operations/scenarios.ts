@@ -292,7 +292,8 @@ async function runJobs(stage: ScenarioContext, runs: number, timeout: number): P
   const { run, cluster, load } = stage
   for (let n = 0; n < runs; n++) {
     const job = await start(stage)
-    if (!(await load.add(job, timeout))) run.violate('replicas-converge', `the write of the job ${job.name} failed within ${timeout} ms`)
+    if (!(await load.add(job, timeout)))
+      run.violate('replicas-converge', `the write of the job ${job.name} did not succeed within ${timeout} ms`)
     await run.pass(0)
     await cluster.end([job], 'close', false)
   }

@@ -39,25 +39,27 @@ function loaded({ kind, plan }: CollectionRun, shown: string): Model {
 }
 
 function problemOf({ run, at }: ChangeReader, model: Model, change: Change): string | undefined {
-  if (change.type === 'lagged') return `a notice of ${change.missed} missed changes, although the backlog holds more`
+  if (change.type === 'lagged') return `a notice of ${change.missed} missed changes, although the backlog is large enough to hold them`
   const { version } = change
   if (change.type === 'reset') {
     model.load(JSON.parse(shownAt(run, version)) as never)
     return undefined
   }
   const gap = missing(run, at, version)
-  if (gap !== undefined) return `${inWords(version)} after ${inWords(at)}, without ${gap}`
+  if (gap !== undefined) return `version ${inWords(version)} directly after version ${inWords(at)}, but expected ${gap}`
   const { type: _, version: __, method, result, ...args } = change
   const write = writeAt(run.oracle, version)
   const what = jsonOf([method, Object.values(args), { result }])
-  if (write === undefined) return `${what} at ${inWords(version)}, where there is no write`
+  if (write === undefined) return `the change ${what} at version ${inWords(version)}, but no write has that version`
   const wrote = write.change as NumberedWrite
   if (what !== jsonOf([wrote.method, wrote.args, JSON.parse(String(write.reply))]))
-    return `${what} at ${inWords(version)}, where the committed write is ${wrote.method}`
+    return `the change ${what} at version ${inWords(version)}, which differs from the ${wrote.method} committed at that version`
   const replayed = jsonOf({ result: modelResult(model, wrote) })
-  if (replayed !== write.reply) return `${what}, for which the model returns ${replayed}`
+  if (replayed !== write.reply) return `the change ${what}, but for that write the reference model returns ${replayed}`
   const shown = jsonOf(model.shown())
-  return shown === write.chain ? undefined : `changes that produce ${shown} at ${inWords(version)}, where the state is ${write.chain}`
+  return shown === write.chain
+    ? undefined
+    : `changes that replay to the state ${shown} at version ${inWords(version)}, but the real state is ${write.chain}`
 }
 
 /**
@@ -69,6 +71,6 @@ function missing({ oracle }: CollectionRun, after: Version, next: Version): stri
   const before = oracle.lineages.get(after.lineage)?.committed.get(after.index)
   if (after.index > 0 && before !== undefined && !oracle.isCommittedIn(next.lineage, before)) return 'a reset to the other lineage'
   for (let index = after.index + 1; index < next.index; index++)
-    if (writeAt(oracle, { lineage: next.lineage, index }) !== undefined) return `the write at ${index}`
+    if (writeAt(oracle, { lineage: next.lineage, index }) !== undefined) return `the write at index ${index}`
   return undefined
 }

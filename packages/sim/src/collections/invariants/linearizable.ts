@@ -29,7 +29,7 @@ export const linearizableKeys: CollectionInvariant = {
           for (const key of keysOf(plan)) {
             const operations = operationsOf(sim, { plan, lineage, key })
             if (!isLinearizable(operations, EMPTY, jsonOf))
-              fail(`the ${operations.length} writes of ${key} in ${lineage.slice(0, 8)} are not linearizable`)
+              fail(`the ${operations.length} writes to ${key} in lineage ${lineage.slice(0, 8)} are not linearizable`)
           }
         }
       }

@@ -24,7 +24,7 @@ export function allOnline(sim: CollectionsSim): Goal {
     rule: 'with a leader, a handle comes online as soon as it has all earlier writes (docs/reference/collections.md, reading)',
     missing: () => {
       const run = sim.open.flatMap((proc) => sim.runsIn(proc)).find(({ handle }) => !handle.isOnline)
-      return run === undefined ? undefined : `${run.name} is not online at ${run.handle.version.index}`
+      return run === undefined ? undefined : `${run.name} is still not online; its handle is at index ${run.handle.version.index}`
     },
   }
 }

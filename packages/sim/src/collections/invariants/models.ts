@@ -15,7 +15,7 @@ export const models: CollectionInvariant = {
   watch: (_sim, fail) => ({
     onApply: (run, applied, first) => {
       const problem = first === undefined ? problemOf(run as CollectionRun, applied) : undefined
-      if (problem !== undefined) fail(`${problem}, seen at ${run.name}`)
+      if (problem !== undefined) fail(`on ${run.name}, ${problem}`)
     },
   }),
 }
@@ -26,9 +26,9 @@ function problemOf(run: CollectionRun, { change, reply, chain, entry: { lineage,
   const model = run.kind.model(run.plan)
   model.load(JSON.parse(before) as never)
   const write = change as NumberedWrite
-  const what = `${write.method}(${write.args.map(jsonOf).join(', ')}) on ${before}`
+  const what = `${write.method}(${write.args.map(jsonOf).join(', ')}) applied to the state ${before}`
   const result = jsonOf({ result: modelResult(model, write) })
-  if (reply !== result) return `${what} replied ${String(reply)}, but the model returned ${result}`
+  if (reply !== result) return `${what} replied ${String(reply)}, but the reference model returned ${result}`
   const shown = jsonOf(model.shown())
-  return chain === shown ? undefined : `${what} produced ${chain}, but the model has ${shown}`
+  return chain === shown ? undefined : `${what} produced the state ${chain}, but the reference model has ${shown}`
 }

@@ -23,7 +23,8 @@ export const onceForEver: CollectionInvariant = {
           if (kind !== 'once') continue
           for (const lineage of sim.oracles[index]?.lineages.keys() ?? []) {
             const winners = winnersOf(sim, index, lineage)
-            if (winners.length > 1) fail(`${winners.join(' and ')} were each reported as the first write of ${lineage.slice(0, 8)}`)
+            if (winners.length > 1)
+              fail(`${winners.join(' and ')} were each reported as the first write to a Once in lineage ${lineage.slice(0, 8)}`)
           }
         }
       },

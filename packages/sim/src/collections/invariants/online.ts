@@ -19,7 +19,7 @@ export const onlineIsCurrent: CollectionInvariant = {
         if (write === undefined || run.lineage === undefined || !run.oracle.isCommittedIn(run.lineage, write.entry)) continue
         if (!isPast(run, version, reading.version))
           fail(
-            `${run.name} is online at ${inWords(reading.version)}, without ${call.change.method} ${call.change.id} at ${inWords(version)}`,
+            `${run.name} came online at version ${inWords(reading.version)}, but lacks the earlier write ${call.change.method} ${call.change.id} of version ${inWords(version)}`,
           )
       }
     },

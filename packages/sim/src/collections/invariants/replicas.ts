@@ -11,7 +11,8 @@ export const replicas: CollectionInvariant = {
     onRead: ({ run, version, shown }) => {
       if (run.isLeaving) return
       const expected = shownAt(run, version)
-      if (shown !== expected) fail(`${run.name} shows ${shown} at ${inWords(version)}, where the state was ${expected}`)
+      if (shown !== expected)
+        fail(`${run.name} shows ${shown} at version ${inWords(version)}, but the state at that version was ${expected}`)
     },
   }),
 }
@@ -26,7 +27,7 @@ export const forwards: CollectionInvariant = {
         const of = `${version.lineage} ${member}`
         const before = newest.get(run)
         if (before?.of === of && version.index < before.index)
-          fail(`${run.name} went back to version ${inWords(version)} from index ${before.index}`)
+          fail(`${run.name} went back from index ${before.index} to the earlier version ${inWords(version)}`)
         newest.set(run, { of, index: version.index })
       },
     }

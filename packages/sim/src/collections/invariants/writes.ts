@@ -33,10 +33,11 @@ export const ownWrites: CollectionInvariant = {
       const { run, change } = call
       const version = versionOf(call)
       if (version === undefined) return
-      const what = `${change.method} ${change.id} of ${run.name}`
-      if (writeAt(run.oracle, version)?.change.id !== change.id) fail(`${what} is not the write at ${inWords(version)}`)
+      const what = `the call ${change.method} ${change.id} on ${run.name}`
+      if (writeAt(run.oracle, version)?.change.id !== change.id)
+        fail(`${what} resolved to version ${inWords(version)}, but did not create that version`)
       if (!isPast(run, version, reading.version))
-        fail(`${what} resolved to ${inWords(version)}, but its handle shows ${inWords(reading.version)}`)
+        fail(`${what} resolved to version ${inWords(version)}, but its handle shows version ${inWords(reading.version)}`)
     },
   }),
 }
@@ -49,7 +50,7 @@ export const reaching: CollectionInvariant = {
       const is = isPast(run, wanted, version)
       if (is !== isThere)
         fail(
-          `${run.name} reports that ${inWords(wanted)} ${isThere ? 'is reached' : 'will never be reached'}, but is at ${inWords(version)}`,
+          `${run.name} reports that version ${inWords(wanted)} ${isThere ? 'is reached' : 'will never be reached'}, but its handle is at version ${inWords(version)}`,
         )
     },
   }),

@@ -111,7 +111,7 @@ export class CollectionRun extends MemberRun implements CollectionObserver {
   }
 
   calling(): number {
-    if (this.#sim.calling === 0) throw new Error('a command was encoded outside of any call')
+    if (this.#sim.calling === 0) throw new Error('a collection command was encoded while no write call of the simulation was in progress')
     return this.#sim.calling
   }
 

@@ -81,7 +81,11 @@ export async function change(sim: GroupsSim, { client, run, kind, changes, limit
     (error: unknown) => {
       const commands = MosaikError.is(error, 'ERR_OFFLINE') || MosaikError.is(error, 'ERR_UNKNOWN') ? error.commands : changes
       if (!isDeepStrictEqual(commands, changes))
-        sim.fail('calls-fail-alone', FAILS_ALONE, `${what} at ${run.name} got back different commands than it submitted`)
+        sim.fail(
+          'calls-fail-alone',
+          FAILS_ALONE,
+          `${what} at ${run.name} reported commands that differ from the ones that it had submitted`,
+        )
       settle(outcomeOfFailedCall(sim, run, limits, error))
     },
   )

@@ -11,7 +11,7 @@ export const bounded: MemberInvariant = {
   watch: (sim, fail) => ({
     end: () => {
       const run = overlongLog(sim)
-      if (run !== undefined) fail(`the log of ${run.name} has ${lengthOf(run)} entries; its retention is ${run.plan.retention}`)
+      if (run !== undefined) fail(`the log of ${run.name} has ${lengthOf(run)} entries, too many for a retention of ${run.plan.retention}`)
     },
   }),
 }

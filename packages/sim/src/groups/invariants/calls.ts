@@ -11,7 +11,7 @@ export const ownIndex: MemberInvariant = {
   watch: (sim, fail) => ({
     onApply: (_run, { change, entry, offset }, first) => {
       if (first === undefined && offset !== sim.callOf(change.id)?.offset)
-        fail(`change ${change.id} shares the entry at ${entry.index} with change ${entry.applied[0]?.change.id} of another call`)
+        fail(`change ${change.id} shares the log entry at index ${entry.index} with change ${entry.applied[0]?.change.id} of another call`)
     },
     end: () => {
       for (const { run, change, kind, state, lineage, index, term } of sim.calls) {
@@ -20,7 +20,7 @@ export const ownIndex: MemberInvariant = {
         const entry = entries?.find((one) => one.term === term)
         const id = entry?.data.kind === 'commands' ? entry.applied[0]?.change.id : entry?.data.kind
         if (id !== undefined && id !== change.id)
-          fail(`change ${change.id} was fed at ${run.name} with index ${index}, but that entry holds change ${id}`)
+          fail(`feed() on ${run.name} returned index ${index} for change ${change.id}, but that log entry holds change ${id}`)
       }
     },
   }),
@@ -41,7 +41,7 @@ export const callOrder: MemberInvariant = {
         const before = newest.get(caller)
         if (before !== undefined && before.change.id > change.id && oracle.isCommittedIn(lineage, before.entry))
           fail(
-            `change ${change.id} of ${caller.name} was applied at ${entry.index}, after its change ${before.change.id} at ${before.entry.index}`,
+            `change ${change.id} of ${caller.name} was applied at index ${entry.index}, after the same caller's later change ${before.change.id} at index ${before.entry.index}`,
           )
         newest.set(caller, applied)
       },
@@ -72,7 +72,8 @@ export const currentReads: MemberInvariant = {
       onStrongRead: ({ run, lineage, index, calledAt }) => {
         if (lineage === undefined) return
         const due = stepsOf(run, lineage).findLast(({ at }) => at < calledAt)?.index ?? 0
-        if (index < due) fail(`a strong query at ${run.name} saw index ${index}; a caller had seen ${due} before the query began`)
+        if (index < due)
+          fail(`a strong query at ${run.name} saw only index ${index}, but a caller had already seen index ${due} before the query began`)
         learn(run, lineage, index)
       },
     }

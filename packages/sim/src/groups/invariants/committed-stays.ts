@@ -6,12 +6,14 @@ export const committedStays: MemberInvariant = {
   watch: (_sim, fail) => ({
     onCommit: (run, entry, known) => {
       if (known !== undefined && known !== entry)
-        fail(`${run.name} considers entry ${entry.index} of term ${entry.term} committed; others have one of term ${known.term} there`)
+        fail(
+          `${run.name} considers entry ${entry.index} of term ${entry.term} committed, but other members committed an entry of term ${known.term} at that index`,
+        )
     },
     onTruncate: (run, dropped) => {
       const lost = dropped.find((entry) => run.lineage !== undefined && run.oracle.isCommittedIn(run.lineage, entry))
       if (lost !== undefined)
-        fail(`${run.name} drops entry ${lost.index} of term ${lost.term}, which is committed in ${run.lineage?.slice(0, 8)}`)
+        fail(`${run.name} drops entry ${lost.index} of term ${lost.term}, which is committed in lineage ${run.lineage?.slice(0, 8)}`)
     },
   }),
 }

@@ -18,7 +18,9 @@ export const configurations: MemberInvariant = {
       if (entry.askedOf.size > 1) return // on a follower, skip the remaining checks: they ran when the leader appended this entry
       const isOf = (one: SeenEntry): boolean => run.lineage !== undefined && run.oracle.isCommittedIn(run.lineage, one)
       if (!isOf(before) && !hasMajority(known, before.holders))
-        fail(`${run.name} appends a configuration at ${entry.index}, while the previous one at ${before.index} is not committed`)
+        fail(
+          `${run.name} appends a configuration at index ${entry.index}, while the previous one at index ${before.index} is not committed`,
+        )
       const opening = entries.find(({ term }) => term === entry.term)
       // A leader must commit an entry of its own term before it changes the configuration. That is certain if earlier
       // entries of the term have been pruned, or if the previous configuration is from the same term.
@@ -27,7 +29,7 @@ export const configurations: MemberInvariant = {
       // earlier configuration, and voters added later may have received it only in a snapshot.
       const choices = entries.flatMap((one) => configurationOf(one) ?? [])
       if (opening !== undefined && !isOf(opening) && !choices.some((choice) => hasMajority(choice, opening.holders)))
-        fail(`${run.name} appends a configuration at ${entry.index}, before anything of term ${entry.term} is committed`)
+        fail(`${run.name} appends a configuration at index ${entry.index}, before any entry of term ${entry.term} is committed`)
     },
   }),
 }

@@ -9,7 +9,7 @@ export const durableFirst: MemberInvariant = {
     onOpened: (run, before) => {
       if (before === undefined || !run.store.durable || possible(before).some((holding) => isSame(holding, run))) return
       fail(
-        `${run.name} found ${inWords(run.asked)}; its store had confirmed ${inWords(before.durable)}, and ${before.pending.size} writes were pending`,
+        `after a restart, ${run.name} found (${inWords(run.asked)}) in its store, but the store had confirmed (${inWords(before.durable)}), and ${before.pending.size} writes were pending`,
       )
     },
   }),
@@ -53,5 +53,5 @@ function isSame({ log, state, snapshot }: StoreContents, { asked }: MemberRun): 
 
 function inWords({ log, state, snapshot }: { readonly log: LogMirror } & Omit<StoreContents, 'log'>): string {
   const vote = state?.vote === undefined ? 'no vote' : `a vote for ${state.vote.peerId.slice(-4)}`
-  return `entries to ${log.last.index}, term ${state?.term ?? 0}, ${vote}, commit ${state?.commit ?? 0}, snapshot ${snapshot?.index ?? 0}`
+  return `entries up to index ${log.last.index}, term ${state?.term ?? 0}, ${vote}, commit ${state?.commit ?? 0}, snapshot ${snapshot?.index ?? 0}`
 }

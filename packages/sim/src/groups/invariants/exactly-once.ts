@@ -10,7 +10,7 @@ export const exactlyOnce: MemberInvariant = {
       const { id } = applied.change
       for (const other of run.oracle.places.get(id) ?? []) {
         if (other !== applied && run.lineage !== undefined && run.oracle.isCommittedIn(run.lineage, other.entry))
-          fail(`change ${id} was applied at ${other.entry.index} and again at ${applied.entry.index}, seen at ${run.name}`)
+          fail(`change ${id} was applied at index ${other.entry.index} and again at index ${applied.entry.index}, as seen on ${run.name}`)
       }
     },
     onCalled: (call) => {
@@ -19,8 +19,8 @@ export const exactlyOnce: MemberInvariant = {
       const { id } = call.change
       const place = run.oracle.placeOf(call)
       if (place === undefined)
-        return fail(`change ${id} was acknowledged at ${run.name} as applied at ${index}, where nobody has applied it`)
-      if (place.offset !== offset) fail(`change ${id} is number ${offset} of its batch, and was applied as number ${place.offset}`)
+        return fail(`change ${id} was acknowledged at ${run.name} as applied at index ${index}, but no member applied it at that index`)
+      if (place.offset !== offset) fail(`change ${id} is number ${offset} of its batch, but was applied as number ${place.offset}`)
       if (!isDeepStrictEqual(place.reply, reply)) fail(`change ${id} returned a different reply at ${run.name} than the state machine gave`)
     },
     end: () => {
@@ -42,7 +42,9 @@ function batchesAreWhole(sim: MembersSim, fail: (what: string) => void): void {
       for (const entry of committed.values()) {
         if (entry.data.kind !== 'commands' || entry.applied.length === 0) continue
         if (entry.applied.length !== entry.data.payloads.length || !entry.applied.every((one) => one !== undefined))
-          fail(`of the batch at ${entry.index} of ${entry.lineage.slice(0, 8)} only ${entry.applied.length} commands were applied`)
+          fail(
+            `only ${entry.applied.length} commands of the batch at index ${entry.index} of lineage ${entry.lineage.slice(0, 8)} were applied`,
+          )
       }
     }
   }

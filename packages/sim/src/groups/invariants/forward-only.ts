@@ -7,7 +7,7 @@ export const forwardOnly: MemberInvariant = {
     onState: (run, before, after) => {
       if (before === undefined || before.incarnation !== after.incarnation) return
       if (after.term < before.term) fail(`${run.name} went from term ${before.term} back to ${after.term}`)
-      if (after.commit < before.commit) fail(`${run.name} went from commit ${before.commit} back to ${after.commit}`)
+      if (after.commit < before.commit) fail(`${run.name} went from commit index ${before.commit} back to ${after.commit}`)
       const voted = before.vote?.peerId
       if (after.term === before.term && before.lineage?.id === after.lineage?.id && voted !== undefined && after.vote?.peerId !== voted)
         fail(`${run.name} voted for ${sim.nameOf(voted)} in term ${after.term}, and then for ${sim.nameOf(after.vote?.peerId)}`)

@@ -23,7 +23,7 @@ export const leaderCompleteness: MemberInvariant = {
         for (const entry of history?.committed.values() ?? []) {
           if ((under.get(entry) ?? entry.term) >= event.term || entry.index <= log.boundary.index || log.at(entry.index) === entry) continue
           fail(
-            `${run.name} leads in term ${event.term} of ${run.lineage.slice(0, 8)} but lacks entry ${entry.index} of term ${entry.term}, which is committed`,
+            `${run.name} leads in term ${event.term} of lineage ${run.lineage.slice(0, 8)} but lacks entry ${entry.index} of term ${entry.term}, which is committed`,
           )
         }
       },

@@ -36,9 +36,9 @@ export const oneLineage: Goal = {
   missing: (sim) =>
     forEachGroup(sim, (runs) => {
       const leader = runs.find(({ group }) => group.isLeader)
-      if (leader === undefined) return `nobody leads: ${runs.map((run) => inWords(sim, run)).join('; ')}`
+      if (leader === undefined) return `the group has no leader: ${runs.map((run) => inWords(sim, run)).join('; ')}`
       const other = runs.find(({ group }) => group.leader !== leader.proc.peerId || group.lineage !== leader.group.lineage)
-      return other === undefined ? undefined : `${leader.name} leads, and ${inWords(sim, other)}`
+      return other === undefined ? undefined : `the members disagree: ${leader.name} leads, but ${inWords(sim, other)}`
     }),
 }
 
@@ -49,7 +49,7 @@ export const sameEverywhere: Goal = {
     forEachGroup(sim, (runs) => {
       const last = Math.max(...runs.map(({ group }) => group.committed.value))
       const behind = runs.find(({ group }) => group.position.value.index !== last)
-      if (behind !== undefined) return `${behind.name} is at ${behind.group.position.value.index} of ${last}`
+      if (behind !== undefined) return `${behind.name} has applied the log only up to index ${behind.group.position.value.index} of ${last}`
       const [first, ...others] = runs
       const different = others.find(({ digest }) => digest !== first?.digest)
       return different === undefined ? undefined : `${different.name} has a different state from ${first?.name}`
@@ -69,8 +69,8 @@ export const rightVoters: Goal = {
       const leader = runs.find(({ group }) => group.isLeader)
       const voters = leader?.group.members.value.filter(({ standing }) => standing === 'voter') ?? []
       const absent = voters.find(({ peerId }) => !runs.some(({ proc }) => proc.peerId === peerId))
-      if (absent !== undefined) return `${sim.nameOf(absent.peerId)}, which is gone, has a vote`
-      return voters.length === wanted ? undefined : `${voters.length} have a vote, and ${wanted} should`
+      if (absent !== undefined) return `${sim.nameOf(absent.peerId)} is gone, but is still a voter`
+      return voters.length === wanted ? undefined : `the group has ${voters.length} voters, but should have ${wanted}`
     }),
 }
 
@@ -80,7 +80,7 @@ function isObserver({ proc }: MemberRun): boolean {
 
 function inWords(sim: MembersSim, { name, group }: MemberRun): string {
   const role = group.isLeader ? 'leads' : `follows ${sim.nameOf(group.leader)}`
-  return `${name} ${role} in ${group.lineage?.slice(0, 8)}, term ${group.term}, committed ${group.committed.value}, bonds ${group.bonds.value
+  return `${name} ${role} in lineage ${group.lineage?.slice(0, 8)}, term ${group.term}, committed ${group.committed.value}, bonds ${group.bonds.value
     .map(({ peerId }) => sim.nameOf(peerId))
     .join(' ')}`
 }

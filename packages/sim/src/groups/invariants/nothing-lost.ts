@@ -51,7 +51,8 @@ export const nothingLost: MemberInvariant = {
         for (const { run, kind, state, change } of sim.calls) {
           if (state !== 'done' || kind === 'feed') continue
           const problem = problemOf(sim, run, change.id, passages)
-          if (problem !== undefined) return `change ${change.id}, acknowledged at ${run.name}, is not in the state, ${problem}`
+          if (problem !== undefined)
+            return `change ${change.id}, acknowledged at ${run.name}, is missing from the surviving lineage, ${problem}`
         }
         return undefined
       },
@@ -77,8 +78,9 @@ function problemOf(sim: MembersSim, { oracle, plan }: MemberRun, id: number, pas
     const hadIt = places.some(({ entry }) => entry.index <= upTo && oracle.isCommittedIn(from, entry))
     if (!hadIt || (hasState && !told.has(id))) continue
     const [here, there] = [from.slice(0, 8), to.slice(0, 8)]
-    if (!plan.resubmit && !told.has(id)) return `and ${run.name} did not report it when it moved from ${here} to ${there}`
-    if (plan.resubmit && isThere(passage)) return `and ${run.name}, which brought it from ${here} to ${there}, still has it`
+    if (!plan.resubmit && !told.has(id)) return `and ${run.name} did not report the change when moving from lineage ${here} to ${there}`
+    if (plan.resubmit && isThere(passage))
+      return `although ${run.name} had the change when moving from lineage ${here} to ${there} and should have resubmitted it`
   }
   return undefined
 }

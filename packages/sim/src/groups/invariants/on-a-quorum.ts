@@ -24,7 +24,7 @@ export const onAQuorum: MemberInvariant = {
       if (choices.length === 0 || choices.some((choice) => hasMajority(choice, entry.holders))) return
       const holders = [...entry.holders].map((holder) => sim.nameOf(holder.split('/')[0] as never))
       fail(
-        `${entry.data.kind} at ${entry.index} of term ${entry.term} counts as committed at ${run.name}; it is in the stores of ${holders.join(', ')} only, of ${choices[0]?.voters.length} voters`,
+        `${run.name} considers the ${entry.data.kind} entry at index ${entry.index} of term ${entry.term} committed, but of ${choices[0]?.voters.length} voters only [${holders.join(', ')}] have stored it`,
       )
     },
   }),

@@ -12,7 +12,10 @@ export const oneLeader: MemberInvariant = {
       const key = `${run.plan.index} ${lineage} ${term}`
       const known = leaders.get(key)
       if (known === undefined) leaders.set(key, leader)
-      else if (known !== leader) fail(`${run.name} says that ${leader} leads in term ${term} of ${lineage.slice(0, 8)}, but ${known} did`)
+      else if (known !== leader)
+        fail(
+          `${run.name} says that ${leader} leads in term ${term} of lineage ${lineage.slice(0, 8)}, but ${known} was already the leader of that term`,
+        )
     }
     return {
       onOpened: (run) => void lineages.set(run, run.lineage),

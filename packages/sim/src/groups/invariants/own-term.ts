@@ -14,7 +14,7 @@ export const ownTerm: MemberInvariant = {
       },
       onAppend: (run, { data, index, term, previousTerm }) => {
         if (previousTerm !== undefined && previousTerm < term && data.kind !== 'no-op' && data.kind !== 'founding')
-          fail(`term ${term} begins with ${data.kind} at ${index} on ${run.name}, not with a no-op`)
+          fail(`term ${term} begins with a ${data.kind} entry at index ${index} on ${run.name}, not with a no-op`)
       },
       onCommitted: (run, index) => {
         const { isLeader, term } = run.group
@@ -24,7 +24,9 @@ export const ownTerm: MemberInvariant = {
         // A `yield` entry ends the lineage, so nothing after it commits. The commit index may therefore stop at a
         // `yield` of an earlier term, even though a majority has an entry of the leader's own term.
         if (entry.data.kind === 'yield' && run.asked.log.last.term === term) return
-        fail(`${run.name}, leader of term ${term}, commits entry ${index} of the earlier term ${entry.term}`)
+        fail(
+          `${run.name}, leader of term ${term}, commits entry ${index} of the earlier term ${entry.term} without an entry of its own term`,
+        )
       },
     }
   },

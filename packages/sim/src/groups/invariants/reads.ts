@@ -32,7 +32,7 @@ export const reads: RegisterInvariant = {
           const { value, count } = registerAt(run.oracle.changesOf(lineage, index), key)
           if (value !== seen.value || count !== seen.count)
             fail(
-              `key ${key} held ${value}, ${count} at ${index} of ${lineage.slice(0, 8)}; a query at ${run.name} answered ${seen.value}, ${seen.count}`,
+              `key ${key} had value ${value} and count ${count} at index ${index} of lineage ${lineage.slice(0, 8)}, but a query at ${run.name} returned value ${seen.value} and count ${seen.count}`,
             )
         }
       },

@@ -24,7 +24,7 @@ export const recovery: MemberInvariant = {
       // Waiting is required only if the voters that are down would restore a majority.
       if (down.length > 0 && (down.length + here.length) * 2 > voters.length)
         fail(
-          `${run.name} forks a child lineage, though ${down.map(({ name }) => name).join(', ')}, a durable voter, is only stopped and may return`,
+          `${run.name} starts a child lineage, although these durable voters are only stopped and may return: ${down.map(({ name }) => name).join(', ')}`,
         )
     },
   }),

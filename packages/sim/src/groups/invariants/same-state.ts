@@ -7,7 +7,7 @@ export const sameState: MemberInvariant = {
   watch: (_sim, fail) => ({
     onApply: (run, { change, chain, reply, entry, offset }, first) => {
       if (first === undefined) return
-      const where = `${entry.index}.${offset} of ${entry.lineage.slice(0, 8)}`
+      const where = `log position ${entry.index}.${offset} of lineage ${entry.lineage.slice(0, 8)}`
       if (first.change.id !== change.id)
         fail(`${run.name} applied change ${change.id} at ${where}, but other members applied change ${first.change.id} there`)
       else if (first.chain !== chain || !isDeepStrictEqual(first.reply, reply))

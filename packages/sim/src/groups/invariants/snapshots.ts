@@ -22,7 +22,8 @@ export const snapshots: RegisterInvariant = {
         const lineage = isOfParent ? { id: run.lineage } : named
         const key = `${run.plan.index} ${run.oracle.ownerOf(lineage.id, index)} ${index}`
         const known = roots.get(key)
-        if (known !== undefined && known !== root) fail(`${run.name} keeps a snapshot of ${index} with a different root from other members`)
+        if (known !== undefined && known !== root)
+          fail(`${run.name} has a snapshot at index ${index} whose root hash differs from that of other members`)
         roots.set(key, root)
         // The snapshot must hold either the state fetched from another member, or one that this member captured
         // earlier.
@@ -31,7 +32,8 @@ export const snapshots: RegisterInvariant = {
         const last = lastApplied(run.oracle, lineage.id, index)
         const problems = choices.map((one) => problemOf(last, one))
         if (state !== undefined && problems.at(-1) === undefined) installed.delete(run)
-        if (problems.length > 0 && !problems.includes(undefined)) fail(`${run.name} keeps a snapshot of ${index}: ${problems.at(-1)}`)
+        if (problems.length > 0 && !problems.includes(undefined))
+          fail(`${run.name} has a wrong snapshot at index ${index}: ${problems.at(-1)}`)
       },
       onInstall: (run, state) => {
         const { snapshot } = run.asked
@@ -52,7 +54,7 @@ function lastApplied(oracle: GroupOracle, lineage: LineageId, index: number): Ap
  * Describes how a snapshot's state differs from the state after the change `last`, or returns undefined if they match.
  */
 function problemOf(last: Applied | undefined, state: RegistersState): string | undefined {
-  if (last === undefined) return state.index === 0 ? undefined : 'it has changes, where there had been none'
+  if (last === undefined) return state.index === 0 ? undefined : 'the snapshot contains changes, but none had been applied by that index'
   if (last.entry.index === state.index && last.offset === state.offset && last.chain === state.chain) return undefined
-  return `it is the state after ${state.index}.${state.offset}, not after ${last.entry.index}.${last.offset}`
+  return `the snapshot holds the state after log position ${state.index}.${state.offset}, but should hold the state after ${last.entry.index}.${last.offset}`
 }

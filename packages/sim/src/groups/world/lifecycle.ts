@@ -145,7 +145,7 @@ export async function leaveMember(sim: MembersSim, proc: MemberProcess): Promise
     sim.fail(
       'everything-settles',
       'close() of a group waits at most two election timeouts for its removal, and is bounded (docs/consistency.md, members)',
-      `${proc.name} took ${took} ms`,
+      `close() on ${proc.name} took ${took} ms`,
     )
   await proc.discovery.close()
   await proc.endpoint.close()

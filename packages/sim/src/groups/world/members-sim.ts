@@ -364,7 +364,7 @@ export abstract class MemberRun {
     if (this.#hasThrown) throw new Error('this machine is broken')
     const entry = this.asked.log.at(index)
     if (entry === undefined || entry.term !== term) {
-      const problem = `${this.name} applied change ${what.change.id} at ${index} of term ${term}, where its log has ${entry === undefined ? 'nothing' : `term ${entry.term}`}`
+      const problem = `${this.name} applied change ${what.change.id} at index ${index} of term ${term}, but at that index its log has ${entry === undefined ? 'no entry' : `an entry of term ${entry.term}`}`
       return this.#sim.fail('one-order', 'every member applies the entries of its own log (docs/consistency.md, promise 1)', problem)
     }
     this.markCommitted(index)

@@ -123,7 +123,7 @@ export class GroupOracle {
     if (data?.kind === 'founding')
       this.learn({ id: data.lineage, ...(data.parent && { parent: data.parent }), ...(data.fork && { fork: data.fork }) })
     const lineage = data?.kind === 'founding' ? data.lineage : before
-    if (lineage === undefined) throw new Error(`the entry ${raw.index} belongs to no lineage`)
+    if (lineage === undefined) throw new Error(`the log entry at index ${raw.index} does not belong to any known lineage`)
     const history = this.learn({ id: lineage })
     const there = history.entries.get(raw.index)
     const known = there?.find(({ term }) => term === raw.term)

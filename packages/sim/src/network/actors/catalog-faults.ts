@@ -74,7 +74,7 @@ function feed(sim: NetworkSim, proc: NodeProcess, { from, bytes }: { readonly fr
   sim.fail(
     'networks-apart',
     'entries of other networks are refused (Discovery.feed)',
-    `${proc.name} took an entry of ${from.name}, which is in another network`,
+    `${proc.name} accepted an entry of ${from.name}, which is in another network`,
   )
 }
 

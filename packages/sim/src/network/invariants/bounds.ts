@@ -6,7 +6,7 @@ import type { ConsumerRun } from '../world/records.ts'
 /** Queues and the number of consumers stay within their configured limits. */
 export const bounds: NetworkInvariant = {
   name: 'queues-are-bounded',
-  rule: 'at most `bufferSize` items of a producer wait at a consumer, `maxConsumers` are served, and nobody twice (ConsumerOptions.bufferSize, ProducerOptions.maxConsumers)',
+  rule: 'a consumer buffers at most `bufferSize` items per producer; a producer serves at most `maxConsumers` consumers, each only once (ConsumerOptions.bufferSize, ProducerOptions.maxConsumers)',
   watch: (sim, fail) => ({
     onArrival: ({ run, arrived }, { item }, { plan }) => {
       const waiting = run.waiting.reduce((sum, one) => sum + (one.run === item.run ? 1 : 0), 1)

@@ -21,7 +21,9 @@ export const closeReasons: NetworkInvariant = {
       const first = Math.min(mine.ended?.at ?? 0, theirs.ended?.at ?? 0)
       if (sim.wasDisturbed(mine.run.proc.machine, theirs.run.proc.machine, first - AFTERMATH_MS)) return
       const where = `consumer ${mine.run.id} on ${mine.run.proc.name} and producer ${theirs.run.id} on ${theirs.run.proc.name}`
-      fail(`${where}: ${a.code} ${a.name} (${a.detail ?? ''}) here, ${b.code} ${b.name} (${b.detail ?? ''}) there`)
+      fail(
+        `${where} report different close reasons: ${a.code} ${a.name} (${a.detail ?? ''}) at the consumer, ${b.code} ${b.name} (${b.detail ?? ''}) at the producer`,
+      )
     }
     return {
       onConsumerChannelEnd: (channel) => {

@@ -8,7 +8,7 @@ export const criteria: NetworkInvariant = {
     onArrival: ({ run }, { item }) => {
       if (FILTERS[run.plan.where].holds(item)) return
       fail(
-        `consumer ${run.id} on ${run.proc.name} asked for ${run.plan.where} and got ${item.kind} at ${item.price} (#${item.seq} of producer ${item.run})`,
+        `consumer ${run.id} on ${run.proc.name} has the filter '${run.plan.where}', but received an item of kind ${item.kind} and price ${item.price} (#${item.seq} of producer ${item.run})`,
       )
     },
   }),

@@ -15,7 +15,7 @@ interface Memory {
  */
 export const departures: NetworkInvariant = {
   name: 'departed-stay-away',
-  rule: 'after a goodbye no entry of that process is admitted again, from any source (Discovery, departures)',
+  rule: 'after a process has announced its departure, none of its entries is admitted again, from any source (Discovery, departures)',
   watch: (sim, fail) => {
     const memories = new WeakMap<NodeProcess, Memory>()
     const goodbyes = new Map<PeerId, Set<number>>()
@@ -37,7 +37,7 @@ export const departures: NetworkInvariant = {
         memory.entries.set(entry.peerId, entry)
         if (!entry.signed || memory.gone.get(entry.peerId)?.has(entry.startedAt) !== true) return
         fail(
-          `${proc.name} has received the departure of ${sim.nameOf(entry.peerId)}, but shows version ${entry.updatedAt} of that process again`,
+          `${proc.name} has received the departure of ${sim.nameOf(entry.peerId)}, but shows version ${entry.updatedAt} of its entry again`,
         )
       },
     }

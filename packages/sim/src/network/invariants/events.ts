@@ -15,21 +15,23 @@ export const events: NetworkInvariant = {
       if (known === undefined) return
       for (const entry of catalog) {
         const other = known.get(entry.peerId)
-        if (other === undefined) return fail(`${proc.name} shows ${sim.nameOf(entry.peerId)} but emitted no event for that`)
+        if (other === undefined)
+          return fail(`${proc.name} has ${sim.nameOf(entry.peerId)} in its catalog, but emitted no 'discovered' event for that peer`)
         if (other.updatedAt !== entry.updatedAt)
           return fail(
-            `${proc.name} shows version ${entry.updatedAt} of ${sim.nameOf(entry.peerId)}, but its last event had ${other.updatedAt}`,
+            `${proc.name} shows version ${entry.updatedAt} of the entry of ${sim.nameOf(entry.peerId)}, but its last event had version ${other.updatedAt}`,
           )
       }
       for (const peer of known.keys())
-        if (!catalog.has(peer)) return fail(`${proc.name} does not show ${sim.nameOf(peer)}, but emitted no event for that`)
+        if (!catalog.has(peer))
+          return fail(`${proc.name} no longer has ${sim.nameOf(peer)} in its catalog, but emitted no 'departed' event for that peer`)
     }
     return {
       onStart: (proc) => void told.set(proc, new Map()),
       onEvent: (proc, event) => {
         const known = told.get(proc)
         if (known === undefined) return
-        if (event.type === 'lagged') return fail(`${proc.name} reported lag to a reader that kept up`)
+        if (event.type === 'lagged') return fail(`${proc.name} emitted a 'lagged' event to a reader that had not fallen behind`)
         const peer = event.type === 'departed' ? event.peerId : event.entry.peerId
         if (known.has(peer) === (event.type === 'discovered'))
           fail(

@@ -4,14 +4,16 @@ import type { ConsumerChannel, SendRecord } from '../world/records.ts'
 /** A channel misses exactly the items that it counts as dropped, and only under the `drop` policy. */
 export const gaps: NetworkInvariant = {
   name: 'gaps-are-counted',
-  rule: 'an unbroken channel misses nothing under `disconnect` and `wait`, and exactly what it counts under `drop` (ProducerOptions.lagging)',
+  rule: 'an unbroken channel loses no items with the policies `disconnect` and `wait`; with `drop`, it counts every lost item as dropped (ProducerOptions.lagging)',
   watch: (_sim, fail) => ({
     onArrival: (channel, { item }, producer) => {
       const { dropped } = channel.info.stats
       const name = describe(channel, item.seq, producer.id)
       if (producer.plan.lagging !== 'drop') {
         if (channel.missed > 0 || dropped > 0)
-          fail(`${name}: ${channel.missed} items missed and ${dropped} counted as dropped, but '${producer.plan.lagging}' allows no drops`)
+          fail(
+            `${name}: ${channel.missed} items missed and ${dropped} counted as dropped, but the lagging policy '${producer.plan.lagging}' allows no drops`,
+          )
         return
       }
       if (channel.missed > dropped) fail(`${name}: ${channel.missed} items missed, but only ${dropped} counted as dropped`)
@@ -33,5 +35,5 @@ function hasPending(sendings: readonly SendRecord[], before: number): boolean {
 }
 
 function describe({ run }: ConsumerChannel, seq: number, producer: number): string {
-  return `at #${seq} of producer ${producer}, consumer ${run.id} on ${run.proc.name}`
+  return `at item #${seq} of producer ${producer}, consumer ${run.id} on ${run.proc.name}`
 }

@@ -13,7 +13,7 @@ export const gauges: NetworkInvariant = {
         const shown = series(proc)
         for (const [name, expected] of reality(sim, proc)) {
           const value = shown.get(name) ?? 0
-          if (value !== expected) fail(`${proc.name}: ${name} is ${value}, should be ${expected}`)
+          if (value !== expected) fail(`${proc.name}: the metric ${name} is ${value}, but should be ${expected}`)
         }
         for (const { producer, sendings, id } of proc.producers) {
           const passed = sendings.filter(({ state, undelivered }) => state === 'taken' && !undelivered).length

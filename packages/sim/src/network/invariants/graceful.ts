@@ -17,7 +17,7 @@ interface Farewell {
 
 export const graceful: NetworkInvariant = {
   name: 'close-delivers-first',
-  rule: 'a close is 204 GracefulShutdown after everything that was sent has been delivered (Streams.close, Producer)',
+  rule: 'closing a producer delivers everything that was sent, and then ends its channels with 204 GracefulShutdown (Streams.close, Producer)',
   watch: (sim, fail) => {
     const farewells = new Set<Farewell>()
     const judge = ({ channel, producer, missing }: Farewell): void => {
@@ -27,7 +27,7 @@ export const graceful: NetworkInvariant = {
       const counted = info.stats.dropped - channel.missed
       if (missing <= (producer.plan.lagging === 'drop' ? counted : 0)) return
       fail(
-        `producer ${producer.id} on ${producer.proc.name} closed in ${Math.round(took)} ms; consumer ${run.id} on ${run.proc.name} lacks ${missing} items`,
+        `producer ${producer.id} on ${producer.proc.name} closed in ${Math.round(took)} ms, but consumer ${run.id} on ${run.proc.name} did not receive ${missing} of its items`,
       )
     }
     return {
@@ -41,7 +41,7 @@ export const graceful: NetworkInvariant = {
           farewells.add({ channel, producer, missing: owed.size })
         } else if (sim.phase === 'farewell' && producer.closingAt !== undefined) {
           fail(
-            `producer ${producer.id} closed, and consumer ${run.id} on ${run.proc.name} was told ${code} ${ended?.reason.name}: ${ended?.reason.detail ?? ''}`,
+            `producer ${producer.id} closed gracefully, but consumer ${run.id} on ${run.proc.name} got the close reason ${code} ${ended?.reason.name}: ${ended?.reason.detail ?? ''}`,
           )
         }
       },

@@ -24,15 +24,15 @@ export const catalogsConverge: NetworkGoal = {
       const catalog = proc.network.discovery.catalog.value
       const { me } = proc.network.discovery
       if (me.updatedAt > proc.clock.now() + sim.plan.discovery.maxTimeDrift)
-        return `${proc.name} still dates its entry by the clock that it had before`
+        return `${proc.name} still has an entry that is dated in the future, from before its clock was set back`
       const others = sim.openIn(proc.machine.plan.network).filter((other) => other !== proc)
       for (const other of others) {
         const problem = differs(catalog.get(other.peerId), other)
-        if (problem !== undefined) return `${proc.name} shows ${other.name} ${problem}`
+        if (problem !== undefined) return `in the catalog of ${proc.name}, the entry of ${other.name} ${problem}`
       }
       if (catalog.size === others.length) continue
       const strangers = [...catalog].filter(({ peerId }) => !others.some((other) => other.peerId === peerId))
-      return `${proc.name} still shows ${strangers.map(({ peerId }) => sim.nameOf(peerId)).join(', ')}`
+      return `the catalog of ${proc.name} still lists nodes that are not running in its network: ${strangers.map(({ peerId }) => sim.nameOf(peerId)).join(', ')}`
     }
     return undefined
   },
@@ -44,16 +44,16 @@ export const catalogsConverge: NetworkGoal = {
  */
 function differs(shown: PeerEntry | undefined, { network, clock }: NodeProcess): string | undefined {
   const { me } = network.discovery
-  if (shown === undefined) return 'not at all'
-  if (shown.unreachableSince !== undefined) return `as unreachable since ${shown.unreachableSince}`
-  if (shown.startedAt !== me.startedAt) return `as an earlier run (${shown.startedAt}, now ${me.startedAt})`
+  if (shown === undefined) return 'is missing'
+  if (shown.unreachableSince !== undefined) return `is marked as unreachable since ${shown.unreachableSince}`
+  if (shown.startedAt !== me.startedAt) return `is from before a restart (startedAt is ${shown.startedAt}, but should be ${me.startedAt})`
   const sets = [shown.tags, shown.streams, new Set(shown.tickets.map(({ id }) => id)), new Set(shown.addresses)] as readonly Set<string>[]
   const own = [me.tags, me.streams, new Set(me.tickets.map(({ id }) => id)), new Set(me.addresses)] as readonly Set<string>[]
   const isOld = sets.some((set, i) => set.symmetricDifference(own[i] as Set<string>).size > 0)
   // A change from the last three seconds may still be in flight, but the ticket renewal before it must have arrived.
   const lately = clock.now() - 3_000
   const isUnderWay = me.updatedAt >= lately && shown.updatedAt >= lately - RENEW_EVERY_MS
-  return isOld && !isUnderWay ? `as of ${shown.updatedAt}, which differs from its ${me.updatedAt}` : undefined
+  return isOld && !isUnderWay ? `has outdated content (version ${shown.updatedAt}, but the current version is ${me.updatedAt})` : undefined
 }
 
 /**
@@ -111,12 +111,14 @@ function isFull({ plan }: ProducerRun, consumers: readonly ConsumerRun[]): boole
 /** Checks that a producer with more eligible consumers than `maxConsumers` serves exactly `maxConsumers` of them. */
 function crowded(sim: NetworkSim, producer: ProducerRun): string | undefined {
   const served = connectedConsumers(sim, producer).length
-  return served === producer.plan.maxConsumers ? undefined : `serves ${served} of at most ${producer.plan.maxConsumers}`
+  return served === producer.plan.maxConsumers
+    ? undefined
+    : `it serves ${served} consumers, but should serve exactly maxConsumers (${producer.plan.maxConsumers})`
 }
 
 function complete(sim: NetworkSim, producer: ProducerRun, mine: readonly ConsumerRun[]): string | undefined {
   const served = connectedConsumers(sim, producer)
-  if (served.length !== subscriptions(mine)) return `serves ${served.length} subscriptions, ${subscriptions(mine)} belong to it`
+  if (served.length !== subscriptions(mine)) return `it serves ${served.length} subscriptions, but should serve ${subscriptions(mine)}`
   for (const consumer of sim.open.flatMap((proc) => [...proc.consumers])) {
     if (consumer.plan.stream !== producer.plan.stream) continue
     const connected = connectedProducers(sim, consumer).filter(({ info }) => info.peerId === producer.proc.peerId).length
@@ -166,7 +168,8 @@ export const partingsEnd: NetworkGoal = {
     // meanwhile.
     for (const { id, proc, channels } of sim.open.flatMap(({ producers }) => [...producers])) {
       const away = [...channels.values()].find(({ info }) => info.state === 'connecting')
-      if (away !== undefined) return `producer ${id} on ${proc.name} still keeps a place for ${sim.nameOf(away.info.peerId)}`
+      if (away !== undefined)
+        return `producer ${id} on ${proc.name} still keeps the channel of the disconnected consumer on ${sim.nameOf(away.info.peerId)}`
     }
     return undefined
   },
@@ -176,7 +179,8 @@ export function isOnlineAsItShould(sim: NetworkSim): string | undefined {
   for (const proc of sim.open) {
     for (const run of proc.producers) {
       const expected = connectedConsumers(sim, run).length >= run.plan.minimumOf
-      if (run.producer.isOnline !== expected) return `producer ${run.id} on ${proc.name} is ${expected ? 'not ' : ''}online`
+      if (run.producer.isOnline !== expected)
+        return `producer ${run.id} on ${proc.name} is ${expected ? 'offline, but should be online' : 'online, but should be offline'}`
     }
   }
   return undefined

@@ -8,10 +8,11 @@ export const networks: NetworkInvariant = {
       if (event.type !== 'discovered' && event.type !== 'updated') return
       const { entry } = event
       if (entry.peerId === proc.peerId) fail(`${proc.name} shows itself in its catalog`)
-      if (entry.networkId !== proc.network.id) fail(`${proc.name} shows ${sim.nameOf(entry.peerId)} of another network`)
+      if (entry.networkId !== proc.network.id)
+        fail(`${proc.name} has ${sim.nameOf(entry.peerId)} in its catalog, although that node belongs to another network`)
       const network = sim.machineOf(entry.peerId)?.plan.network
       if (entry.signed && network !== proc.machine.plan.network)
-        fail(`${proc.name} of ${proc.machine.plan.network} shows ${sim.nameOf(entry.peerId)} of ${network}`)
+        fail(`${proc.name} of network ${proc.machine.plan.network} has ${sim.nameOf(entry.peerId)} of network ${network} in its catalog`)
       // The event fires before `insert()` returns, so `inserted` is not up to date yet. `tick` does that check instead.
       if (!entry.signed && sim.machineOf(entry.peerId) !== undefined && network !== proc.machine.plan.network)
         fail(`${proc.name} accepted an unsigned entry of another network`)

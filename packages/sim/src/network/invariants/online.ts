@@ -10,7 +10,7 @@ export const online: NetworkInvariant = {
       const served = connectedConsumers(sim, run).length
       if (wasOnline === served >= run.plan.minimumOf) return
       fail(
-        `producer ${run.id} on ${run.proc.name} is ${wasOnline ? '' : 'not '}online with ${served} consumers and minimumOf ${run.plan.minimumOf}`,
+        `producer ${run.id} on ${run.proc.name} is ${wasOnline ? '' : 'not '}online, although it has ${served} consumers and its condition is minimumOf(${run.plan.minimumOf})`,
       )
     },
     onTaken: (run, { item, waits, wasOnline }) => {

@@ -8,11 +8,11 @@ export const order: NetworkInvariant = {
     const newest = new WeakMap<ConsumerRun, Map<number, number>>()
     return {
       onArrival: ({ run }, { item, state, undelivered }, producer) => {
-        const name = `consumer ${run.id} on ${run.proc.name}: #${item.seq} of producer ${producer.id}`
+        const name = `consumer ${run.id} on ${run.proc.name} received item #${item.seq} of producer ${producer.id}`
         const ofRun = newest.get(run) ?? new Map<number, number>()
         newest.set(run, ofRun)
         const last = ofRun.get(item.run)
-        if (last !== undefined && item.seq <= last) fail(`${name} after #${last}`)
+        if (last !== undefined && item.seq <= last) fail(`${name} twice or out of order, after item #${last}`)
         if (state === 'refused') fail(`${name}, which the producer had refused`)
         if (undelivered) fail(`${name}, which the producer had reported as undelivered`)
         ofRun.set(item.run, item.seq)

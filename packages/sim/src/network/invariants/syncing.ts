@@ -22,7 +22,7 @@ export const syncing: NetworkInvariant = {
           const mine = catalog.value.get(entry.peerId)
           if (mine === undefined ? left.has(entry.peerId) : mine.updatedAt >= entry.updatedAt) continue
           fail(
-            `${proc.name} has compared catalogs with ${other.name} and shows ${sim.nameOf(entry.peerId)} ${mine === undefined ? 'not at all' : `as of ${mine.updatedAt}`}; ${other.name} showed ${entry.updatedAt}`,
+            `${proc.name} has compared catalogs with ${other.name} but has ${mine === undefined ? 'no version' : `version ${mine.updatedAt}`} of the entry of ${sim.nameOf(entry.peerId)}, while ${other.name} had version ${entry.updatedAt}`,
           )
         }
       },

@@ -20,7 +20,8 @@ export function arrive(sim: NetworkSim, run: ConsumerRun, item: StreamItem): voi
   const name = `consumer ${run.id} on ${run.proc.name} got #${item.seq} of producer ${producer.id} on ${producer.proc.name}`
   if (channel === undefined) return sim.fail('known-items', RULE, `${name}, to which it has no connected channel`)
   channel.from ??= producer
-  if (channel.from !== producer) return sim.fail('known-items', RULE, `${name} through a channel to producer ${channel.from.id}`)
+  if (channel.from !== producer)
+    return sim.fail('known-items', RULE, `${name} through the wrong channel, which leads to producer ${channel.from.id}`)
   channel.missed += missedBefore(channel, producer, item)
   sim.notify((probe) => probe.onArrival?.(channel, sending, producer))
   channel.first ??= { dropped: channel.info.stats.dropped, missed: channel.missed }

@@ -44,7 +44,10 @@ export class CallResults {
   #checkOrder(earlier: Outcome | undefined, later: Outcome | undefined): void {
     if (earlier === undefined || later === undefined || earlier.version.index < later.version.index) return
     const invariant = earlier.version.index === later.version.index ? 'own-version' : 'calls-keep-order'
-    this.#reporter.violate(invariant, `${this.#name} called ${describe(earlier)} before ${describe(later)}`)
+    this.#reporter.violate(
+      invariant,
+      `${this.#name} called ${describe(earlier)} before ${describe(later)}, but the later call did not get a higher version`,
+    )
   }
 
   #match(outcome: Outcome, own: Map<string, Outcome>, others: Map<string, Outcome>): void {
@@ -53,7 +56,10 @@ export class CallResults {
     if (other === undefined) return void own.set(key, outcome)
     others.delete(key)
     if (writeText(other.write) !== writeText(outcome.write) || !isDeepStrictEqual(other.result, outcome.result))
-      this.#reporter.violate('own-version', `a call and the changes of ${this.#name} differ: ${describe(other)} and ${describe(outcome)}`)
+      this.#reporter.violate(
+        'own-version',
+        `on ${this.#name}, a call's result and changes() describe the same write differently: ${describe(other)} and ${describe(outcome)}`,
+      )
   }
 }
 

@@ -217,7 +217,10 @@ export class Oracle {
     } else if ([...successorOf].some((other) => this.#value(other).successorOf.has(number))) {
       this.#reporter.count("excused: each side dropped the other's value")
     } else {
-      this.#reporter.violate('nothing-returns', `${where} has ${this.#describe(number)}, removed after ${Math.round(droppedAt)} ms`)
+      this.#reporter.violate(
+        'nothing-returns',
+        `${where} contains ${this.#describe(number)}, although that value was removed ${Math.round(droppedAt)} ms into the run`,
+      )
     }
     this.#excused.add(-number)
   }
@@ -230,7 +233,10 @@ export class Oracle {
       if (wasTouched || call?.state !== 'acknowledged' || (call.method !== 'pushBack' && call.method !== 'extend')) continue
       const last = lastOf.get(call.caller) ?? 0
       if (last > number)
-        this.#reporter.violate('pushes-keep-order', `${where} has ${this.#describe(last)} before ${this.#describe(number)}`)
+        this.#reporter.violate(
+          'pushes-keep-order',
+          `${where} has ${this.#describe(last)} before ${this.#describe(number)}, but they were pushed in the opposite order`,
+        )
       lastOf.set(call.caller, number)
     }
   }
