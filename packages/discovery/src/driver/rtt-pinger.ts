@@ -75,7 +75,7 @@ export class RttPinger {
     return this.#node.config.maxRtt !== undefined || this.#interesting.has(peer)
   }
 
-  /** Measures a newly discovered peer if `maxRtt` is set. */
+  /** Measures the round-trip time to a newly discovered peer, if the option `maxRtt` is set. */
   discovered(peer: PeerId): void {
     if (this.#node.config.maxRtt === undefined) return
     this.#queue.add(peer)
@@ -134,7 +134,8 @@ export class RttPinger {
   }
 
   /**
-   * Probes a peer, or joins the probe in flight. Resolves to the smoothed time, or to undefined if the probe failed.
+   * Measures the round-trip time to a peer, or joins the measurement in progress. Resolves to the smoothed time, or to
+   * undefined on failure.
    */
   #ping(peer: PeerId): Promise<number | undefined> {
     let probe = this.#inFlight.get(peer)
@@ -150,7 +151,8 @@ export class RttPinger {
       })
       .finally(() => {
         this.#inFlight.delete(peer)
-        this.#node.state.touch(peer) // a new snapshot makes rules that use round-trip times run again
+        // Publish a new catalog snapshot, so that conditions on round-trip times are evaluated again.
+        this.#node.state.touch(peer)
         this.#drain()
       })
     this.#inFlight.set(peer, probe)

@@ -4,7 +4,10 @@
  */
 const BURST_PEERS = 32
 const QUIET_MS = 500
-/** A burst counts as over after this time, ms, so that a steady flow of new peers does not defer syncs forever. */
+/**
+ * Maximum duration of a burst of joining peers, in ms. Without it, a steady flow of new peers would defer catalog syncs
+ * forever.
+ */
 const LONGEST_MS = 15_000
 
 /**
@@ -18,13 +21,18 @@ export class JoinBurst {
   #begunAt = 0
   #lastAt = Number.NEGATIVE_INFINITY
 
-  /** A burst ends `quietMs` after its last arrival, or at the latest `longestMs` after its first. */
+  /**
+   * A burst of joins ends `quietMs` after its last peer arrived, or at the latest `longestMs` after its first peer
+   * arrived.
+   */
   constructor(quietMs: number = QUIET_MS, longestMs: number = LONGEST_MS) {
     this.#quietMs = quietMs
     this.#longestMs = longestMs
   }
 
-  /** Records a newly discovered peer. Returns true if this peer starts a burst. */
+  /**
+   * Records a newly discovered peer. Returns true if, with this peer, enough have arrived to count as a burst of joins.
+   */
   arrival(now: number): boolean {
     if (now - this.#lastAt >= this.#quietMs) {
       this.#count = 0
@@ -34,7 +42,10 @@ export class JoinBurst {
     return ++this.#count === BURST_PEERS
   }
 
-  /** Returns the time until the burst ends if no other peer arrives, ms, or 0 if there is no burst. */
+  /**
+   * Returns the time in ms until the current burst of joins ends, assuming that no other peer arrives. Returns 0 if
+   * there is no burst.
+   */
   left(now: number): number {
     return this.#count < BURST_PEERS ? 0 : Math.max(0, Math.min(this.#lastAt + this.#quietMs, this.#begunAt + this.#longestMs) - now)
   }

@@ -4,8 +4,9 @@ import type { PeerId } from '@mosaik/core'
 const MAX_PER_PEER = 8
 
 /**
- * A cache of the latest results of a pure function; the oldest is evicted first. The nodes of one process share it, so a message is decoded
- * and stored once however many of them receive it. Only for public data.
+ * A cache of the latest results of a pure function; the oldest result is evicted first. All nodes in one process share
+ * the cache, so a message that several of them receive is decoded and stored only once. It must therefore hold only
+ * public data.
  */
 export class MemoCache<V> {
   readonly #limit: number

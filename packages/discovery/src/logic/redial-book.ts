@@ -45,8 +45,8 @@ export class RedialBook {
   }
 
   /**
-   * Records that a peer has been a neighbour. When its entry expires, its addresses then go into `#known` rather than
-   * `#heardOf`.
+   * Records that a peer has been a gossip neighbour. When its entry expires, it is then remembered as a previously
+   * connected peer (`#known`), not as one that this node only saw in the catalog (`#heardOf`).
    */
   neighbourAdded(peer: PeerId): void {
     this.#pastNeighbours.delete(peer)

@@ -8,7 +8,7 @@ const ENOUGH = 4
 const MANY = 5
 const RING = 2 ** 32
 const POSITION_DIGITS = 8
-/** Minimum distance on the ring, in either direction, at which a peer counts as a far neighbour. */
+/** Minimum distance on the ring of hashed peer ids, in either direction, at which a peer counts as a far neighbour. */
 const NEAR = RING / 16
 
 export interface RingPeer {

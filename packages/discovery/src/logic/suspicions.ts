@@ -21,9 +21,7 @@ const EARLY_MS = 10 * 60_000
 export interface Suspicion {
   /** The suspected peer's hashed id (see `keyOf`). */
   readonly key: string
-  /**
-   * Identifies the latest version of the peer's entry that the reporter had, by the first digits of that version's id.
-   */
+  /** The first digits of the id of the suspect's entry, in the latest version that the reporting node had. */
   readonly statement: string
   /** When the connection was lost, in ms since the epoch by the reporter's clock. */
   readonly since: number

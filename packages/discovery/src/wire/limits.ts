@@ -31,7 +31,8 @@ export const MAX_CATALOG_BYTES: number = 64 * 1024 * 1024
 /** Maximum size of a sync message, in bytes. */
 export const MAX_SYNC_MESSAGE_BYTES: number = 1024 * 1024
 /**
- * A sync sends entries in pages. A page ends when it reaches this size in bytes, or holds `PAGE_STATEMENTS` entries.
+ * A catalog sync sends entries in pages. A page ends when it reaches this size in bytes, or holds `PAGE_STATEMENTS`
+ * entries.
  */
 export const PAGE_BYTES: number = 64 * 1024
 export const PAGE_STATEMENTS = 256

@@ -22,7 +22,8 @@ const GAP_MS = 100
  */
 export class Announcer {
   /**
-   * Called when the signed head of an entry has been verified, but this node lacks the entry's content (its details).
+   * Called when the signature of an announced entry has been verified, but this node still has to fetch the entry's
+   * content.
    */
   onUnfetched: (head: Head, from: PeerId) => void = () => {}
   /** Called when this node gains a gossip neighbour after having had none. */

@@ -22,7 +22,7 @@ import { MAX_ENTRY_ADDRESSES, MAX_CATALOG_BYTES, MAX_TOMBSTONES, MAX_CATALOG_PEE
 import { forgetStatements, networkMark, signStatement } from '../../wire/statement.ts'
 import type { DiscoveryMetrics } from '../metrics.ts'
 
-/** A round-trip time expires after this many probe intervals without a reply. */
+/** A peer's measured round-trip time is forgotten after this many ping intervals without a reply. */
 const RTT_LIFETIMES = 4
 
 /**
@@ -111,7 +111,7 @@ export class CatalogState {
     return this.#signed as Statement
   }
 
-  /** Signs the message that tells peers that this node has left the network. */
+  /** Signs this node's departure: the message that tells peers that it has left the network. */
   signDeparture(): Statement {
     this.#hasLeft = true
     this.own.renew(this.#endpoint.clock.now())
@@ -119,7 +119,8 @@ export class CatalogState {
   }
 
   /**
-   * Applies `change` to this node's entry. If it returns true, the new entry is published in the catalog and announced.
+   * Applies `change` to this node's entry. If `change` returns true, the new entry is published in the catalog and
+   * announced.
    */
   changeOwn(change: (own: OwnEntry, now: number) => boolean): void {
     if (this.#hasLeft || !change(this.own, this.#endpoint.clock.now())) return
@@ -127,7 +128,10 @@ export class CatalogState {
     this.#schedule()
   }
 
-  /** Publishes a change of the store as an event, in the metrics and in the next snapshot. */
+  /**
+   * Publishes a change of the stored entries: emits an event, updates the metrics and includes the change in the next
+   * catalog snapshot.
+   */
   commit(change: StoreChange | undefined): void {
     if (change === undefined) return this.#armPurge() // an unknown peer's departure emits no event, but still needs an expiry timer
     const peerId = change.type === 'departed' ? change.peerId : change.entry.peerId
@@ -193,7 +197,8 @@ export class CatalogState {
     const signed = signStatement({ peerId, ...this.own.version, details }, this.mark, (bytes) => this.#endpoint.sign(bytes))
     this.own.publish()
     this.#signed = signed
-    if (!this.#config.hidden) this.store.putOwn(signed) // catalog syncs send peers what is in the store
+    // Store this node's own entry too, because a catalog sync sends peers only what is in the store.
+    if (!this.#config.hidden) this.store.putOwn(signed)
     return signed
   }
 

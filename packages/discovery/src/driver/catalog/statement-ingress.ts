@@ -6,8 +6,8 @@ import type { DiscoveryMetrics, StatementRefusal } from '../metrics.ts'
 import type { CatalogState } from './catalog-state.ts'
 
 /**
- * Minimum time between two attempts to supersede a foreign entry that is signed with this node's key, in ms. Without
- * this limit, two nodes that share a key would supersede each other's entries in a tight loop.
+ * Minimum time between two attempts to supersede an entry that another process signed with this node's key, in ms.
+ * Without this limit, two nodes that share a key would supersede each other's entries in a tight loop.
  */
 const RECLAIM_MS = 1000
 const MAX_WARNED = 1024
@@ -92,7 +92,8 @@ export class StatementIngress {
    */
   reclaim(): void {
     const { clock } = this.#endpoint
-    if (isFuture({ updatedAt: this.#contested ?? 0 }, clock.now(), this.#rules)) this.#contested = undefined // peers would refuse any later date
+    // Give up if the other process's entry is dated too far ahead, because peers would refuse a still later date.
+    if (isFuture({ updatedAt: this.#contested ?? 0 }, clock.now(), this.#rules)) this.#contested = undefined
     if (this.#contested === undefined || clock.monotonic() - this.#reclaimedAt < RECLAIM_MS) return
     this.#reclaimedAt = clock.monotonic()
     const contested = this.#contested
@@ -116,7 +117,8 @@ export class StatementIngress {
       case 'full':
         return this.#refuse('full')
       case 'stale':
-        // Departures are kept and forwarded for longer than entries, so an old one does not indicate a wrong clock.
+        // Warn of a wrong clock only for entries. Departures are kept and forwarded for longer, so an old departure is
+        // normal.
         if (head.details !== undefined) this.#reportUntimely(head)
         return this.#refuse(verdict)
       case 'future':

@@ -23,14 +23,18 @@ const MAX_HINTS = 8
 /** An isolated node redials after 1 s at the earliest, then less often, but at least every 10 s. */
 const REDIAL_BACKOFF = { initial: 1500, factor: 1.5, max: 7500, jitter: 0.33 }
 /**
- * Number of former contacts' addresses that each redial round tries. A round also tries the same number of other peers,
- * and all bootstrap addresses.
+ * Number of addresses of previously connected peers that an isolated node tries in each round of redials. A round also
+ * tries the same number of other peers, and all bootstrap addresses.
  */
 const KNOWN_PER_ROUND = 4
-/** Delay that batches changes of the catalog and of connections before neighbours are chosen again, ms. */
+/**
+ * Delay before neighbours are chosen again, in ms. It lets several changes of the catalog or of connections be handled
+ * together.
+ */
 const PLAN_MS = 200
 /**
- * Time for which an unreachable peer is not chosen as a neighbour, ms. It doubles with each failure, up to a minute.
+ * Time for which an unreachable peer is not chosen as a neighbour, in ms. The time doubles with each failed dial, up to
+ * a minute.
  */
 const AVOID_MS = 5000
 const MAX_AVOID_MS = 60_000
@@ -46,9 +50,11 @@ const MAX_NAMES = 128
  */
 const FAILURES = { burst: 16, everyMs: 1000 }
 /**
- * Limits dialling while many peers are joining, each less than `quietMs` after the last. The ideal neighbours then
- * change faster than they can be dialled. So, for at most `longestMs`, a node that has `connections` connections dials
- * no neighbour, and a node with fewer dials only its successor on the ring of hashed peer ids.
+ * Limits dialling while many peers are joining, because the ideal neighbours then change faster than they can be
+ * dialled. The limit applies while new peers arrive less than `quietMs` apart, for at most `longestMs`.
+ *
+ * During that time, a node with at least `connections` connections dials no neighbour. A node with fewer dials only its
+ * successor on the ring of hashed peer ids.
  */
 const GROWTH = { quietMs: 2000, longestMs: 60_000, connections: 2 }
 
@@ -167,7 +173,8 @@ export class Connector {
   }
 
   /**
-   * Whether the catalog already lists the peer at one of these addresses, which means that it has joined the network.
+   * Whether the catalog already lists the peer at one of these addresses. If so, the peer has already joined the
+   * network.
    */
   #isListed(peer: PeerId, addresses: readonly string[]): boolean {
     const listed = this.#node.state.store.get(peer)?.entry?.addresses ?? []

@@ -157,8 +157,10 @@ export class DnsNameDialer {
   }
 
   /**
-   * Reports a failed lookup or dial, unless some address has answered before. `mayPass` delays the report by
-   * `STARTUP_MS`. It is true if the failure is normal while nodes start, or if another address may still answer.
+   * Reports a failed DNS lookup or dial, unless one of the name's addresses has answered before.
+   *
+   * If `mayPass` is true, the failure may be temporary, and is reported only after `STARTUP_MS`. That applies if the
+   * failure is normal while nodes start, or if another address may still answer.
    */
   #onFailure(error: unknown, mayPass: boolean): void {
     if (this.#hasAnswered) return

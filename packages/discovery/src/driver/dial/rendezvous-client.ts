@@ -4,7 +4,10 @@ import { jittered } from '../../logic/schedule.ts'
 import type { Connector } from './connector.ts'
 import type { DiscoveryContext } from '../context.ts'
 
-/** Pause between DHT rounds while this node has no peers, or after publishing has failed, ms. */
+/**
+ * Pause between two DHT lookups while this node has no peers, or after it has failed to publish its own DHT record, in
+ * ms.
+ */
 const ISOLATED_MS = 5000
 const JITTER = 1 / 3
 /** Timeout of one DHT publication or lookup, ms. */

@@ -129,7 +129,7 @@ export class PeerFailureDetector {
     this.#suspicions.forget(keyOf(peer))
   }
 
-  /** Removes state about peers that are gone. */
+  /** Removes the failure detector's state about peers that are gone. */
   prune(): void {
     this.#suspicions.prune(this.#now())
     this.#gossip.prune()
@@ -143,7 +143,7 @@ export class PeerFailureDetector {
     const { endpoint, state } = this.#node
     const key = keyOf(peer)
     const now = this.#now()
-    // `#latest` is undefined for nodes of release 0.1.0, which cannot refute a suspicion.
+    // Never suspect a node of release 0.1.0 (for which `#latest` is undefined), because it cannot refute a suspicion.
     if (this.#neighbours().size === 0 || this.#latest(key) === undefined || this.#suspicions.has(key) || this.#undialable.nextAt() > now)
       return
     this.#undialable.spend(now)

@@ -20,8 +20,8 @@ const SPREAD = 2
 const SPREAD_MS = 100
 const MAX_RECENT = 1024
 /**
- * Time for which a finished sync is remembered, ms. Only `syncWithNewNeighbour` checks that, within twice
- * `NEIGHBOUR_DELAY_MS`.
+ * Time for which a finished catalog sync is remembered, in ms, so that `syncWithNewNeighbour` does not repeat it. That
+ * method checks within twice `NEIGHBOUR_DELAY_MS`.
  */
 const RECENT_MS = 1000
 /**
@@ -72,7 +72,8 @@ export class AntiEntropy {
   }
 
   /**
-   * Makes periodic syncs frequent again, because a peer has joined, left or changed its entry. Renewals do not count.
+   * Makes periodic catalog syncs frequent again, after a peer has joined, left or changed its entry. It is not called
+   * for an entry of which only the date was renewed.
    */
   news(): void {
     this.#syncBackoff.news()
@@ -86,8 +87,8 @@ export class AntiEntropy {
   }
 
   /**
-   * Syncs with a peer that this node has dialled. An unknown peer is never deferred, because it may lead to an unknown
-   * part of the network.
+   * Syncs catalogs with a peer that this node has dialled. A sync with an unknown peer is never deferred, because that
+   * peer may lead to an unknown part of the network.
    */
   async dialled(peer: PeerId): Promise<void> {
     const { state } = this.#node
@@ -133,8 +134,8 @@ export class AntiEntropy {
   }
 
   /**
-   * Records a finished sync with `peer`. `news` is the number of new entries and departures of other peers that it
-   * brought.
+   * Records a finished catalog sync with `peer`. `news` is the number of new entries and departures of other peers that
+   * the sync delivered.
    */
   compared(peer: PeerId, news: number): void {
     this.#compared.delete(peer)

@@ -7,7 +7,7 @@ import type { DiscoveryContext } from '../context.ts'
 import type { Syncer } from './syncer.ts'
 
 const CONCURRENCY = 8
-/** Delay that batches announcements into one fetch, ms. */
+/** Delay before fetching the content of an announced entry, in ms, so that one request covers several announcements. */
 const GATHER_MS = 10
 
 /** Fetches the content (details) of entries that were announced with only their signed head. */

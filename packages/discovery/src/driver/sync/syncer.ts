@@ -52,7 +52,10 @@ export class Syncer {
     this.#protocol = new SyncProtocol(node, hooks)
   }
 
-  /** Resolves after a sync that started after this call. Callers that wait at the same time share that sync. */
+  /**
+   * Syncs catalogs with `peer`. Only a sync that starts after this call counts; callers that wait at the same time
+   * share that sync.
+   */
   async sync(peer: PeerId, signal: AbortSignal = this.#node.scope.signal): Promise<void> {
     const asked = ++this.#asked
     for (;;) {

@@ -19,8 +19,8 @@ export interface AdmissionRules {
 export type AdmissionResult = 'new' | 'newer' | 'same' | 'older' | 'future' | 'stale'
 
 /**
- * Whether an entry or departure is dated too far ahead of the local clock. If this is true of one that is already
- * stored, the local clock has been set back since it arrived.
+ * Whether an entry or departure is dated too far ahead of the local clock. For an entry that is already stored, this
+ * means that the local clock has been set back since the entry arrived.
  */
 export function isFuture({ updatedAt }: Pick<StatementVersion, 'updatedAt'>, now: number, rules: AdmissionRules): boolean {
   return updatedAt > now + rules.maxTimeDrift

@@ -6,8 +6,8 @@ import { createEntry, freezeDetails } from './entry.ts'
 import type { Details } from './statement.ts'
 
 /**
- * Each change dates the entry at least 1 ms later, so rapid changes run ahead of the clock. Beyond this lead, in ms,
- * changes that have not been signed yet share one date.
+ * How far rapid changes may push the entry's date ahead of the clock, in ms. Each change normally advances the date by
+ * at least 1 ms. Beyond this limit, changes that have not been signed yet share one date.
  */
 const MAX_LEAD_MS = 1000
 
@@ -71,7 +71,7 @@ export class OwnEntry {
     return { startedAt: this.#startedAt, updatedAt: this.#updatedAt }
   }
 
-  /** Marks the current version as signed, so that the next change gets a later one. */
+  /** Marks the current version of the entry as signed, so that the next change gets a later version. */
   publish(): void {
     this.#published = true
   }

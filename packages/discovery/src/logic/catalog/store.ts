@@ -52,11 +52,14 @@ export class Store {
   readonly #unsigned = new Map<PeerId, PeerEntry>()
   readonly #unreachable = new Set<PeerId>()
   /**
-   * If the local clock is set back, stored entries and departures can be dated in the future. This map records when
-   * that was noticed for each. Its age is counted from that time, for as long as its own date lies in the future.
+   * For each stored entry or departure that is dated in the future because the local clock was set back, the time at
+   * which this was noticed. The entry's age is counted from that time until the clock reaches the entry's own date.
    */
   readonly #redated = new WeakMap<Head, number>()
-  /** Upper bound on the dates from which the ages of other peers' entries and departures are counted. */
+  /**
+   * No stored entry or departure of another peer has its age counted from a date later than this. A clock reading
+   * before this date suggests that the clock was set back.
+   */
   #latestDate = Number.NEGATIVE_INFINITY
   #bytes = 0
 
@@ -150,8 +153,8 @@ export class Store {
   }
 
   /**
-   * Removes entries older than `purgeAfter`, and departures so old that every entry before them would be refused as
-   * stale. Returns the removed entries.
+   * Removes entries older than `purgeAfter`, and returns them. Also removes a departure once the peer's earlier entries
+   * are too old to be accepted again.
    */
   purge(now: number): PeerEntry[] {
     const stale: PeerEntry[] = []
@@ -198,8 +201,8 @@ export class Store {
   }
 
   /**
-   * Whether there is room for an unknown peer's entry or departure. Its departure never evicts a known peer's
-   * departure.
+   * Whether there is room to store the entry or departure of an unknown peer. An unknown peer's departure never evicts
+   * the departure of a known peer.
    */
   #hasRoomFor(head: Head): boolean {
     if (head.details === undefined) return this.#departed.size < this.#rules.maxDeparted

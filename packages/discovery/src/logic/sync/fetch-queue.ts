@@ -5,8 +5,8 @@ const MAX_WANTS = 4096
 const MAX_SOURCES = 3
 const MAX_ATTEMPTS = 5
 /**
- * Pause after the first failed attempt, ms; it doubles each time. The peer that forwarded an announcement is often
- * still fetching the details itself.
+ * Pause after the first failed attempt to fetch an entry's content, in ms. It doubles with each failure. Attempts often
+ * fail because the peer that forwarded the announcement is still fetching the content itself.
  */
 const FIRST_PAUSE = 60
 
