@@ -3,7 +3,7 @@ import { GivenUp } from './calls.ts'
 import type { CallConditions } from './calls.ts'
 import type { Draw } from './draw.ts'
 
-/** A burst is many calls made at once. This lists the ways in which one of them can differ from the ordinary calls. */
+/** The ways in which one call in a burst (many simultaneous calls) can differ from the ordinary calls. */
 const ODDITIES = [
   'aborted',
   'aborts at once',
@@ -13,7 +13,7 @@ const ODDITIES = [
   'unencodable',
   'large',
 ] as const
-/** Maximum number of large commands in one burst. */
+/** Maximum number of large commands in one burst of simultaneous calls. */
 const MAX_LARGE = 3
 
 export interface Burst {

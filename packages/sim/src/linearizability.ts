@@ -20,11 +20,12 @@ interface Moment {
 }
 
 /**
- * Whether the operations have an order that respects real time and in which each of them is possible.
+ * Whether the operations can be put in a sequential order that respects real time and in which every result is
+ * possible.
  *
- * This is Wing and Gong's search with Lowe's cache, so the same set of operations is never tried twice with the same
- * state; `key` identifies states. The given order is tried first, because the search is too slow when many operations
- * have no end. Returns false after `MAX_TRIED` failed orderings.
+ * The given order is tried first, because a search is too slow when many operations never ended. The search is that of
+ * Wing and Gong, with Lowe's cache: the same set of operations is never tried twice with the same state. `key`
+ * identifies states. Returns false after `MAX_TRIED` failed orderings.
  */
 export function isLinearizable<S>(operations: readonly TimedOperation<S>[], initial: S, key: (state: S) => string): boolean {
   if (isInOrder(operations, initial)) return true

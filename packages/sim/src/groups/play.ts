@@ -9,20 +9,25 @@ import { type MemberCall, type MemberRun, type MembersSim, elapse } from './worl
 import { Nemesis, type StaleLeader } from './world/nemesis.ts'
 
 /**
- * Time allowed for bonds to be restored after the faults end, in ms. A bond is redialled at most 10 s × 1.5 after the
- * last attempt. If a peer refused a group on the bond, that group is retried when catalog entries change.
+ * Time allowed for bonds to be restored after the faults end, in ms. A bond is redialled at most 15 s (10 s × 1.5)
+ * after the last attempt. If a peer refused to share a group over the bond, that group is offered again when catalog
+ * entries change.
  */
 const BONDS_MS = 30_000
 const ELECTION_MS = 400
 /**
- * Time allowed for electing a leader once bonds are up: the longest bootstrap delay, ten election timeouts, the default
- * recovery timeout, and one election timeout per higher-ranked survivor.
+ * Time allowed for electing a leader once bonds are up, in ms. It is the sum of the longest bootstrap delay, ten
+ * election timeouts, the default recovery timeout, and one election timeout for each surviving member that may start a
+ * recovery first.
  */
 const LEADER_MS = 3_000 + 10 * ELECTION_MS + 6_000 + 10 * ELECTION_MS
 /** Time allowed for a write: ten election timeouts, plus two snapshot requests to a member that does not respond. */
 const WRITE_MS = 10 * ELECTION_MS + 2 * 5_000
 const VOTES_MS = 30_000
-/** Time allowed for agreeing on a snapshot and saving it, since a burst may have just filled the logs. */
+/**
+ * Time allowed for members to take a snapshot and prune their logs, in ms. A burst of calls may have just filled the
+ * logs.
+ */
 const PRUNE_MS = 1_000
 const POLL_MS = 50
 const WITHIN_MS = 600_000

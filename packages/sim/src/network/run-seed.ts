@@ -25,8 +25,8 @@ const TICK_MS = 500
  */
 const SETTLE_MS = 60_000
 /**
- * Time allowed for items to flow again. It exceeds the time for which a producer reserves a disconnected consumer's
- * slot.
+ * Time allowed for items to flow again after the faults end, in ms. It exceeds the time for which a producer waits for
+ * a disconnected consumer to return.
  */
 const FLOW_MS = 35_000
 /** How long the network must stay unchanged once all goals hold. */

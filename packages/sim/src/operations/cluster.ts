@@ -14,7 +14,7 @@ export type ProcessRole = 'writer' | 'reader' | 'client'
 export interface ClusterMachine {
   readonly name: string
   readonly role: ProcessRole
-  /** The data copies on the machine's disk, one per collection. Undefined without a disk. */
+  /** The simulator's records of the data on the machine's disk, one per collection. Undefined without a disk. */
   readonly disk: readonly DataCopy[] | undefined
   /** The clock that times the disk's operations. Default: the clock of its process. */
   readonly diskClock?: Clock
@@ -43,8 +43,8 @@ const CAUGHT_UP_MS = 1_000
 /** Time after which a killed voter has been removed from the voters, even if no learner replaces it, in ms. */
 const REMOVED_MS = 30_000
 /**
- * Time for which the simulator relies on a former voter's seat staying open for a successor, in ms. The group keeps it
- * open for a minute.
+ * For this long after a voter has left, in ms, the simulator assumes that the group keeps that voter's seat open for a
+ * successor. The group really keeps it open for a minute.
  */
 const VACANCY_MS = 50_000
 
@@ -80,7 +80,7 @@ export class OperationsCluster {
     return this.running.filter(({ machine }) => machine.role === 'writer')
   }
 
-  /** Number of writers that matter for the `quorum` option, including paused and closing ones. */
+  /** Number of writers that could take part in a `quorum`, including paused and closing ones. */
   get writerCount(): number {
     return this.processes.filter(({ state, machine }) => state !== 'ended' && machine.role === 'writer').length
   }

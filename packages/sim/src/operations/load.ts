@@ -8,7 +8,7 @@ import type { OperationsRun } from './run.ts'
 import { WriteSource } from './writes.ts'
 import type { DrawnWrite } from './writes.ts'
 
-/** A burst makes this many writes every `BURST_STEP_MS`: 2 000 a second. */
+/** Number of writes per step (`BURST_STEP_MS`) of a write burst, which gives 2 000 writes per second. */
 const BURST_STEP_WRITES = 10
 const BURST_STEP_MS = 5
 const PRELOAD_BATCH = 500
@@ -65,7 +65,10 @@ export class Load {
     if (this.callAtOnce()) await this.#run.pass(this.#atOnce.float(0, 2 * this.#run.plan.system.maxLatencyMs))
   }
 
-  /** Sometimes makes many calls of one replica in one event-loop iteration, without waiting for them. Returns whether it did. */
+  /**
+   * With some probability, starts many simultaneous calls on one replica, without waiting for them. Returns whether it
+   * started any.
+   */
   callAtOnce(): boolean {
     const [run, draw, { writers }] = [this.#run, this.#atOnce, this.#cluster]
     if (!run.plan.system.callsAtOnce || this.#isStopped || writers.length === 0 || draw.chance(0.4)) return false

@@ -12,7 +12,10 @@ import type { OperationsRun } from './run.ts'
  * timeout and a merge.
  */
 const SETTLE_MS = 120_000
-/** How long the operator waits for a new process during a fault, and for a stuck group before calling `recover()`. */
+/**
+ * How long the operator waits for a new process to come online during a fault, in ms. It also waits this long for a
+ * stuck group before it calls `recover()`.
+ */
 const SHORT_TIMEOUT_MS = 6_000
 const MAX_STALL_MS = 2_500
 
@@ -77,8 +80,8 @@ export class Operator {
     const probe = async (): Promise<void> => {
       isProbing = true
       const answers = await Promise.all(cluster.writers.map((writer) => this.#load.add(writer, SHORT_TIMEOUT_MS)))
-      // A Once collection whose writes are held back cannot be tested with a write, so wait long enough for it to
-      // notice any fault.
+      // No test write can be made to a Once collection while its single write is being saved for later. Instead, wait
+      // long enough for its group to notice any fault.
       if (this.#load.holdsOnce && run.oracles.some(({ kind }) => kind === 'once')) await run.pass(SHORT_TIMEOUT_MS)
       isSettled = answers.every(Boolean) && isUnited()
       isProbing = false
@@ -306,7 +309,7 @@ export class Operator {
     }
   }
 
-  /** Returns how many more writers may run while `quorum` remains a majority of them. */
+  /** Returns how many more writers may be started before `quorum` stops being a majority of all writers. */
   #room(): number {
     return 2 * (this.#run.plan.system.quorum ?? Infinity) - 1 - this.#cluster.writerCount
   }

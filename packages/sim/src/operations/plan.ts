@@ -59,7 +59,10 @@ export interface SystemPlan {
   readonly preload: { readonly writes: number; readonly valueBytes: number }
   readonly stallsAtStart: boolean
   readonly writesPerSecond: number
-  /** Number of writes in a burst, made at 2 000 per second. Bursts begin just before processes end. */
+  /**
+   * Number of writes in a write burst, made at 2 000 per second. A burst begins just before a process is closed or
+   * killed.
+   */
   readonly burst: number
   /** Whether processes also make many calls in one event-loop iteration. */
   readonly callsAtOnce: boolean

@@ -35,7 +35,7 @@ export class ObservedReplica {
    */
   isMerging = false
   readonly #run: OperationsRun
-  /** The pending calls, and for each whether the replica had been online before it. */
+  /** The pending calls. Each maps to whether the replica had already been online when the call was made. */
   readonly #pending = new Map<RecordedCall, boolean>()
   /**
    * The replica's states at recent versions. They are kept because a `reset` change may be read after later writes have
@@ -181,7 +181,7 @@ export class ObservedReplica {
   }
 
   #replace(version: Version, snapshot: unknown, displaced: Displaced): void {
-    // A queue reports whole entries, whose value comes last.
+    // A priority queue reports each side of a conflict as an array whose last item is the value.
     const valueOf = (side: unknown): number => valueNumberOf(Array.isArray(side) ? side.at(-1) : side)
     const pairs = displaced.map(({ kept, value: loser }) =>
       kept === undefined ? ([valueOf(loser)] as const) : ([valueOf(loser), valueOf(kept)] as const),

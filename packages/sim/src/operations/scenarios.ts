@@ -57,8 +57,8 @@ const SCENARIOS: readonly Scenario[] = [
 ]
 
 /**
- * Returns the hand-written scenario for a seed, if it has one. In each block of 200 seeds, the seeds from 38 on run one
- * scenario each, so that `pnpm test` covers them all.
+ * Returns the hand-written scenario for a seed, if it has one. In each block of 200 seeds, seed 38 runs the first
+ * scenario, seed 39 the second, and so on. That way `pnpm test` covers them all.
  */
 export function scenarioOf(seed: string): Scenario | undefined {
   return SCENARIOS[(Number(seed) % 200) - 38]
@@ -86,8 +86,8 @@ async function killedRollout(stage: ScenarioContext): Promise<void> {
 }
 
 /**
- * Kills the leader right after a rolling deployment. The new processes are too young for normal promotion, but they
- * have taken the old voters' seats, so a majority must remain.
+ * Scenario: kills the leader right after a rolling deployment. The new processes have not run long enough for a normal
+ * promotion, but they have replaced the old voters, so a majority must remain.
  */
 async function killAfterRollout({ run, cluster, operator }: ScenarioContext): Promise<void> {
   await run.pass(PROMOTED_MS)
@@ -115,7 +115,7 @@ async function hangingDisk(stage: ScenarioContext): Promise<void> {
   run.world.resume(drive)
 }
 
-/** Transferring the state over a narrow link takes longer than the bond's heartbeat timeout. */
+/** Scenario: transferring the state over a low-bandwidth link takes longer than the bond's heartbeat timeout. */
 async function narrowLink(stage: ScenarioContext): Promise<void> {
   const { run } = stage
   const [, reader] = await joinLargeState(stage, 'reader', run.draw.int(30_000, 50_000))
@@ -133,7 +133,7 @@ async function closeDuringTransfer(stage: ScenarioContext): Promise<void> {
   await cluster.end([old], 'close', false)
 }
 
-/** A newcomer's first dial is slow. Its first write must still go to the existing lineage. */
+/** Scenario: a new node's first dial is slow. Its first write must still go to the existing lineage. */
 async function slowFirstDial(stage: ScenarioContext): Promise<void> {
   const { run, cluster, load, operator } = stage
   const first = await start(stage)
@@ -144,7 +144,10 @@ async function slowFirstDial(stage: ScenarioContext): Promise<void> {
   await load.add(await start(stage), LONG_TIMEOUT_MS)
 }
 
-/** Writes follow each other faster than a round trip, so the learners never have the newest entry. */
+/**
+ * Scenario: writes follow each other faster than a round trip, so the learners never have the newest entry. They must
+ * still become voters.
+ */
 async function growthUnderLoad(stage: ScenarioContext): Promise<void> {
   const { run, load, operator } = stage
   const first = await start(stage)
@@ -159,8 +162,8 @@ async function growthUnderLoad(stage: ScenarioContext): Promise<void> {
 }
 
 /**
- * A paused voter resumes after its lineage has forked twice. It must join the current lineage without forking a child
- * of its own.
+ * Scenario: a paused voter resumes after its lineage has forked twice. It must join the current lineage without
+ * starting a child lineage of its own.
  */
 async function sleepThroughTwoLineages(stage: ScenarioContext): Promise<void> {
   const { run, cluster, operator } = stage
@@ -208,8 +211,8 @@ async function longAncestry(stage: ScenarioContext): Promise<void> {
 }
 
 /**
- * Merges two lineages that each have one member with the whole log, and one that joined late and has only its end. The
- * late joiner has the faster link to the other lineage.
+ * Scenario: merges two lineages. Each has one member with the whole log, and one that joined late and has only the end
+ * of the log. The late joiner has the faster link to the other lineage.
  */
 async function lateJoinersInFork(stage: ScenarioContext): Promise<void> {
   const { run, cluster, operator } = stage

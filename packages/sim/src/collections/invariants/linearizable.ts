@@ -16,8 +16,8 @@ interface Effect extends Held {
 const EMPTY: Held = { value: undefined }
 
 /**
- * Checks linearizability from what clients saw: the start, end and result of each write. If a write returned no result,
- * the Raft logs are used to determine whether it was applied.
+ * Checks linearizability from what clients saw: the start, end and result of each write. For a write that returned no
+ * result, the Raft logs show whether the write was applied.
  */
 export const linearizableKeys: CollectionInvariant = {
   name: 'linearizable',

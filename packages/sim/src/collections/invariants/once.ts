@@ -32,7 +32,7 @@ export const onceForEver: CollectionInvariant = {
   },
 }
 
-/** Returns the ids of the writes that were reported as the first in a lineage. */
+/** Returns the ids of the writes to a Once that were told that they came first in the given lineage. */
 function winnersOf(sim: CollectionsSim, index: number, lineage: LineageId): number[] {
   const oracle = sim.oracles[index]
   const isOf = (call: CollectionCall): boolean => {

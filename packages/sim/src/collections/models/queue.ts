@@ -24,7 +24,7 @@ export function queueModel(capacity: number = Number.POSITIVE_INFINITY): Model {
     all = [...all, entry].sort(([p, a], [q, b]) => p - q || compareKeys(a, b))
     return all.length > capacity ? all.shift() : undefined
   }
-  /** Changes the entry of a key, and returns whether it exists. */
+  /** Changes the queue entry of a key, and returns whether that entry exists. */
   const change = (key: Key, changed: (entry: ModelQueueEntry) => ModelQueueEntry): boolean => {
     const found = find(key)
     if (found !== undefined) put(changed(found))

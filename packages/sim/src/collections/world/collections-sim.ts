@@ -16,13 +16,13 @@ import { type NumberedWrite, type Stamp, watched, type CollectionObserver, type 
 export interface ChangeReader {
   readonly run: CollectionRun
   readonly from: HandleReading
-  /** The version of the last change that it received. */
+  /** The version of the last change that this reader received. */
   at: Version
 }
 
 /** The callbacks through which an invariant observes members that hold collections. */
 export interface CollectionProbe extends MemberProbe {
-  /** A handle was read. This also happens whenever its version changes. */
+  /** Called when a handle's content has been read. The simulator also reads a handle whenever its version changes. */
   onRead?(reading: HandleReading): void
   onChange?(reader: ChangeReader, change: Change): void
   /** Called when a write has succeeded. `reading` is the content and version of the writer's handle at that moment. */
@@ -64,9 +64,9 @@ export class CollectionRun extends MemberRun implements CollectionObserver {
   /** The background tasks that observe the handle until it closes. */
   readonly following: Promise<void>[] = []
   /**
-   * True while the member is about to leave its lineage and has already folded extra data into its state: its
-   * uncommitted entries, or an earlier contribution to a merge. Such a state corresponds to no version, until the
-   * member's log position changes.
+   * True while the member's state corresponds to no version, so that it cannot be checked. This happens just before the
+   * member leaves its lineage in a merge, when it adds its uncommitted entries or an earlier contribution to its state.
+   * Reset when the member's log position changes.
    */
   isLeaving = false
   /**
@@ -134,7 +134,8 @@ export class CollectionRun extends MemberRun implements CollectionObserver {
 
   merged(isCovered: (stamp: Stamp) => boolean): void {
     this.#isCovered = isCovered
-    this.isLeaving = true // reset at once if the merge was triggered by the committed last entry (`end`) of a state transfer
+    // The flag is cleared again at once if the merge came from a committed `end` entry, which ends a state transfer.
+    this.isLeaving = true
   }
 
   #onPosition(index: number): void {

@@ -4,7 +4,9 @@ import type { Draw } from '../../draw.ts'
 import { type MemberRun, type MembersSim, elapse } from '../world/members-sim.ts'
 import { CALL_MS } from './calling.ts'
 
-/** Mean time between two random bursts of calls, in ms. Bursts that are timed to coincide with a fault are extra. */
+/**
+ * Mean time between two random bursts of simultaneous calls, in ms. Further bursts are timed to coincide with faults.
+ */
 const EVERY_MS = 2_000
 /**
  * Command sizes in bytes, chosen to just exceed three limits: a follower's initial send window, one fragment of a bond
@@ -44,7 +46,7 @@ export class Bursts<Run extends MemberRun> {
     this.#flightMs = 2 * (world.latency.min + world.latency.max) + (storage === 'memory' ? 0 : diskMs)
   }
 
-  /** Makes bursts at random times until `isOver` holds, and then waits for all bursts. */
+  /** Starts bursts of simultaneous calls at random times until `isOver()`, then waits for them to finish. */
   async run(isOver: () => boolean): Promise<void> {
     while (this.#sim.plan.hasBursts) {
       await elapse(this.#sim, Math.min(EVERY_MS, this.#draw.around(EVERY_MS)))

@@ -66,7 +66,10 @@ export async function checkSettles(sim: MembersSim, run: MemberRun, work: Promis
   sim.fail('everything-settles', rule, `${what} at ${run.name} did not end within ${timeout} ms`)
 }
 
-/** Like `outcomeOfError`, but also accepts the expected rejection of a call that was deliberately made invalid. */
+/**
+ * Returns the outcome of a failed call, like `outcomeOfError`. If the call was deliberately made invalid, its expected
+ * rejection is not a violation.
+ */
 export function outcomeOfFailedCall(sim: MembersSim, run: MemberRun, limits: CallConditions, error: unknown): CallState {
   return isRejectedForFlaw(limits, error) ? 'lost' : outcomeOfError(sim, run, limits.signal, error)
 }

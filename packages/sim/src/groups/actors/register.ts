@@ -28,10 +28,10 @@ export interface RegisterQueryResult extends Register {
 
 export interface RegistersState {
   readonly registers: readonly Register[]
-  /** The position of the last change. */
+  /** The log index of the last applied change. */
   readonly index: number
   readonly offset: number
-  /** A hash of all changes and their positions. */
+  /** A running hash of all applied changes and their log positions. */
   readonly chain: number
 }
 

@@ -2,7 +2,10 @@ import type { MemberInvariant, MemberRun, MembersSim } from '../world/members-si
 
 /** Bytes of log that a member keeps beyond its retention, to resubmit the commands if its lineage ends. */
 const KEPT_BYTES = 64 * 1024 * 1024
-/** Allowance for the entries that are appended while a snapshot is agreed on and saved. */
+/**
+ * Number of log entries tolerated beyond the limit, because entries are still appended while a snapshot is agreed on
+ * and saved.
+ */
 const SLACK_ENTRIES = 400
 
 export const bounded: MemberInvariant = {

@@ -2,8 +2,8 @@ import type { MemberInvariant, MemberRun } from '../world/members-sim.ts'
 import type { Applied } from '../world/oracle.ts'
 
 /**
- * Checks that each call has its own log entry, including the index that `feed` returns and the offsets within a batch.
- * The `exactly-once` invariant checks the index and reply of `execute`.
+ * Checks that each call has its own log entry, that `feed` returns the index of that entry, and that the offsets within
+ * a batch are right. The `exactly-once` invariant checks the index and reply of `execute`.
  */
 export const ownIndex: MemberInvariant = {
   name: 'own-index',

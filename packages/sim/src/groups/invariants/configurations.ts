@@ -22,8 +22,9 @@ export const configurations: MemberInvariant = {
           `${run.name} appends a configuration at index ${entry.index}, while the previous one at index ${before.index} is not committed`,
         )
       const opening = entries.find(({ term }) => term === entry.term)
-      // A leader must commit an entry of its own term before it changes the configuration. That is certain if earlier
-      // entries of the term have been pruned, or if the previous configuration is from the same term.
+      // A leader must commit an entry of its own term before it changes the configuration. No check is needed if
+      // earlier entries of the term have been pruned, or if the previous configuration is from the same term: both
+      // imply such a commit.
       if (opening?.previousTerm === entry.term || before.term === entry.term) return
       // Accept a majority of any configuration in the log. The term's first entry may have been committed under an
       // earlier configuration, and voters added later may have received it only in a snapshot.

@@ -16,8 +16,9 @@ export const durableFirst: MemberInvariant = {
 }
 
 /**
- * Returns every content that the store may have after a crash. Any prefix of the pending log writes may have completed.
- * So may any subset of the pending snapshot saves and prunes, before or after those writes.
+ * Returns every state in which the store may legitimately be after a crash. Any prefix of the pending log writes may
+ * have completed. Any subset of the pending snapshot saves and prunes may also have completed, before or after those
+ * writes.
  */
 function possible({ durable, pending }: MemberRun): StoreContents[] {
   const writes = [...pending].filter(({ isWrite }) => isWrite)

@@ -10,7 +10,7 @@ interface LineageSwitch {
   readonly run: MemberRun
   readonly from: LineageId
   readonly to: LineageId
-  /** The last index of `from` that the member's state machine had applied. */
+  /** The last log index of the ended lineage (`from`) that the member's state machine had applied. */
   readonly upTo: Index
   /** Ids of the commands that the `superseded` event listed. */
   readonly told: ReadonlySet<number>
@@ -85,7 +85,7 @@ function problemOf(sim: MembersSim, { oracle, plan }: MemberRun, id: number, pas
   return undefined
 }
 
-/** Whether the process that carried the change is still running, or its disk is still in use. */
+/** Whether the process that held the change when it switched lineages is still running, or its disk is still in use. */
 function isThere({ run: { proc }, wiped }: LineageSwitch): boolean {
   const { machine }: { readonly machine: MemberMachine } = proc
   return proc.isOpen || (machine.plan.durable && machine.wiped === wiped && machine.proc?.isOpen === true)

@@ -3,8 +3,8 @@ import type { MemberInvariant } from '../world/members-sim.ts'
 import { configurationOf, type SeenEntry, type GroupOracle } from '../world/oracle.ts'
 
 /**
- * When an entry is first committed, a majority of some valid configuration has stored it: the configuration in effect
- * at that entry, or a later one in the committing member's log.
+ * Checks that a majority of the voters has stored an entry when it is first committed. The voters may be those of the
+ * configuration in effect at that entry, or of a later configuration in the committing member's log.
  */
 export const onAQuorum: MemberInvariant = {
   name: 'committed-by-a-majority',

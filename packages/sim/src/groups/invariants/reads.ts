@@ -9,8 +9,8 @@ export const reads: RegisterInvariant = {
   watch: (sim, fail) => {
     const newest = new WeakMap<MemberRun, { readonly member: string; readonly index: number }>()
     return {
-      // Check the member's position against its state on every event too, because few queries come right after a
-      // restart. A weak query at this moment would return both.
+      // Compare the member's reported log position with its state on every event, because a weak query could return
+      // both at any moment. Checking only real queries would rarely cover the time right after a restart.
       onEvent: (run) => {
         const { index } = run.group.position.value
         if (run.isOpen && !run.mayFail && index < run.applied.index)

@@ -12,7 +12,8 @@ export const recovery: MemberInvariant = {
     onAppend: (run, entry) => {
       if (entry.data.kind !== 'founding' || entry.data.parent === undefined || entry.data.founder.peerId !== run.proc.peerId) return
       const { parent, lineage } = entry.data
-      // If the parent lineage already has another child, this member need not wait for the missing voters either.
+      // A member must normally wait for stopped durable voters before it starts a child lineage. That does not apply if
+      // the parent lineage already has another child.
       if ([...run.oracle.lineages.values()].some((one) => one.parent === parent && one.id !== lineage)) return
       const { entries } = run.asked.log
       const before = entries.findLast((one) => one.index < entry.index && configurationOf(one) !== undefined)
@@ -21,7 +22,7 @@ export const recovery: MemberInvariant = {
         durable ? (waiting(sim, run, `${peerId}/${incarnation}`) ?? []) : [],
       )
       const here = voters.filter(({ peerId, incarnation }) => isOpen(sim, run, `${peerId}/${incarnation}`, parent))
-      // Waiting is required only if the voters that are down would restore a majority.
+      // The member had to wait for the stopped voters only if their return would restore a majority.
       if (down.length > 0 && (down.length + here.length) * 2 > voters.length)
         fail(
           `${run.name} starts a child lineage, although these durable voters are only stopped and may return: ${down.map(({ name }) => name).join(', ')}`,

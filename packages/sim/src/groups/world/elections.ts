@@ -6,14 +6,14 @@ import { pollFor, writeRegister } from './stale-leader.ts'
 
 const POLL_MS = 2
 const PAUSE_MS = 700
-/** One-way latency of a slow path. Its round trip spans several heartbeats. */
+/** One-way latency of a slowed network path, in ms. A round trip then takes several heartbeat intervals. */
 const SLOW_MS = 150
 
 type Disturbance = (sim: GroupsSim, leader: RegisterRun, draw: Draw) => Promise<void>
 
 /**
- * Injects faults that are timed to the elections of the first group, until the fault phase ends. Active for five in
- * eight seeds. Random faults would rarely hit the few milliseconds that an election takes.
+ * Injects faults that are timed to the elections of the first group, until the fault phase ends. Random faults would
+ * rarely hit the few milliseconds that an election takes. Only five of every eight seeds use these faults.
  */
 export async function disturbElections(sim: GroupsSim): Promise<void> {
   const draw = sim.draw.under('elections')

@@ -45,7 +45,10 @@ export class MemberProcess {
   readonly number: number
   readonly bornAt: number
   discovery!: Discovery
-  /** The top layer, which is closed first when the process leaves: its groups, or the collections built on them. */
+  /**
+   * The library layer that is closed first when the process leaves: either its groups, or the collections built on
+   * them.
+   */
   top!: { close(): Promise<void> }
   state: MemberProcessState = 'running'
   /** When the process ended, in virtual ms, or `Infinity` while it exists. */
@@ -129,7 +132,10 @@ export interface MemberProbe {
   onOpened?(run: MemberRun, before: MemberRun | undefined): void
   /** A store was asked to append an entry. */
   onAppend?(run: MemberRun, entry: SeenEntry): void
-  /** A store was asked to append `raw`, and an entry with the same index and term has been seen before. */
+  /**
+   * Called when a store is asked to append the entry `raw`, and the simulator has already seen an entry with the same
+   * index and term.
+   */
   onSame?(run: MemberRun, entry: SeenEntry, raw: LogEntry, previousTerm: Term | undefined): void
   onTruncate?(run: MemberRun, dropped: readonly SeenEntry[]): void
   /** A store was asked to drop its entries up to this index. */
@@ -171,7 +177,8 @@ export interface StoreContents {
 /** An operation that a store has been given but has not confirmed. */
 export interface Pending {
   /**
-   * Whether the operation is a write. Writes complete in order, whereas saving and pruning may complete at any time.
+   * Whether the operation is a log write. Log writes complete in order, whereas saving a snapshot and pruning may
+   * complete at any time.
    */
   readonly isWrite: boolean
   readonly change: (holding: StoreContents) => void
@@ -184,7 +191,10 @@ export abstract class MemberRun {
   readonly oracle: GroupOracle
   readonly store: LogStore
   group!: Group<unknown, unknown, unknown, unknown>
-  /** The store's contents once all requested operations complete. `durable` holds only the confirmed ones. */
+  /**
+   * What the store will contain once all requested operations have completed. The field `durable` reflects only the
+   * operations that the store has confirmed.
+   */
   readonly asked: StoreContents = { log: new LogMirror(), state: undefined, snapshot: undefined }
   durable: StoreContents = { log: new LogMirror(), state: undefined, snapshot: undefined }
   readonly pending = new Set<Pending>()
@@ -404,7 +414,7 @@ export abstract class MemberRun {
  */
 function boundaryOf(oracle: GroupOracle, left: LogMirror | undefined, state: StoredState | undefined, index: Index): Boundary {
   const lineage = state?.lineage === undefined ? undefined : oracle.ownerOf(state.lineage.id, index)
-  // The previous log's term does not apply if the member switched lineages just before it stopped.
+  // The term remembered from before the restart is wrong if the member switched lineages just before it stopped.
   const last = left?.boundary.index === index ? left.boundary : left?.at(index)
   return { index, term: last?.lineage === lineage ? (last?.term ?? 0) : 0, lineage }
 }

@@ -4,7 +4,10 @@ import type { FaultName } from '../plan/types.ts'
 import { crashMember, leaveMember, rot, startMember, wipe } from './lifecycle.ts'
 import { type MemberProcess, type MemberMachine, type MemberRun, type MembersSim, elapse } from './members-sim.ts'
 
-/** Injects the fault that makes `old` a stale leader. `cut` isolates a member for the given time in ms. */
+/**
+ * Injects the fault that makes `old` a stale leader: one that does not know yet that it has been replaced. `cut`
+ * isolates a member for the given time in ms.
+ */
 export type StaleLeader<Run> = (old: Run, draw: Draw, cut: (run: Run, ms: number) => void) => Promise<void>
 
 /** Injects random faults during the first phase of a simulation, and undoes them all afterwards. */
@@ -54,7 +57,7 @@ export class Nemesis<Run extends MemberRun> {
     this.#calm()
   }
 
-  /** Starts a process that can lead if only observers are left, since they would wait forever. */
+  /** If only observers are running, starts a process that can become the leader. Observers alone would wait forever. */
   async #somebodyWhoMayLead(): Promise<void> {
     const { open, machines } = this.#sim
     if (open.some(({ machine }) => machine.plan.preference !== 'observer')) return
@@ -162,7 +165,7 @@ export class Nemesis<Run extends MemberRun> {
   }
 
   /**
-   * Crashes processes, and usually restarts them later. The last running process is crashed only if its disk survives,
+   * Crashes processes, and usually restarts them later. The last running process is spared if its data would be lost,
    * so that some state remains to check.
    */
   #end(victims: readonly MemberProcess[], isWiped: boolean): void {

@@ -63,12 +63,12 @@ export class GroupOracle {
   readonly lineages = new Map<LineageId, LineageRecord>()
   /** For each command id, every log position at which the command was applied. */
   readonly places = new Map<number, Applied[]>()
-  /**
-   * The merges of another lineage's state. That state is transferred in several log entries, and the last of them is
-   * the key.
-   */
+  /** Every merge of another lineage's state, keyed by the last of the log entries that transferred that state. */
   readonly merges = new Map<SeenEntry, Merge>()
-  /** Ids of the commands that the state machine refused. A merge does not carry them over to another lineage. */
+  /**
+   * Ids of the commands that the state machine refused. Such commands are not expected to survive a merge into another
+   * lineage.
+   */
   readonly refused = new Set<number>()
 
   /** Whether a lineage has applied a change, or merged a state that included it. */
@@ -86,7 +86,8 @@ export class GroupOracle {
   }
 
   /**
-   * Returns the lineage that wrote the entry at `index`: an ancestor up to the fork, and otherwise `lineage` itself.
+   * Returns the lineage that wrote the entry at `index`. That is an ancestor if the entry precedes the fork, and
+   * otherwise `lineage` itself.
    */
   ownerOf(lineage: LineageId, index: Index): LineageId {
     const history = this.lineages.get(lineage)

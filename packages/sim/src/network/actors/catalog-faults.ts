@@ -6,7 +6,7 @@ import type { NodeProcess } from '../world/records.ts'
 import type { NetworkSim } from '../world/network-sim.ts'
 
 const RENEWED_FOR_MS = 12_000
-/** Upper bound for `syncWith`: dialling, plus every timeout of the sync protocol. */
+/** Time within which `syncWith` must settle, in ms. It covers dialling, plus every timeout of the sync protocol. */
 const SYNC_MS = 90_000
 /** A clock offset that changes by more than this during a call means that the clock was stepped. */
 const LEAP_MS = 500

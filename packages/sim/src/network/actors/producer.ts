@@ -116,8 +116,8 @@ function took(sim: NetworkSim, run: ProducerRun, sending: SendRecord): void {
 }
 
 /**
- * Returns the consumer channels that are connected to this producer now. Channels that might belong to an earlier
- * producer on the same machine are left out.
+ * Returns the consumer channels that are connected to this producer now, and must therefore receive the next item.
+ * Channels that might belong to an earlier producer on the same machine are left out.
  */
 function entitledChannels(sim: NetworkSim, run: ProducerRun): ConsumerChannel[] {
   const { proc, plan } = run

@@ -44,9 +44,9 @@ function criteriaOf(sim: NetworkSim, peer: PeerId, stream: number): number {
 }
 
 /**
- * Returns how many items may be queued for a consumer that shares its subscription with others on its node. The limit
- * allows for flow-control credit that they granted before it joined, which is not revoked. `left` is the number of
- * items still queued from its earlier channels.
+ * Returns the maximum number of items that may be queued for a consumer that shares its subscription with other
+ * consumers on its node. The limit includes flow-control credit that the others granted before this consumer joined,
+ * because credit is never revoked. `left` is the number of items still queued from this consumer's earlier channels.
  */
 function sharedLimit(run: ConsumerRun, left: number): number {
   const sharing = run.proc.machine.plan.consumers.filter(({ stream, where }) => stream === run.plan.stream && where === run.plan.where)

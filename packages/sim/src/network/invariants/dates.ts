@@ -7,8 +7,8 @@ export const dates: NetworkInvariant = {
   rule: 'no entry is admitted that is dated more than maxTimeDrift ahead of the local clock or purgeAfter behind it (DiscoveryOptions)',
   watch: (sim, fail) => {
     /**
-     * The `updatedAt` of each entry that a process has admitted. An event that only marks a peer as unreachable admits
-     * no new entry.
+     * The `updatedAt` of each entry that a process has admitted. It is used to skip events that only mark a peer as
+     * unreachable, because they bring no new entry.
      */
     const taken = new WeakMap<NodeProcess, Map<PeerId, number>>()
     return {

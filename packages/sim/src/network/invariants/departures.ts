@@ -10,8 +10,8 @@ interface Memory {
 }
 
 /**
- * Checks that a process does not reappear in a catalog after announcing its departure. A `departed` event counts as
- * such an announcement, and not as an expiry, if the peer's entry was still fresh.
+ * Checks that a process does not reappear in a catalog after announcing its departure. A `departed` event is also
+ * emitted when an entry expires, so it counts as an announcement only if the peer's entry was too recent to expire.
  */
 export const departures: NetworkInvariant = {
   name: 'departed-stay-away',

@@ -3,8 +3,8 @@ import type { NetworkInvariant } from '../world/network-sim.ts'
 import type { ConsumerChannel, ProducerRun } from '../world/records.ts'
 
 /**
- * If a producer closes faster than this, in ms, it has hit neither of its timeouts (2 s and 1.5 s). It must then have
- * waited for all consumers.
+ * A producer that closes within this time, in ms, cannot have hit either of its close timeouts (2 s and 1.5 s). It must
+ * therefore have delivered everything to all consumers.
  */
 const UNHURRIED_MS = 1_450
 

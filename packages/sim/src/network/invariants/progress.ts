@@ -47,8 +47,8 @@ function everythingWasRead(sim: NetworkSim, run: ProducerRun): boolean {
 }
 
 /**
- * Whether a consumer has read all items from the producer's node. Buffer space is per peer, so items of an earlier
- * producer there count too.
+ * Whether a consumer has read all items from the producer's node. Items of an earlier producer on that node count too,
+ * because a consumer's buffer space is per peer.
  */
 function hasRead(sim: NetworkSim, run: ProducerRun, reader: ConsumerRun): boolean {
   const { peerId } = run.proc

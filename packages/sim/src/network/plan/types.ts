@@ -34,8 +34,8 @@ export type NetworkFaultName = (typeof NETWORK_FAULT_NAMES)[number]
 export type NetworkName = 'main' | 'other'
 
 /**
- * Which ticket a node has for the producers that require one. A `renewed` ticket is short-lived and replaced in time;
- * one that `lapses` is never replaced.
+ * The kind of ticket that a node presents to producers that require one. `renewed`: short-lived, and replaced before it
+ * expires. `lapses`: expires and is never replaced.
  */
 export type PassKind = 'none' | 'forever' | 'renewed' | 'lapses'
 

@@ -18,7 +18,10 @@ export class CallResults {
   readonly #name: string
   /** The completed calls of each lineage, in the order in which they were made. */
   readonly #answered = new Map<string, (Outcome & { readonly number: number })[]>()
-  /** Versions that only a call has returned so far, and those that only `changes()` has reported. */
+  /**
+   * Writes that are waiting to be compared, by version. `#returned` has those that a call has returned but `changes()`
+   * has not reported yet; `#reported` has the reverse.
+   */
   readonly #returned = new Map<string, Outcome>()
   readonly #reported = new Map<string, Outcome>()
 

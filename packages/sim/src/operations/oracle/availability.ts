@@ -73,7 +73,7 @@ export class Availability {
   }
 
   /**
-   * Checks that a call has not been waiting too long. It is meant for calls on a replica that has been online before.
+   * Checks that a call has not been waiting too long. Use it only for calls on a replica that has been online before.
    * Returns whether a time limit applies to the call.
    */
   checkWait(collection: string, call: RecordedCall): boolean {
@@ -95,7 +95,8 @@ export class Availability {
     turn.lastEndedAt = call.endedAt
     turn.lastCalledAt = Math.max(turn.lastCalledAt, call.at)
     const [before, other] = [turns.at(-3), turns.at(-2)]
-    // A result may arrive late, so only calls that began after the other lineage's result prove an order.
+    // A result may arrive late. So a call proves that this lineage wrote after the other lineage only if the call began
+    // after the other lineage's result had arrived.
     if (before?.lineage !== lineage || other === undefined) return
     if (other.lastCalledAt <= before.firstEndedAt || call.at <= other.firstEndedAt) return
     const pair = `${collection}: the lineages ${[lineage, other.lineage]

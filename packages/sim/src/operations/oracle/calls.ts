@@ -59,9 +59,10 @@ export class CallLog {
   }
 
   /**
-   * Returns how many of the `missing` entries are really lost. An entry is not counted if a call that no replica has
-   * reported could have removed it. Such calls exist because a closing process no longer reports `changes()`: a call
-   * that began before `blindUntil` may have run only there, and reached the other replicas in a snapshot.
+   * Returns how many of the `missing` entries are really lost, as opposed to possibly removed by an unobserved call.
+   *
+   * A call can go unobserved because a closing process no longer reports `changes()`. A call that began before
+   * `blindUntil` may have run only on such a process, and its effect may have reached the other replicas in a snapshot.
    */
   unexplained(missing: readonly { readonly key: number; readonly at: number }[], blindUntil: number, isBounded: boolean): number {
     let rest = [...missing]

@@ -39,9 +39,11 @@ interface Value {
 const UNSYNCED_MS = 100
 
 /**
- * Checks that the values of one collection are consistent with the insertions and removals (facts) that each replica
- * has seen. It observes only calls, changes and states, never the library's internal metadata. It relies on one rule:
- * an online replica has merged everything that it ever held, so its copy and its lineage then have the same facts.
+ * Checks that the values of one collection are consistent with the insertions and removals (called facts) that each
+ * replica has seen. It observes only calls, changes and states, never the library's internal metadata.
+ *
+ * The check assumes that a replica comes online only after all its data has been merged into its lineage. An online
+ * replica and its lineage therefore know the same facts.
  */
 export class Oracle {
   readonly kind: OperationsKind
@@ -56,8 +58,8 @@ export class Oracle {
   /** For each lineage and each insertion or removal, a log index from which the lineage's state reflects it. */
   readonly #lineages = new Map<string, Map<Fact, number>>()
   /**
-   * All insertions and removals that any copy of the data has seen. `#forfeited` holds the ones that were lost with
-   * their last copy.
+   * All insertions and removals that any copy of the data has seen. Those that were lost when their last copy was
+   * destroyed are listed in `#forfeited`.
    */
   readonly #facts = new Set<Fact>()
   readonly #forfeited = new Set<Fact>()
@@ -155,8 +157,8 @@ export class Oracle {
    */
   checkEnd(content: Content): void {
     const present = new Set(content.entries().map(([, value]) => value))
-    // Require an event that was marked as lost only if a surviving copy has seen it. For a removal, only that proves
-    // that it was committed.
+    // An insertion or removal that was marked as lost is still required if a surviving copy has seen it. For a removal,
+    // such a copy is the only proof that the removal was committed.
     const alive = this.#copies.filter(({ isAlive }) => isAlive)
     const owed = [...this.#facts].filter((fact) => !this.#forfeited.has(fact) || alive.some(({ facts }) => facts.has(fact)))
     this.#check(new Set(owed), content, 'the final state')
@@ -195,8 +197,8 @@ export class Oracle {
 
   #checkLoss(missing: readonly number[], where: string): void {
     const entries = missing.map((number) => {
-      // The key is unknown if no replica ever showed the value. In that case take it from the call, which exists
-      // because only acknowledged values count as missing.
+      // If no replica ever showed the value, its key is unknown and is taken from the call that wrote it. That call
+      // always exists, because only acknowledged values count as missing.
       const { key, calls } = this.#value(number)
       const call = calls[0] as RecordedCall
       return { key: key ?? this.#keyOf(call, number), at: call.at }
