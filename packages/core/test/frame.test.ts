@@ -195,7 +195,7 @@ describe('reader', () => {
     ['a close frame whose name is longer than itself', [frame(3, bytes('000000c8 05 6161'))], /name in a close frame/],
     ['a close frame with a long name', [frame(3, concat([bytes('000000c8 41'), new Uint8Array(65)]))], /name in a close frame/],
     ['a close frame that is not UTF-8', [frame(3, bytes('000000c8 02 c328'))], /not UTF-8/],
-    ['a close frame that says UnexpectedClose', [frame(3, bytes('00000067 01 61'))], /must not carry UnexpectedClose/],
+    ['a close frame that says UnexpectedClose', [frame(3, bytes('00000067 01 61'))], /must not carry the reason UnexpectedClose/],
   ]
   it.each(hostile)('refuses %s', (_name, chunks, expected) => {
     expect(read(chunks, 1024).violation).toMatch(expected)

@@ -198,7 +198,7 @@ describe('the receiver', () => {
     expect(link.ended).toBeUndefined()
     raw.stream.send(credit(1024))
     await clock.run(1)
-    expect(link.ended).toMatchObject({ code: 400, detail: 'the granted credit exceeds the maximum of 64 MiB' })
+    expect(link.ended).toMatchObject({ code: 400, detail: 'the granted flow-control credit exceeds the maximum of 64 MiB' })
   })
 
   it('keeps going for ever on a small window, in both directions at once', async () => {

@@ -48,7 +48,7 @@ describe('untrusted bytes', () => {
     const { clock, link, raw } = linkAndRaw()
     raw.stream.send(bytes('00000001 09'))
     await clock.run(5)
-    expect(link.ended).toEqual({ ...CloseReasons.ProtocolViolation, detail: 'unknown frame kind 9' })
+    expect(link.ended).toEqual({ ...CloseReasons.ProtocolViolation, detail: 'received a link frame with the unknown frame kind 9' })
     expect(new TextDecoder().decode(raw.bytes())).toContain('unknown frame kind 9')
     expect(raw.ended()).toBe(true)
   })

@@ -229,7 +229,8 @@ describe('the deadline of the first message', () => {
     await clock.run(9_999)
     expect(b.ended).toBeUndefined()
     await clock.run(10)
-    for (const link of [a, b]) expect(link.ended).toMatchObject({ code: 408, detail: 'no message within 10000 ms' })
+    for (const link of [a, b])
+      expect(link.ended).toMatchObject({ code: 408, detail: "the link's first message did not arrive within 10000 ms" })
   })
 
   it('is met by a message, not by bytes or credit', async () => {

@@ -43,7 +43,7 @@ describe('check', () => {
     expect(check.duration('interval', undefined, { default: '2s' })).toBe(2000)
     expect(check.duration('interval', undefined, { default: undefined })).toBeUndefined()
     expect(refusal(() => check.duration('announceInterval', '5ms', { min: '1s', max: '1m' }))).toBe(
-      "announceInterval is \"5ms\"; it must be a duration from 1s to 1m (milliseconds, or '250ms', '15s', '5m')",
+      "announceInterval is \"5ms\"; it must be a duration from 1s to 1m (a number of milliseconds, or a string like '250ms', '15s' or '5m')",
     )
     expect(refusal(() => check.duration('interval', undefined))).toContain('interval is missing')
     expectTypeOf(check.duration('x', 1, { default: 5 })).toEqualTypeOf<number>()

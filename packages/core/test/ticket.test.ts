@@ -59,7 +59,7 @@ describe('validateTickets', () => {
     const error = caught(() => validateTickets(validator('a'), tickets('x', 'until:400', 'y'), holder))
     expect(error.code).toBe('ERR_INVALID_TICKET')
     expect(error.message).toContain(`peer ${holder.peerId} has no valid ticket of class ${uniqueId('a').slice(0, 10)}`)
-    expect(error.message).toContain('bad x; it expired 600 ms ago; bad y')
+    expect(error.message).toContain('bad x; the ticket expired 600 ms ago; bad y')
     expect((error.cause as Error).message).toBe('bad x')
     expect(caught(() => validateTickets(validator('a'), [createTicket('b', 'never')], holder)).message).toContain('it has none')
     expect(caught(() => validateTickets([validator('c'), validator('a')], [createTicket('c', 'never')], holder)).code).toBe(

@@ -175,18 +175,18 @@ test('an input that equals the output of another is a key of its own', () => {
 
 test('a key that does not fit is neither added nor looked for', () => {
   const { writer, reader } = group((key) => mapMachine({ id }, { key }), undefined, z.string())
-  expect(() => reader.write('remove', 5)).toThrow('does not fit')
+  expect(() => reader.write('remove', 5)).toThrow('is not valid for its schema')
   writer.write('insert', 6, 'a')
-  expect(() => reader.write('compareExchange', 5, undefined, 'b')).toThrow('does not fit')
+  expect(() => reader.write('compareExchange', 5, undefined, 'b')).toThrow('is not valid for its schema')
 })
 
 test('an expected value that neither fits nor can come from a read is rejected, so that a retry loop ends', () => {
   for (const { create, put, exchange } of EXCHANGING) {
     const { writer, reader } = group(create, Job, Prioritized)
     const attempt = (expected: unknown) => () => reader.write(...exchange, expected, { n: 2 })
-    expect(attempt(reader.state.get('k') ?? null)).toThrow('does not fit')
+    expect(attempt(reader.state.get('k') ?? null)).toThrow('is not valid for its schema')
     writer.write(...put, { n: 1 })
-    expect(attempt(JSON.stringify(reader.state.get('k')))).toThrow('does not fit')
+    expect(attempt(JSON.stringify(reader.state.get('k')))).toThrow('is not valid for its schema')
   }
 })
 

@@ -98,7 +98,11 @@ class WorkScope implements Scope {
     for (const entry of [...this.#disposers].reverse()) if (this.#disposers.delete(entry)) this.#track(entry.run)
     while (this.#work.size > 0) await Promise.all(this.#work)
     if (this.#errors.length === 1) throw this.#errors[0]
-    if (this.#errors.length > 1) throw new AggregateError(this.#errors, `${this.#errors.length} tasks failed while closing`)
+    if (this.#errors.length > 1)
+      throw new AggregateError(
+        this.#errors,
+        `${this.#errors.length} background tasks or cleanup functions failed while their owner was running or closing`,
+      )
   }
 
   /**

@@ -109,5 +109,5 @@ export function otherCopyError(what: string): MosaikError {
  * @category Internal
  */
 export function assert(condition: unknown, message: string): asserts condition {
-  if (!condition) throw new MosaikError('ERR_ASSERTION', `broken invariant: ${message}; please report this`)
+  if (!condition) throw new MosaikError('ERR_ASSERTION', `broken invariant: ${message}; this is a bug in Mosaik, please report this error`)
 }

@@ -37,7 +37,11 @@ export const check = {
     const ms = parseMs(value)
     const [min, max] = [toMs(rule.min ?? 0), rule.max === undefined ? Number.POSITIVE_INFINITY : toMs(rule.max)]
     if (ms !== undefined && ms >= min && ms <= max) return ms
-    return refuse(name, value, `a duration ${range(rule.min ?? 0, rule.max)} (milliseconds, or '250ms', '15s', '5m')`)
+    return refuse(
+      name,
+      value,
+      `a duration ${range(rule.min ?? 0, rule.max)} (a number of milliseconds, or a string like '250ms', '15s' or '5m')`,
+    )
   },
 
   /** Checks that the value is a safe integer. */
@@ -164,6 +168,6 @@ function show(value: unknown): string {
   if (value === undefined) return 'missing'
   if (typeof value === 'bigint') return `${value}n`
   if (value === null || typeof value === 'number' || typeof value === 'boolean') return String(value)
-  if (Array.isArray(value)) return `a list of ${value.length}`
+  if (Array.isArray(value)) return `a list of ${value.length} ${value.length === 1 ? 'item' : 'items'}`
   return typeof value === 'function' ? 'a function' : typeof value === 'symbol' ? 'a symbol' : 'an object'
 }

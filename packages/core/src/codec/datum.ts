@@ -49,11 +49,11 @@ export function validateDatum<T>(schema: StandardSchemaV1<unknown, T>, value: un
       Promise.resolve(result).catch(() => {}) // avoids an unhandled rejection
       throw new MosaikError(
         'ERR_INVALID_OPTION',
-        `the ${schema['~standard'].vendor} schema validates asynchronously; use one that answers at once`,
+        `the ${schema['~standard'].vendor} schema validates asynchronously; use a schema that validates synchronously`,
       )
     }
     if (result.issues !== undefined) {
-      throw new MosaikError('ERR_INVALID_DATUM', `the value does not fit its schema: ${describe(result.issues)}`, { datum: value })
+      throw new MosaikError('ERR_INVALID_DATUM', `the value is not valid for its schema: ${describe(result.issues)}`, { datum: value })
     }
     return result.value
   })
@@ -128,7 +128,7 @@ function guardedCodec<T>(codec: Codec<T>): Codec<T> {
     encode: (value) => {
       const bytes = guard(value, () => codec.encode(value))
       if (isBytes(bytes)) return slabs?.copy(bytes) ?? bytes // copy, because the codec may return the caller's bytes or reuse its buffer
-      throw new MosaikError('ERR_INVALID_DATUM', 'the codec did not return a Uint8Array', { datum: value })
+      throw new MosaikError('ERR_INVALID_DATUM', "the codec's encode() did not return a Uint8Array", { datum: value })
     },
     // Give the codec a copy, because it may return a view of its input. A view of the original would keep a network
     // chunk in memory, or let the application change a log entry.
@@ -142,10 +142,14 @@ function guard<R>(datum: unknown, run: () => R): R {
     return run()
   } catch (cause) {
     if (MosaikError.is(cause, 'ERR_INVALID_DATUM') || MosaikError.is(cause, 'ERR_INVALID_OPTION')) throw cause
-    throw new MosaikError('ERR_INVALID_DATUM', `the value does not fit: ${cause instanceof Error ? cause.message : String(cause)}`, {
-      cause,
-      datum,
-    })
+    throw new MosaikError(
+      'ERR_INVALID_DATUM',
+      `the codec or schema threw an error for the value: ${cause instanceof Error ? cause.message : String(cause)}`,
+      {
+        cause,
+        datum,
+      },
+    )
   }
 }
 

@@ -26,7 +26,10 @@ export function uniqueId(input: string | Uint8Array): UniqueId {
     return input.length === HEX_DIGITS && HEX.test(input) ? (input.toLowerCase() as UniqueId) : hash(utf8.encode(input))
   }
   if (!isBytes(input))
-    throw new MosaikError('ERR_INVALID_OPTION', `the name of an id must be a string or a Uint8Array, not ${typeof input}`)
+    throw new MosaikError(
+      'ERR_INVALID_OPTION',
+      `the name from which an id is derived must be a string or a Uint8Array, not ${typeof input}`,
+    )
   if (input.length !== HEX_DIGITS) return hash(input)
   const text = latin1.decode(input)
   return HEX.test(text) ? (text.toLowerCase() as UniqueId) : hash(input)

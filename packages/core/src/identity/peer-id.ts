@@ -20,7 +20,7 @@ const valid = new Set<string>()
 /** Returns the peer id of an Ed25519 public key. Throws `ERR_INVALID_OPTION` unless the key has 32 bytes. */
 export function peerIdFromPublicKey(publicKey: Uint8Array): PeerId {
   if (publicKey.length !== KEY_BYTES) {
-    throw new MosaikError('ERR_INVALID_OPTION', `an Ed25519 public key is ${KEY_BYTES} bytes, not ${publicKey.length}`)
+    throw new MosaikError('ERR_INVALID_OPTION', `an Ed25519 public key must have ${KEY_BYTES} bytes, not ${publicKey.length}`)
   }
   const bytes = new Uint8Array(HEADER.length + KEY_BYTES)
   bytes.set(HEADER)
@@ -34,7 +34,8 @@ export function peerIdFromPublicKey(publicKey: Uint8Array): PeerId {
  */
 export function publicKeyOf(peerId: PeerId): Uint8Array {
   const key = decode(peerId)
-  if (key === undefined) throw new MosaikError('ERR_INVALID_OPTION', `not a peer id of an Ed25519 key: ${JSON.stringify(peerId)}`)
+  if (key === undefined)
+    throw new MosaikError('ERR_INVALID_OPTION', `${JSON.stringify(peerId)} is not a peer id of an Ed25519 key (12D3Koo…)`)
   return key
 }
 

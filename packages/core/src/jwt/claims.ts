@@ -29,7 +29,7 @@ export function readClaims(payload: Readonly<Record<string, unknown>>): Claims {
 function readText(payload: object, name: string): string | undefined {
   const value = member(payload, name)
   if (value === undefined || typeof value === 'string') return value
-  throw jwtRefusal('malformed-claims', `${name} is not a string`, name)
+  throw jwtRefusal('malformed-claims', `the token's claim ${name} is not a string`, name)
 }
 
 function readAudiences(payload: object): readonly string[] {
@@ -37,7 +37,7 @@ function readAudiences(payload: object): readonly string[] {
   if (value === undefined) return []
   if (typeof value === 'string') return [value]
   if (Array.isArray(value) && value.every((item) => typeof item === 'string')) return value
-  throw jwtRefusal('malformed-claims', 'aud is neither a string nor an array of strings', 'aud')
+  throw jwtRefusal('malformed-claims', "the token's audience (aud) is neither a string nor an array of strings", 'aud')
 }
 
 /** Reads a NumericDate (seconds, fractions allowed) and returns it in milliseconds. */
@@ -45,7 +45,7 @@ function readTime(payload: object, name: string): number | undefined {
   const value = member(payload, name)
   if (value === undefined) return undefined
   if (typeof value !== 'number' || !(value >= 0 && value * 1000 <= LAST_MS)) {
-    throw jwtRefusal('malformed-claims', `${name} is not a valid time in seconds since the epoch`, name)
+    throw jwtRefusal('malformed-claims', `the token's claim ${name} is not a valid time in seconds since the epoch`, name)
   }
   return Math.round(value * 1000)
 }

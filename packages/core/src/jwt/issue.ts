@@ -85,7 +85,11 @@ function registeredIn(claims: Readonly<Record<string, unknown>>): Claims {
   try {
     return readClaims(claims)
   } catch (error) {
-    throw new MosaikError('ERR_INVALID_OPTION', 'claims contains a registered claim with a value of the wrong type', { cause: error })
+    throw new MosaikError(
+      'ERR_INVALID_OPTION',
+      'the option claims gives a standard JWT claim (such as iss, aud or exp) a value of the wrong type',
+      { cause: error },
+    )
   }
 }
 

@@ -48,7 +48,7 @@ function jsonProblem(value: unknown, path: string, depth = 0): string | undefine
     )
   const prototype: unknown = Object.getPrototypeOf(value)
   if (prototype !== null && Object.getPrototypeOf(prototype) !== null) return `${path} is not a plain object`
-  if (!Object.keys(value).every((name) => name.isWellFormed())) return `${path} has a name that is not well-formed Unicode`
+  if (!Object.keys(value).every((name) => name.isWellFormed())) return `${path} has a property name that is not well-formed Unicode`
   return firstProblem(
     Object.entries(value).map(([name, item]) => [`${path}.${name}`, item]),
     depth,

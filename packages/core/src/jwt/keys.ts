@@ -85,17 +85,22 @@ function ofLength(length: number, check: VerifyingKey['verify']): VerifyingKey['
 }
 
 function ed25519PublicKey(algorithm: EdAlgorithm, bytes: Uint8Array, name: string): KeyObject {
-  if (bytes.length !== algorithm.size) throw wrongLength(algorithm, name, bytes, `${algorithm.size}, an Ed25519 public key`)
+  if (bytes.length !== algorithm.size) throw wrongLength(algorithm, name, bytes, `${algorithm.size} bytes (an Ed25519 public key)`)
   if (!isPublicPoint(bytes)) throw invalid(name, 'is not an Ed25519 public key; if it is a seed, convert it with publicJwtKey')
   return createPublicKey({ key: { kty: 'OKP', crv: 'Ed25519', x: Buffer.from(bytes).toString('base64url') }, format: 'jwk' })
 }
 
 function ecPublicKey(algorithm: EcAlgorithm, point: Uint8Array, name: string): KeyObject {
   if (point.length !== algorithm.size + 1) {
-    throw wrongLength(algorithm, name, point, `${algorithm.size + 1}, a compressed public point (or ${algorithm.size}, a private scalar)`)
+    throw wrongLength(
+      algorithm,
+      name,
+      point,
+      `${algorithm.size + 1} bytes (a compressed public point) or ${algorithm.size} bytes (a private scalar)`,
+    )
   }
   const jwk = ecPublicJwk(algorithm, point)
-  if (jwk === undefined) throw invalid(name, `is not a compressed point of ${algorithm.crv}`)
+  if (jwk === undefined) throw invalid(name, `is not a compressed point on the curve ${algorithm.crv}`)
   return createPublicKey({ key: jwk, format: 'jwk' })
 }
 
@@ -106,8 +111,8 @@ function publicBytes(algorithm: EcAlgorithm | EdAlgorithm, bytes: Uint8Array, na
 }
 
 function privateKeyOf(algorithm: EcAlgorithm | EdAlgorithm, bytes: Uint8Array, name: string): KeyObject {
-  const form = algorithm.kind === 'ed' ? 'an Ed25519 seed' : 'a private scalar: a public point cannot sign'
-  if (bytes.length !== algorithm.size) throw wrongLength(algorithm, name, bytes, `${algorithm.size}, ${form}`)
+  const form = algorithm.kind === 'ed' ? 'an Ed25519 seed' : 'a private scalar; a public point cannot sign'
+  if (bytes.length !== algorithm.size) throw wrongLength(algorithm, name, bytes, `${algorithm.size} bytes (${form})`)
   if (algorithm.kind === 'ed') return createPrivateKey({ key: Buffer.concat([ED25519_PKCS8, bytes]), format: 'der', type: 'pkcs8' })
   if (!isScalar(algorithm, bytes))
     throw invalid(name, `is not a private scalar of ${algorithm.crv}: it must be above zero and below the order of the curve`)
@@ -119,7 +124,12 @@ const ED25519_PKCS8 = Buffer.from('302e020100300506032b657004220420', 'hex')
 
 function checkedSecret(algorithm: HmacAlgorithm, bytes: Uint8Array, name: string): Uint8Array {
   if (bytes.length >= algorithm.size && bytes.length <= MAX_SECRET_BYTES) return bytes
-  throw wrongLength(algorithm, name, bytes, `a secret of ${algorithm.size} (RFC 7518 section 3.2) to ${MAX_SECRET_BYTES}`)
+  throw wrongLength(
+    algorithm,
+    name,
+    bytes,
+    `a secret of ${algorithm.size} to ${MAX_SECRET_BYTES} bytes (RFC 7518 section 3.2 sets the minimum)`,
+  )
 }
 
 function hmac(algorithm: HmacAlgorithm, secret: Uint8Array, signed: Uint8Array): Uint8Array {
@@ -141,7 +151,7 @@ function algorithmOf(alg: unknown, name: string): Algorithm {
  * never quote the bytes.
  */
 function material(key: GivenJwtKey, name: string): { algorithm: Algorithm; bytes: Uint8Array } {
-  if (typeof key !== 'object' || key === null) throw invalid(name, 'is not a key; expected { alg, key }')
+  if (typeof key !== 'object' || key === null) throw invalid(name, 'is not a key; a JWT key must be an object { alg, key }')
   const algorithm = algorithmOf(key.alg, `${name}.alg`)
   if (isBytes(key.key)) return { algorithm, bytes: Uint8Array.from(key.key) }
   if (typeof key.key === 'string' && /^(?:[0-9a-f]{2})+$/i.test(key.key))

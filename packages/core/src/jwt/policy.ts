@@ -33,7 +33,7 @@ export function enforcePolicy(policy: Policy, payload: Readonly<Record<string, u
     if (!sameJson(member(payload, name), expected)) {
       throw jwtRefusal(
         'wrong-claim',
-        `${quoteForLog(name)} is ${quoteForLog(member(payload, name))}, expected ${quoteForLog(expected)}`,
+        `the token's claim ${quoteForLog(name)} is ${quoteForLog(member(payload, name))}, expected ${quoteForLog(expected)}`,
         name,
       )
     }
@@ -43,7 +43,7 @@ export function enforcePolicy(policy: Policy, payload: Readonly<Record<string, u
 
 function checkIssuer({ issuers }: Policy, { issuer }: Claims): void {
   if (issuers === undefined || (issuer !== undefined && issuers.includes(issuer))) return
-  throw jwtRefusal('wrong-issuer', `iss is ${quoteForLog(issuer)}, expected ${oneOf(issuers)}`, 'iss')
+  throw jwtRefusal('wrong-issuer', `the token's iss is ${quoteForLog(issuer)}, expected ${oneOf(issuers)}`, 'iss')
 }
 
 /**
@@ -52,29 +52,34 @@ function checkIssuer({ issuers }: Policy, { issuer }: Claims): void {
  */
 function checkSubject(policy: Policy, { subject }: Claims, { peerId }: TicketHolder): void {
   for (const expected of [peerId, policy.subject ?? peerId]) {
-    if (subject !== expected) throw jwtRefusal('wrong-subject', `sub is ${quoteForLog(subject)}, expected ${quoteForLog(expected)}`, 'sub')
+    if (subject !== expected)
+      throw jwtRefusal('wrong-subject', `the token's sub is ${quoteForLog(subject)}, expected ${quoteForLog(expected)}`, 'sub')
   }
 }
 
 function checkAudience(policy: Policy, { audiences }: Claims): void {
   const expected = policy.audiences
   if (expected === undefined || audiences.some((audience) => expected.includes(audience))) return
-  throw jwtRefusal('wrong-audience', `aud is ${quoteForLog(audiences)}, expected ${oneOf(expected)}`, 'aud')
+  throw jwtRefusal('wrong-audience', `the token's aud is ${quoteForLog(audiences)}, expected ${oneOf(expected)}`, 'aud')
 }
 
 function checkTimes(policy: Policy, { expiresAt, notBefore, issuedAt }: Claims, now: number): Expiration {
   const { leeway, maxAge, maxLifetime } = policy
   if (notBefore !== undefined && notBefore > now + leeway) {
-    throw jwtRefusal('not-yet-valid', `it becomes valid in ${notBefore - now} ms (nbf); the allowed leeway is ${leeway} ms`, 'nbf')
+    throw jwtRefusal(
+      'not-yet-valid',
+      `the token only becomes valid in ${notBefore - now} ms (nbf); the allowed leeway is ${leeway} ms`,
+      'nbf',
+    )
   }
   if (expiresAt === undefined && !policy.allowNonExpiring) {
-    throw jwtRefusal('no-expiry', 'it has no exp, and allowNonExpiring is not set', 'exp')
+    throw jwtRefusal('no-expiry', 'the token has no expiry time (exp), and the validator does not set allowNonExpiring', 'exp')
   }
   if (expiresAt !== undefined && expiresAt + leeway <= now) {
-    throw jwtRefusal('expired', `it expired ${now - expiresAt} ms ago (exp); the allowed leeway is ${leeway} ms`, 'exp')
+    throw jwtRefusal('expired', `the token expired ${now - expiresAt} ms ago (exp); the allowed leeway is ${leeway} ms`, 'exp')
   }
   if (expiresAt !== undefined && maxLifetime !== undefined && expiresAt - now > maxLifetime + leeway) {
-    throw jwtRefusal('lifetime-too-long', `it expires in ${expiresAt - now} ms (exp), but maxLifetime is ${maxLifetime} ms`, 'exp')
+    throw jwtRefusal('lifetime-too-long', `the token expires in ${expiresAt - now} ms (exp), but maxLifetime is ${maxLifetime} ms`, 'exp')
   }
   const end = expiresAt === undefined ? Infinity : expiresAt + leeway
   const aged = maxAge === undefined ? Infinity : checkAge(issuedAt, maxAge, leeway, now)
@@ -86,16 +91,17 @@ function checkTimes(policy: Policy, { expiresAt, notBefore, issuedAt }: Claims, 
  * valid.
  */
 function checkAge(issuedAt: number | undefined, maxAge: number, leeway: number, now: number): number {
-  if (issuedAt === undefined) throw jwtRefusal('no-issue-time', 'it has no iat, which maxAge requires', 'iat')
+  if (issuedAt === undefined)
+    throw jwtRefusal('no-issue-time', "the token has no issue time (iat), which the validator's option maxAge requires", 'iat')
   if (issuedAt > now + leeway) {
     throw jwtRefusal(
       'issued-in-future',
-      `its issue time (iat) is ${issuedAt - now} ms in the future; the allowed leeway is ${leeway} ms`,
+      `the token's issue time (iat) is ${issuedAt - now} ms in the future; the allowed leeway is ${leeway} ms`,
       'iat',
     )
   }
   if (now - issuedAt > maxAge + leeway)
-    throw jwtRefusal('too-old', `issued ${now - issuedAt} ms ago (iat), but maxAge is ${maxAge} ms`, 'iat')
+    throw jwtRefusal('too-old', `the token was issued ${now - issuedAt} ms ago (iat), but maxAge is ${maxAge} ms`, 'iat')
   return issuedAt + maxAge + leeway + 1
 }
 

@@ -19,7 +19,7 @@ export interface ParsedToken {
  * padding.
  */
 export function parseToken(data: Uint8Array): ParsedToken {
-  if (data.length > MAX_TOKEN_BYTES) throw jwtRefusal('too-large', `it has ${data.length} bytes; the limit is ${MAX_TOKEN_BYTES}`)
+  if (data.length > MAX_TOKEN_BYTES) throw jwtRefusal('too-large', `the token has ${data.length} bytes; the limit is ${MAX_TOKEN_BYTES}`)
   const parts = Buffer.from(data.buffer, data.byteOffset, data.byteLength).toString('latin1').split('.', 4)
   if (parts.length !== 3) throw jwtRefusal('malformed', 'a token must have three parts separated by dots')
   const [head, payload, tail] = parts as [string, string, string]
@@ -45,9 +45,12 @@ function parseObject(part: string, name: string): Readonly<Record<string, unknow
   try {
     value = JSON.parse(utf8.decode(fromBase64url(part, name)))
   } catch (error) {
-    throw jwtRefusal('malformed', `the ${name} is not JSON in UTF-8 and base64url (${error instanceof Error ? error.name : 'error'})`)
+    throw jwtRefusal(
+      'malformed',
+      `the token's ${name} is not base64url-encoded UTF-8 JSON (${error instanceof Error ? error.name : 'error'})`,
+    )
   }
-  if (!isObject(value)) throw jwtRefusal('malformed', `the ${name} is not a JSON object`)
+  if (!isObject(value)) throw jwtRefusal('malformed', `the token's ${name} is not a JSON object`)
   return value
 }
 
@@ -58,6 +61,6 @@ function parseObject(part: string, name: string): Readonly<Record<string, unknow
 function fromBase64url(text: string, name: string): Uint8Array {
   const bytes = Buffer.from(text, 'base64url')
   if (text === '' || bytes.toString('base64url') !== text)
-    throw jwtRefusal('malformed', `the ${name} is not canonical base64url without padding`)
+    throw jwtRefusal('malformed', `the token's ${name} is not canonical base64url without padding`)
   return bytes
 }

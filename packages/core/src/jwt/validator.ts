@@ -58,7 +58,7 @@ export function jwtValidator(options: Omit<JwtValidatorOptions, 'keys'> & { read
     if (audiences.length === 0) return
     hasWarned = true
     logger.warn(
-      'accepted a token that was made for %s; give jwtValidator `audiences`, or it accepts tokens for any service',
+      'accepted a token that was made for %s without checking that audience; give jwtValidator `audiences`, or it accepts tokens for any service',
       quoteForLog(audiences),
     )
   }
@@ -80,11 +80,17 @@ function verifiedPayload(keys: readonly VerifyingKey[], data: Uint8Array): Reado
   const alg = algorithms.get(header['alg'] as string)?.alg
   const candidates = keys.filter((key) => key.alg === alg)
   if (candidates.length === 0)
-    throw jwtRefusal('unknown-algorithm', `alg is ${quoteForLog(header['alg'])}, and the validator has no key for that algorithm`)
+    throw jwtRefusal(
+      'unknown-algorithm',
+      `the token's alg is ${quoteForLog(header['alg'])}, and the validator has no key for that algorithm`,
+    )
   if (Object.hasOwn(header, 'crit'))
-    throw jwtRefusal('unknown-critical', `crit is ${quoteForLog(header['crit'])}, but no extensions are supported`)
+    throw jwtRefusal(
+      'unknown-critical',
+      `the token requires the extensions ${quoteForLog(header['crit'])} (crit), but the validator supports none`,
+    )
   if (!candidates.some((key) => key.verify(signed, signature)))
-    throw jwtRefusal('bad-signature', `the signature matches none of the ${candidates.length} keys`)
+    throw jwtRefusal('bad-signature', `the token's signature matches none of the validator's ${candidates.length} keys for that algorithm`)
   return parsePayload(payload)
 }
 

@@ -90,7 +90,7 @@ class StreamLink implements Link {
       {
         onMessage: (payload) => this.#onMessage(payload),
         onCredit: (bytes) => {
-          if (!this.#outbox.grant(bytes)) this.#violation('the granted credit exceeds the maximum of 64 MiB')
+          if (!this.#outbox.grant(bytes)) this.#violation('the granted flow-control credit exceeds the maximum of 64 MiB')
         },
         onClose: (reason) => this.#onCloseFrame(reason),
       },
@@ -237,7 +237,7 @@ class StreamLink implements Link {
   }
 
   #onFirstMessageTimeout(ms: number): void {
-    this.abort({ ...CloseReasons.Timeout, detail: `no message within ${ms} ms` })
+    this.abort({ ...CloseReasons.Timeout, detail: `the link's first message did not arrive within ${ms} ms` })
   }
 
   #violation(detail: string): void {

@@ -141,9 +141,15 @@ export class LinkFrameReader {
     this.#kind = kind
     this.#missing = rest
     if (kind === FrameKind.Message || kind === FrameKind.Part) return this.#charge(kind, rest)
-    if (kind === FrameKind.Credit) return rest === CREDIT_REST_BYTES ? undefined : `a credit frame of ${length} bytes has the wrong length`
-    if (kind === FrameKind.Close) return rest <= MAX_CLOSE_REST_BYTES ? undefined : `a close frame of ${length} bytes is too long`
-    return `unknown frame kind ${kind}`
+    if (kind === FrameKind.Credit)
+      return rest === CREDIT_REST_BYTES
+        ? undefined
+        : `received a flow-control credit frame of ${length} bytes; it must have exactly ${CREDIT_REST_BYTES + 1}`
+    if (kind === FrameKind.Close)
+      return rest <= MAX_CLOSE_REST_BYTES
+        ? undefined
+        : `a close frame of ${length} bytes is too long; the limit is ${MAX_CLOSE_REST_BYTES + 1}`
+    return `received a link frame with the unknown frame kind ${kind}`
   }
 
   #charge(kind: number, payload: number): string | undefined {
@@ -155,7 +161,7 @@ export class LinkFrameReader {
       this.#credit -= MESSAGE_COST_BYTES
     } else if (payload === 0) return 'received a multi-frame message with an empty last part'
     if (kind === FrameKind.Part && payload !== CHUNK_BYTES)
-      return `received a part frame of ${payload} bytes; it must have exactly ${CHUNK_BYTES}`
+      return `received a part frame of ${payload} bytes; each part of a split message, except the last, must have exactly ${CHUNK_BYTES}`
     this.#credit -= payload
     return undefined
   }

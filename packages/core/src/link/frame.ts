@@ -85,12 +85,15 @@ export function encodeClose(reason: CloseReason): Uint8Array {
 
 /** Decodes the body of a close frame. If the body is malformed, returns a string that describes the violation. */
 export function decodeClose(rest: Uint8Array): CloseReason | string {
-  if (rest.length < FIXED_BYTES) return `a close frame of ${rest.length} bytes is too short`
+  if (rest.length < FIXED_BYTES) return `a close frame of ${rest.length} bytes is too short; its body must have at least ${FIXED_BYTES}`
   const code = new DataView(rest.buffer, rest.byteOffset).getUint32(0)
   const nameEnd = FIXED_BYTES + (rest[CODE_BYTES] as number)
-  if (nameEnd > FIXED_BYTES + MAX_CLOSE_NAME_BYTES || nameEnd > rest.length) return 'the name in a close frame is too long'
-  if (rest.length - nameEnd > MAX_CLOSE_DETAIL_BYTES) return 'the detail in a close frame is too long'
-  if (code === CloseReasons.UnexpectedClose.code) return 'a close frame must not carry UnexpectedClose'
+  if (nameEnd > FIXED_BYTES + MAX_CLOSE_NAME_BYTES || nameEnd > rest.length)
+    return `the reason's name in a close frame is too long: it exceeds ${MAX_CLOSE_NAME_BYTES} bytes or runs past the end of the frame`
+  if (rest.length - nameEnd > MAX_CLOSE_DETAIL_BYTES)
+    return `the detail text in a close frame is too long; the limit is ${MAX_CLOSE_DETAIL_BYTES} bytes`
+  if (code === CloseReasons.UnexpectedClose.code)
+    return 'a close frame must not carry the reason UnexpectedClose, which is only reported locally'
   try {
     return boundedReason({
       code,

@@ -138,7 +138,7 @@ class Registry implements Metrics {
         `a metric name may contain only letters, digits, dots and underscores; got ${JSON.stringify(name)}`,
       )
     if (buckets.some((bound, i) => !Number.isFinite(bound) || (i > 0 && bound <= (buckets[i - 1] as number)))) {
-      throw new MosaikError('ERR_INVALID_OPTION', `the buckets of ${name} must be finite and ascending`)
+      throw new MosaikError('ERR_INVALID_OPTION', `the bucket bounds of the histogram ${name} must be finite and ascending`)
     }
     const help = this.#help.get(text) ?? builtInMetrics.get(name)?.help
     const family: Family = { name: text, kind, help, buckets: [...buckets], series: new Map() }
@@ -200,7 +200,7 @@ function labelText(name: string, labels: Labels): string {
     .sort()
     .map((label) => {
       if (!LABEL.test(label))
-        throw new MosaikError('ERR_INVALID_OPTION', `the metric ${name} has a malformed label ${JSON.stringify(label)}`)
+        throw new MosaikError('ERR_INVALID_OPTION', `the metric ${name} has a label with the invalid name ${JSON.stringify(label)}`)
       return `${label}="${escape(String(labels[label]))}"`
     })
     .join(',')

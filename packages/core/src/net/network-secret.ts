@@ -37,7 +37,7 @@ const WHERE = '(option secret, MOSAIK_NETWORK_SECRET or --network-secret)'
 const MISMATCHES: Readonly<Record<SecretMismatch, string>> = {
   'missing-on-peer': `has no network secret, and this node requires one; if that node belongs to this network, give it the secret ${WHERE}`,
   'missing-on-this-node': `requires a network secret, and this node has none; give this node the secret ${WHERE}`,
-  different: `has a different network secret; both nodes need one in common ${WHERE}`,
+  different: `has a different network secret; give both nodes the same secret ${WHERE}`,
 }
 
 /**

@@ -35,7 +35,8 @@ export async function lock(path: string): Promise<DiskLock> {
   )
   const guard = new FileGuard(dirname(path), async () => {
     const found = isNamed ? await readHolder() : undefined
-    if (found !== undefined && found !== holder) throw new Error(`${path} was taken over by ${found}; run one process for each directory`)
+    if (found !== undefined && found !== holder)
+      throw new Error(`the lock ${path} was taken over by ${found}; run one process for each directory`)
   })
   await guard.verify([path])
   const locks = failing.move()

@@ -111,17 +111,18 @@ function validateCached(validator: TicketValidator, ticket: Ticket, holder: Tick
   if (expiration !== 'never' && !Number.isFinite(expiration)) {
     throw new MosaikError(
       'ERR_INVALID_TICKET',
-      `the validator returned ${String(expiration)}; an expiration must be a finite number or 'never'`,
+      `the ticket validator returned ${String(expiration)}; an expiration must be a finite number or 'never'`,
     )
   }
-  if (hasPassed(expiration, holder.now)) throw new MosaikError('ERR_INVALID_TICKET', `it expired ${holder.now - Number(expiration)} ms ago`)
+  if (hasPassed(expiration, holder.now))
+    throw new MosaikError('ERR_INVALID_TICKET', `the ticket expired ${holder.now - Number(expiration)} ms ago`)
   cache?.set(validator, ticket, holder, expiration)
   return expiration
 }
 
 function refused(validator: TicketValidator, refusals: readonly unknown[], holder: TicketHolder): MosaikError {
   const reasons = refusals.slice(0, SHOWN_REASONS).map((error) => (error instanceof Error ? error.message : String(error)))
-  const why = reasons.length === 0 ? 'it has none' : reasons.join('; ')
+  const why = reasons.length === 0 ? 'it has none of that class' : reasons.join('; ')
   const rest = refusals.length > reasons.length ? `; and ${refusals.length - reasons.length} more` : ''
   return new MosaikError(
     'ERR_INVALID_TICKET',

@@ -10,7 +10,10 @@ const MS = { ms: 1, s: 1000, m: 60_000 } as const
 export function toMs(duration: Duration): number {
   const ms = parseMs(duration)
   if (ms === undefined) {
-    throw new MosaikError('ERR_INVALID_OPTION', `not a duration: ${String(duration)}; write milliseconds or '250ms', '15s', '5m'`)
+    throw new MosaikError(
+      'ERR_INVALID_OPTION',
+      `${String(duration)} is not a duration; give a number of milliseconds, or a string like '250ms', '15s' or '5m'`,
+    )
   }
   return ms
 }

@@ -163,7 +163,7 @@ export class ConnectionEnd implements StreamConnection {
     const answered = other.state === 'dead' && !isSilent && !this.#isCut()
     if (this.#lossTimer !== undefined && (this.#lossTimer.answered || !answered)) return
     this.#cancelLossTimer()
-    const detail = answered ? 'the peer has already closed it' : 'idle timeout'
+    const detail = answered ? 'the peer has already closed it' : 'nothing arrived within the idle timeout'
     const delayMs = answered ? this.#medium.refusedMs(host, other.host) : this.#medium.idleMs(host)
     const error = (): MosaikError => new MosaikError('ERR_CLOSED', `the connection to ${this.remotePeer} was lost: ${detail}`)
     this.#lossTimer = { answered, event: host.after(delayMs, 'idle', () => this.die(error())) }

@@ -113,9 +113,9 @@ export class DialAttempt {
   #onAnswer(acceptor: DialEndpoint): void {
     if (this.#settled) return
     const { id } = this.#from
-    if (acceptor.id === id) return this.fail('ERR_UNREACHABLE', `${this.#address} is this node itself`)
+    if (acceptor.id === id) return this.fail('ERR_UNREACHABLE', `the peer at ${this.#address} is this node itself`)
     if (this.#expected !== undefined && acceptor.id !== this.#expected) {
-      return this.fail('ERR_UNREACHABLE', `${this.#address} is ${acceptor.id}, not ${this.#expected}`)
+      return this.fail('ERR_UNREACHABLE', `the peer at ${this.#address} is ${acceptor.id}, not the expected ${this.#expected}`)
     }
     const live = this.#from.liveEnd(acceptor.id)
     if (live !== undefined) return this.succeed(live)

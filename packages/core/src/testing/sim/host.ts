@@ -66,7 +66,8 @@ export function timelineClock(timeline: Timeline, owner: EventOwner | undefined,
     now: () => Math.floor(epochMs() + (timeline.now / 1000) * rate),
     monotonic: () => (timeline.now / 1000) * rate,
     after: (ms, task) => {
-      if (Number.isNaN(ms)) throw new MosaikError('ERR_INVALID_OPTION', 'clock.after: not a number of milliseconds')
+      if (Number.isNaN(ms))
+        throw new MosaikError('ERR_INVALID_OPTION', 'the delay passed to clock.after is NaN; it must be a number of milliseconds')
       const event = timeline.after((ms * 1000) / rate, owner, 'timer', task)
       return () => timeline.cancel(event)
     },

@@ -197,7 +197,7 @@ export class SimEndpoint implements Endpoint, DialEndpoint {
   onRequest(end: ConnectionEnd, id: number, protocol: string): void {
     const accept = this.#handlers.get(protocol)
     if (!this.isOpen || accept === undefined || end.streams.size >= MAX_STREAMS) {
-      const reason = accept === undefined ? `it does not speak ${protocol}` : 'it accepts no more streams'
+      const reason = accept === undefined ? `the peer does not speak ${protocol}` : 'the peer accepts no more streams on this connection'
       end.toStream(id, { kind: 'refusal', order: { last: 0 }, deliver: (near) => near.finish(new Error(reason)) })
       return
     }
@@ -236,7 +236,7 @@ export class SimEndpoint implements Endpoint, DialEndpoint {
   async #reach(to: string): Promise<ConnectionEnd> {
     const { address, peerId } = splitAddress(to)
     if (address === '' ? peerId === undefined : !isAddress(address)) {
-      throw new MosaikError('ERR_INVALID_OPTION', `not an address or a peer id: ${JSON.stringify(to)}`)
+      throw new MosaikError('ERR_INVALID_OPTION', `cannot dial ${JSON.stringify(to)}: it is not an address or a peer id`)
     }
     const live = peerId === undefined ? undefined : this.liveEnd(peerId)
     if (live !== undefined) return live

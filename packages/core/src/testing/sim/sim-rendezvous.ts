@@ -124,7 +124,7 @@ class DhtMembership implements RendezvousSession {
       const round = (): void => void this.#ask(put, done)
       const repeat = (): void => {
         if (this.#medium.timeline.now - began < PROVIDE_MS * 1000) round()
-        else fail(new MosaikError('ERR_UNREACHABLE', `no DHT server responded; asked: ${[...this.#servers].join(', ')}`))
+        else fail(new MosaikError('ERR_UNREACHABLE', `no DHT server responded; the servers asked were: ${[...this.#servers].join(', ')}`))
         timer = host.after(ANSWER_MS, 'timer', repeat)
       }
       const stop = (): void => {

@@ -96,7 +96,7 @@ export class Timeline {
         reject(
           this.#error(
             'ERR_TIMEOUT',
-            `${what} did not settle within ${(duration / 1e6).toFixed(3)} s (since ${(began / 1e6).toFixed(3)} s)`,
+            `${what} did not settle within ${(duration / 1e6).toFixed(3)} s of virtual time (the wait began at ${(began / 1e6).toFixed(3)} s)`,
           ),
         )
       const waiter: Waiter = { until: began + duration, onTime: late, onDeadlock: reject, onFailure: reject }
@@ -142,7 +142,10 @@ export class Timeline {
 
   #step(): void {
     if (++this.#standstill > STANDSTILL_STEPS)
-      throw this.#error('ERR_TIMEOUT', `time stands still: ${STANDSTILL_STEPS} events ran at one instant, which suggests an endless loop`)
+      throw this.#error(
+        'ERR_TIMEOUT',
+        `virtual time stands still: ${STANDSTILL_STEPS} events ran at one instant, which suggests an endless loop`,
+      )
     if (this.#turn.length > 0) return this.#runTurn()
     const event = this.#queue.peek()
     const first = this.#firstWaiter()

@@ -86,7 +86,8 @@ class World implements SimWorld {
     const networkName = check.text('name', name)
     const networkId = uniqueId(networkName)
     const address = check.address('address', options.address ?? `/ip4/127.0.0.1/udp/${FIRST_PORT + index}/quic-v1`)
-    if (this.#machines.get(address)?.isOpen === true) throw new MosaikError('ERR_ALREADY_EXISTS', `address: ${address} is in use`)
+    if (this.#machines.get(address)?.isOpen === true)
+      throw new MosaikError('ERR_ALREADY_EXISTS', `the address ${address} is in use by another simulated endpoint`)
     const label = options.label ?? `n${index}`
     const prng = seededPrng(`${this.seed} host ${index}`)
     const rate = check.number('clockRate', options.clockRate, { min: 0.5, max: 2, default: 1 })
@@ -232,7 +233,7 @@ class World implements SimWorld {
 
   #own(endpoint: Endpoint): SimEndpoint {
     if (endpoint instanceof SimEndpoint && this.#origins.has(endpoint)) return endpoint
-    throw new MosaikError('ERR_INVALID_OPTION', `endpoint: ${endpoint.id} does not belong to this simulated world`)
+    throw new MosaikError('ERR_INVALID_OPTION', `the endpoint ${endpoint.id} does not belong to this simulated world`)
   }
 
   #machinesOf(group: Group): ReadonlySet<string> {

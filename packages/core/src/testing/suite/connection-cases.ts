@@ -37,13 +37,13 @@ export const connectionCases: readonly EndpointCase[] = [
         a.connect(addressOf(b)),
         b.connect(addressOf(a)),
       ])
-      const [there, back] = await rig.wait(opening, 'both dials', 12_000)
+      const [there, back] = await rig.wait(opening, 'both simultaneous dials to succeed', 12_000)
       const recorders = [record(there), record(back)]
       await rig.quiet(1000)
       assert.deepEqual([[...a.connections.value], [...b.connections.value]], [[b.id], [a.id]])
       there.send(new TextEncoder().encode('there'))
       back.send(new TextEncoder().encode('back!'))
-      await rig.wait(Promise.all(recorders.map((recorder) => recorder.until((seen) => seen.received === 5))), 'both echoes')
+      await rig.wait(Promise.all(recorders.map((recorder) => recorder.until((seen) => seen.received === 5))), 'the echo on both streams')
       assert.deepEqual([recorders[0]?.closed, recorders[1]?.closed], [undefined, undefined])
     },
   },
@@ -51,7 +51,7 @@ export const connectionCases: readonly EndpointCase[] = [
     name: 'disconnect says goodbye: both sides drop the peer and 10 of 10 streams are reset',
     run: async (rig) => {
       const { a, b, recorders } = await tenStreams(rig)
-      await rig.wait(a.disconnect(b.id), 'the goodbye')
+      await rig.wait(a.disconnect(b.id), 'disconnect() to finish')
       await rig.wait(Promise.all([isGone(a, b.id), isGone(b, a.id)]), 'both sides to drop the connection', 2500)
       await assertAllReset(rig, recorders)
       serveEcho(b)
@@ -63,10 +63,10 @@ export const connectionCases: readonly EndpointCase[] = [
     run: async (rig) => {
       const [a, b] = [await rig.create(), await rig.create()]
       serveEcho(b)
-      await rig.wait(a.connect(addressOf(b)), 'the connection')
-      await rig.wait(isConnected(b, a.id), 'the connection at the other side')
+      await rig.wait(a.connect(addressOf(b)), 'the connection to open')
+      await rig.wait(isConnected(b, a.id), 'the accepting side to report the connection')
       b.release(a.id)
-      const stream = await rig.wait(a.open(b.id, ECHO), 'a stream')
+      const stream = await rig.wait(a.open(b.id, ECHO), 'a stream to open')
       const recorder = record(stream)
       a.release(b.id)
       await rig.quiet(500)
@@ -96,11 +96,11 @@ export const connectionCases: readonly EndpointCase[] = [
       const [a, b, c] = [await rig.create(), await rig.create(), await rig.create()]
       const broken: PeerId[] = []
       a.onBroken?.((peer) => broken.push(peer))
-      await rig.wait(Promise.all([a.connect(addressOf(b)), c.connect(addressOf(a))]), 'the connections')
-      await rig.wait(isConnected(a, c.id), 'the connection at the other side')
+      await rig.wait(Promise.all([a.connect(addressOf(b)), c.connect(addressOf(a))]), 'both connections to open')
+      await rig.wait(isConnected(a, c.id), 'the accepting side to report the connection')
       const directions = [a.connection?.(b.id)?.direction ?? 'outbound', a.connection?.(c.id)?.direction ?? 'inbound']
       assert.deepEqual(directions, ['outbound', 'inbound'])
-      await rig.wait(c.close(), 'the goodbye')
+      await rig.wait(c.close(), 'the endpoint to close gracefully')
       await rig.kill(b)
       await rig.wait(Promise.all([isGone(a, b.id), isGone(a, c.id)]), 'the connections to be dropped', NOTICED_MS)
       await rig.quiet(100)
@@ -135,8 +135,12 @@ export const connectionCases: readonly EndpointCase[] = [
       const sent = patternBytes(400_000, 23)
       near.send(sent)
       near.end()
-      await rig.wait(a.close(), 'the close')
-      await rig.wait(Promise.all([closedOf(writer), closedOf(reader), isGone(b, a.id)]), 'all to end', 3000)
+      await rig.wait(a.close(), 'the endpoint to close')
+      await rig.wait(
+        Promise.all([closedOf(writer), closedOf(reader), isGone(b, a.id)]),
+        'both stream ends and the connection to close',
+        3000,
+      )
       assert.equal(reader.received, sent.length)
       assert.equal(reader.ended, true)
     },
@@ -146,13 +150,13 @@ export const connectionCases: readonly EndpointCase[] = [
     run: async (rig) => {
       const [a, b, gone] = [await rig.create(), await rig.create(), await rig.create()]
       const dead = addressOf(gone)
-      await rig.wait(gone.close(), 'the close')
+      await rig.wait(gone.close(), 'the endpoint to close')
       // Start these calls in the same event-loop iteration as `close`, so that they are still pending: some transports
       // reject a dead address immediately.
       const calls = [a.open(dead, ECHO), a.connect(addressOf(b)), a.connections.changed()]
       const cut = Promise.all(calls.map((call) => assertRejectsWith(rig, call, 'ERR_CLOSED')))
-      await rig.wait(Promise.all([a.close(), a.close(), cut]), 'the close')
-      await rig.wait(a.close(), 'the second close')
+      await rig.wait(Promise.all([a.close(), a.close(), cut]), 'the endpoint to close')
+      await rig.wait(a.close(), 'a repeated close() to resolve')
       await assertRejectsWith(rig, a.open(addressOf(b), ECHO), 'ERR_CLOSED')
       await assertRejectsWith(rig, a.connect(addressOf(b)), 'ERR_CLOSED')
       assert.equal(a.connections.value.size, 0)
@@ -168,7 +172,7 @@ export const connectionCases: readonly EndpointCase[] = [
       assert.notEqual(a.id, b.id)
       assert.equal(a.networkId, b.networkId)
       assert.deepEqual([a.connections.value.size, b.connections.value.size], [0, 0])
-      await rig.wait(a.close(), 'the close')
+      await rig.wait(a.close(), 'the endpoint to close')
       const c = await rig.create()
       await assertEcho(rig, c, addressOf(b), 'untouched')
     },
@@ -177,11 +181,11 @@ export const connectionCases: readonly EndpointCase[] = [
     name: 'a connection serves both directions without another dial',
     run: async (rig) => {
       const [a, b] = [await rig.create(), await rig.create()]
-      await rig.wait(a.connect(addressOf(b)), 'the connection')
-      await rig.wait(isConnected(b, a.id), 'the other side')
+      await rig.wait(a.connect(addressOf(b)), 'the connection to open')
+      await rig.wait(isConnected(b, a.id), 'the accepting side to report the connection')
       serveEcho(a)
       await assertEcho(rig, b, a.id, 'backwards')
-      assert.equal(await rig.wait(b.connect(plainAddressOf(a)), 'the same connection'), a.id)
+      assert.equal(await rig.wait(b.connect(plainAddressOf(a)), 'connect() to reuse the existing connection'), a.id)
       await rig.quiet(500)
       assert.deepEqual([a.connections.value.size, b.connections.value.size], [1, 1])
     },

@@ -39,7 +39,7 @@ export function endpointSuite(
   void probe[Symbol.asyncDispose]?.()
   for (const failure of knownFailures) {
     if (!endpointCases.some((testCase) => testCase.name === failure)) {
-      throw new MosaikError('ERR_INVALID_OPTION', `knownFailures: the endpoint suite has no case '${failure}'`)
+      throw new MosaikError('ERR_INVALID_OPTION', `knownFailures lists '${failure}', but the endpoint suite has no case with that name`)
     }
   }
   describe(`endpoint suite: ${name}`, () => {

@@ -18,7 +18,11 @@ export const gossipCases: readonly EndpointCase[] = [
       leaf.topic.publish(news)
       news.fill(0) // overwrite the bytes, to check that `publish` copied them
       const others = members.filter((member) => member !== leaf)
-      await rig.wait(Promise.all(others.map((member) => member.heard((texts) => texts.includes('news')))), 'the news at all', 12_000)
+      await rig.wait(
+        Promise.all(others.map((member) => member.heard((texts) => texts.includes('news')))),
+        'the message to reach all other nodes',
+        12_000,
+      )
       await rig.quiet(500)
       for (const member of others) assert.deepEqual(member.texts, ['news'])
       assert.deepEqual(leaf.texts, [])
@@ -32,7 +36,7 @@ export const gossipCases: readonly EndpointCase[] = [
       for (const text of ['bad', 'dull', 'good']) from.topic.publish(new TextEncoder().encode(text))
       await rig.wait(
         to.heard((texts) => texts.includes('good')),
-        'the good news',
+        'the accepted message to arrive',
         12_000,
       )
       await rig.quiet(500)
@@ -47,7 +51,7 @@ export const gossipCases: readonly EndpointCase[] = [
       for (const text of ['twice', 'twice', 'done']) from.topic.publish(new TextEncoder().encode(text))
       await rig.wait(
         center.heard((texts) => texts.includes('done')),
-        'the last message',
+        'the last message to arrive',
         12_000,
       )
       assert.deepEqual(center.texts.toSorted(), ['done', 'twice'])
@@ -68,12 +72,12 @@ export const gossipCases: readonly EndpointCase[] = [
       leaf.topic.leave()
       await rig.wait(
         center.topic.neighbours.until((peers) => peers.size === 0),
-        'the leave',
+        'the neighbour to see the node leave the topic',
       )
       leaf.endpoint.gossip.join(TOPIC, () => 'accept')
       await rig.wait(
         center.topic.neighbours.until((peers) => peers.has(leaf.endpoint.id)),
-        'the return',
+        'the neighbour to see the node rejoin the topic',
         12_000,
       )
     },
@@ -95,7 +99,7 @@ async function hub(rig: Rig, leaves: number, judge?: (text: string) => GossipVer
   const members: Member[] = []
   for (let i = 0; i <= leaves; i++) members.push(member(await rig.create(), i === 0 ? judge : undefined))
   const [center, ...rest] = members as [Member, ...Member[]]
-  for (const leaf of rest) await rig.wait(leaf.endpoint.connect(addressOf(center.endpoint)), 'the hub')
+  for (const leaf of rest) await rig.wait(leaf.endpoint.connect(addressOf(center.endpoint)), 'a leaf to connect to the hub')
   const aware = rest.map((leaf) => leaf.topic.neighbours.until((peers) => peers.has(center.endpoint.id)))
   await rig.wait(Promise.all([...aware, center.topic.neighbours.until((peers) => peers.size === leaves)]), 'neighbours', 12_000)
   return members

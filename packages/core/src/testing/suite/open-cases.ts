@@ -21,7 +21,7 @@ export const openCases: readonly EndpointCase[] = [
     name: 'addresses can be dialled as given and are never unspecified',
     run: async (rig) => {
       const [a, b] = await served(rig)
-      assert.ok(b.addresses.length > 0, 'no addresses')
+      assert.ok(b.addresses.length > 0, 'the endpoint has no addresses')
       assert.deepEqual(b.addressesWatch.value, b.addresses)
       for (const address of b.addresses) {
         assert.ok(address.endsWith(`/p2p/${b.id}`), `${address} does not end in the peer id`)
@@ -34,7 +34,7 @@ export const openCases: readonly EndpointCase[] = [
     name: 'an address without a peer id answers whose it is',
     run: async (rig) => {
       const [a, b] = await served(rig)
-      assert.equal(await rig.wait(a.connect(plainAddressOf(b)), 'the connection'), b.id)
+      assert.equal(await rig.wait(a.connect(plainAddressOf(b)), 'the connection to open'), b.id)
       await assertEcho(rig, a, plainAddressOf(b), 'plain')
     },
   },
@@ -43,9 +43,9 @@ export const openCases: readonly EndpointCase[] = [
     run: async (rig) => {
       const [a, b] = await served(rig)
       serveEcho(a)
-      await rig.wait(a.connect(addressOf(b)), 'the connection')
+      await rig.wait(a.connect(addressOf(b)), 'the connection to open')
       await assertEcho(rig, a, b.id, 'there')
-      await rig.wait(isConnected(b, a.id), 'the connection at the other side')
+      await rig.wait(isConnected(b, a.id), 'the accepting side to report the connection')
       await assertEcho(rig, b, a.id, 'and back')
     },
   },
@@ -78,7 +78,10 @@ export const openCases: readonly EndpointCase[] = [
       const [a, b] = await served(rig)
       const other = await rig.create()
       const error = await assertRejectsWith(rig, a.open(joinAddress(plainAddressOf(b), other.id), ECHO), 'ERR_UNREACHABLE', OPEN_MS)
-      assert.ok(error.message.includes(other.id) || error.message.includes(b.id), `no peer is named: ${error.message}`)
+      assert.ok(
+        error.message.includes(other.id) || error.message.includes(b.id),
+        `the error names neither the expected nor the actual peer: ${error.message}`,
+      )
       assert.equal(a.connections.value.has(other.id), false)
     },
   },
@@ -128,13 +131,13 @@ export const openCases: readonly EndpointCase[] = [
       const dead = await deadAddress(rig)
       const reason = new Error('changed my mind')
       await assert.rejects(
-        rig.wait(a.open(dead, ECHO, { signal: AbortSignal.abort(reason) }), 'the rejection'),
+        rig.wait(a.open(dead, ECHO, { signal: AbortSignal.abort(reason) }), 'the aborted open() to reject'),
         (error) => error === reason,
       )
       const controller = new AbortController()
       const opening = a.open(dead, ECHO, { signal: controller.signal })
       controller.abort(reason) // abort synchronously, before a transport can reject the dead address
-      await assert.rejects(rig.wait(opening, 'the rejection', 1000), (error) => error === reason)
+      await assert.rejects(rig.wait(opening, 'the aborted open() to reject', 1000), (error) => error === reason)
     },
   },
   {
@@ -155,7 +158,7 @@ export const openCases: readonly EndpointCase[] = [
   {
     name: 'an endpoint starts at once while nobody is reachable',
     run: async (rig) => {
-      const a = await rig.wait(rig.create(), 'the endpoint', 2000)
+      const a = await rig.wait(rig.create(), 'the endpoint to start', 2000)
       assert.equal(a.online.value, false)
       assert.equal(a.connections.value.size, 0)
     },
@@ -173,6 +176,6 @@ async function served(rig: Rig): Promise<[Endpoint, Endpoint]> {
 async function deadAddress(rig: Rig): Promise<string> {
   const gone = await rig.create()
   const address = addressOf(gone)
-  await rig.wait(gone.close(), 'the close')
+  await rig.wait(gone.close(), 'the endpoint to close')
   return address
 }

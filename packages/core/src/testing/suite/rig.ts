@@ -81,10 +81,10 @@ export async function assertEcho(rig: Rig, from: Endpoint, to: string, text: str
   stream.end()
   await rig.wait(
     recorder.until((seen) => seen.closed !== undefined),
-    'the echo and the end',
+    'the echoed text and the end of the stream',
   )
   assert.equal(recorder.text(), text)
-  assert.equal(recorder.ended, true, 'the end was not seen')
+  assert.equal(recorder.ended, true, 'the echo stream closed without reporting its end (onEnd)')
   assert.equal(recorder.closed?.error, undefined)
 }
 
@@ -107,8 +107,8 @@ export async function openStream(rig: Rig, protocol = '/mosaik/suite/talk/1.0'):
 export async function openBoth(rig: Rig, a: Endpoint, b: Endpoint, protocol: string): Promise<[ByteStream, ByteStream]> {
   const accepted = Promise.withResolvers<ByteStream>()
   b.handle(protocol, accepted.resolve)
-  const near = await rig.wait(a.open(addressOf(b), protocol), 'the stream')
-  const far = await rig.wait(accepted.promise, 'the accepting side')
+  const near = await rig.wait(a.open(addressOf(b), protocol), 'the stream to open')
+  const far = await rig.wait(accepted.promise, 'the accepting side to receive the stream')
   b.unhandle(protocol)
   return [near, far]
 }
@@ -128,8 +128,8 @@ export async function assertRejectsWith(
     (error: unknown) => error,
   )
   const error = await rig.wait(outcome, `a rejection with ${list.join(' or ')}`, ms)
-  assert.ok(MosaikError.is(error), `not a MosaikError: ${String(error)}`)
-  assert.ok(list.includes(error.code), `${error.code} instead of ${list.join(' or ')}: ${error.message}`)
+  assert.ok(MosaikError.is(error), `expected a MosaikError, but the promise rejected with: ${String(error)}`)
+  assert.ok(list.includes(error.code), `the promise rejected with ${error.code} instead of ${list.join(' or ')}: ${error.message}`)
   return error
 }
 

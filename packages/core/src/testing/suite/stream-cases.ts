@@ -29,7 +29,7 @@ export const streamCases: readonly EndpointCase[] = [
       const reader = record(far)
       await rig.wait(
         reader.until((seen) => seen.ended),
-        'the bytes and the end',
+        'the buffered bytes and the end of the stream',
       )
       assert.equal(reader.text(), 'early')
       far.end()
@@ -59,12 +59,12 @@ export const streamCases: readonly EndpointCase[] = [
       near.end()
       await rig.wait(
         acceptor.until((seen) => seen.ended),
-        'the end of the question',
+        "the dialer's half close to reach the acceptor",
       )
       assert.equal(acceptor.text(), 'question')
       assert.deepEqual([acceptor.closed], [undefined])
       const answer = patternBytes(300_000, 7)
-      await rig.wait(sendAll(far, acceptor, answer), 'room for the answer')
+      await rig.wait(sendAll(far, acceptor, answer), "the stream to accept the acceptor's whole reply")
       far.end()
       await rig.wait(Promise.all([closedOf(dialer), closedOf(acceptor)]), 'both ends to close')
       await rig.quiet(100)
@@ -84,7 +84,7 @@ export const streamCases: readonly EndpointCase[] = [
       near.end()
       await rig.wait(
         acceptor.until((seen) => seen.ended),
-        'the end',
+        'the end of the stream',
       )
       await rig.quiet(100)
       assert.equal(acceptor.text(), 'all')
@@ -109,18 +109,18 @@ export const streamCases: readonly EndpointCase[] = [
       let accepted = 0
       const writing = writeCounted(near, writer, total, (bytes) => (accepted += bytes))
       await stalled(rig, () => accepted)
-      assert.ok(accepted < total.length, 'the writer was never stopped')
-      assert.ok(accepted <= 8 * MIB, `${accepted} bytes were taken for a reader that takes none`)
+      assert.ok(accepted < total.length, 'the paused reader never caused backpressure on the writer')
+      assert.ok(accepted <= 8 * MIB, `the stream accepted ${accepted} bytes while its reader was paused; the limit is 8 MiB`)
       assert.equal(reader.received, 0)
       far.resume()
-      await rig.wait(writing, 'room for the rest', 15_000)
+      await rig.wait(writing, 'the resumed stream to accept the remaining bytes', 15_000)
       near.end()
       await rig.wait(
         reader.until((seen) => seen.ended),
-        'the end',
+        'the end of the stream',
         15_000,
       )
-      assert.ok(Buffer.from(total).equals(reader.bytes()), 'the bytes differ')
+      assert.ok(Buffer.from(total).equals(reader.bytes()), 'the received bytes differ from those sent')
     },
   },
   {
@@ -145,12 +145,12 @@ export const streamCases: readonly EndpointCase[] = [
       const [dialer, acceptor] = [record(near), record(far)]
       const [there, back] = [patternBytes(8 * MIB, 11), patternBytes(8 * MIB, 13)]
       const sending = Promise.all([sendAll(near, dialer, there, 100_003), sendAll(far, acceptor, back, 65_537)])
-      await rig.wait(sending, 'room for all', 20_000)
+      await rig.wait(sending, 'both ends to finish sending', 20_000)
       near.end()
       far.end()
       await rig.wait(Promise.all([closedOf(dialer), closedOf(acceptor)]), 'both ends to close', 20_000)
-      assert.ok(Buffer.from(there).equals(acceptor.bytes()), 'the bytes there differ')
-      assert.ok(Buffer.from(back).equals(dialer.bytes()), 'the bytes back differ')
+      assert.ok(Buffer.from(there).equals(acceptor.bytes()), 'the acceptor received different bytes than the dialer sent')
+      assert.ok(Buffer.from(back).equals(dialer.bytes()), 'the dialer received different bytes than the acceptor sent')
     },
   },
   {
@@ -169,9 +169,9 @@ export const streamCases: readonly EndpointCase[] = [
         return Buffer.concat(chunks)
       }
       const all = Promise.all([write(near), read(far), write(far), read(near)])
-      const [, there, , back] = await rig.wait(all, 'all bytes through web streams', 15_000)
-      assert.ok(Buffer.from(sent).equals(there), 'the bytes there differ')
-      assert.ok(Buffer.from(sent).equals(back), 'the bytes back differ')
+      const [, there, , back] = await rig.wait(all, 'all bytes to pass through the web streams', 15_000)
+      assert.ok(Buffer.from(sent).equals(there), 'the acceptor received different bytes than the dialer sent')
+      assert.ok(Buffer.from(sent).equals(back), 'the dialer received different bytes than the acceptor sent')
     },
   },
   {
@@ -180,7 +180,7 @@ export const streamCases: readonly EndpointCase[] = [
       const { near, far } = await openStream(rig)
       const reading = far.readable.getReader().read()
       near.abort(new Error('gone'))
-      await assert.rejects(rig.wait(reading, 'the error'), Error)
+      await assert.rejects(rig.wait(reading, 'the read from the web stream to fail'), Error)
     },
   },
   {
@@ -188,7 +188,7 @@ export const streamCases: readonly EndpointCase[] = [
     run: async (rig) => {
       const [a, b] = [await rig.create(), await rig.create()]
       serveEcho(b)
-      await rig.wait(a.connect(addressOf(b)), 'the connection')
+      await rig.wait(a.connect(addressOf(b)), 'the connection to open')
       const streams = await rig.wait(Promise.all(Array.from({ length: 300 }, () => a.open(b.id, ECHO))), '300 streams', 15_000)
       const recorders = streams.map((stream) => record(stream))
       for (const [i, stream] of streams.entries()) stream.send(new TextEncoder().encode(`stream ${i}`))
@@ -246,9 +246,9 @@ async function assertReset(rig: Rig, from: ByteStream, to: ByteStream): Promise<
   from.abort(new Error('cut'))
   await rig.wait(Promise.all([closedOf(here), closedOf(there)]), 'both ends to close')
   await rig.quiet(100)
-  assert.equal(there.ended, false, 'the reset looked like an end')
-  assert.ok(there.closed?.error instanceof Error, 'the reset came without an error')
-  assert.ok(here.closed?.error instanceof Error, 'the abort closed without an error')
+  assert.equal(there.ended, false, 'a stream reset was reported as a clean end (onEnd)')
+  assert.ok(there.closed?.error instanceof Error, 'the reset side of the stream closed without an error')
+  assert.ok(here.closed?.error instanceof Error, 'the side that aborted the stream closed without an error')
   assert.deepEqual([here.closes, there.closes], [1, 1])
 }
 
@@ -258,7 +258,7 @@ async function thrownAt(opening: Promise<ByteStream>): Promise<void> {
   if (stream === undefined) return
   const recorder = record(stream)
   await closedOf(recorder)
-  assert.ok(recorder.closed?.error instanceof Error, 'the stream of a broken handler ended cleanly')
+  assert.ok(recorder.closed?.error instanceof Error, 'the stream ended cleanly although its handler threw')
 }
 
 /** Waits until `count` has not grown for half a second. */
