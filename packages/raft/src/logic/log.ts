@@ -145,13 +145,16 @@ export class Log {
   describe(index: Index): Omit<LogBase, 'index'> & { readonly index: Index } {
     const term = this.termAt(index)
     const hash = this.hashAt(index)
-    assert(term !== undefined && hash !== undefined, `index ${index} is within the log`)
+    assert(term !== undefined && hash !== undefined, `index ${index} must be within the log`)
     const at = this.#configurations.findLast((each) => each.index <= index) as ConfigurationAt
     return { index, term, hash, commands: this.commandsUpTo(index), configuration: at.configuration, configurationIndex: at.index }
   }
 
   append(entry: Span): void {
-    assert(entry.index === this.lastIndex + 1, `entry ${entry.index} follows ${this.lastIndex}`)
+    assert(
+      entry.index === this.lastIndex + 1,
+      `the appended entry ${entry.index} must directly follow the last log index ${this.lastIndex}`,
+    )
     const before = this.lastIndex
     const { index, term } = entry
     if (term !== this.#terms.at(-1)?.term) this.#terms = [...this.#terms, { term, index }].slice(-MAX_TERMS)
@@ -185,7 +188,7 @@ export class Log {
 
   /** Deletes all entries from `index` on. */
   truncate(index: Index): void {
-    assert(index > this.#base.index, `index ${index} is above the log's base ${this.#base.index}`)
+    assert(index > this.#base.index, `index ${index} must be above the log's last pruned index ${this.#base.index}`)
     const keep = index - this.#base.index - 1
     this.#entries.length = keep
     const last = this.#entries.at(-1)

@@ -185,7 +185,8 @@ export class AnnexReceiver {
     let at = 0
     const take = (length: number): Uint8Array[] => this.#pieces.slice(at, (at += length))
     const staged = this.#head.staged.map(({ id, coverage, entries }) => ({ id, coverage: take(coverage), entries: take(entries) }))
-    if (at !== this.#pieces.length) throw malformed('merge metadata of a snapshot: its header announces a different number of records')
+    if (at !== this.#pieces.length)
+      throw malformed('merge metadata of a snapshot: the number of records differs from the number that its header declares')
     return { coverage: this.#coverage, stamps: hasStamps ? this.#stamps : undefined, staged, merged }
   }
 

@@ -138,7 +138,7 @@ export class FieldReader {
 
   flag(): boolean {
     const value = this.u8()
-    if (value > 1) throw this.#violation(`has a flag of ${value}, which must be 0 or 1`)
+    if (value > 1) throw this.#violation(`a boolean field is ${value}, but must be 0 or 1`)
     return value === 1
   }
 
@@ -170,17 +170,17 @@ export class FieldReader {
 
   /** Returns the remaining bytes as a view of the frame. Throws if there are more than `max`. */
   rest(max: number): Uint8Array {
-    if (this.left > max) throw this.#violation(`has ${this.left} bytes of payload; at most ${max} are allowed`)
+    if (this.left > max) throw this.#violation(`the payload has ${this.left} bytes; at most ${max} are allowed`)
     return this.bytes(this.left)
   }
 
   text(length: number, max: number): string {
-    if (length > max) throw this.#violation(`has a text of ${length} bytes; at most ${max} are allowed`)
+    if (length > max) throw this.#violation(`a text field has ${length} bytes; at most ${max} are allowed`)
     const bytes = this.bytes(length)
     try {
       return decoder.decode(bytes).replace(CONTROLS, ' ')
     } catch {
-      throw this.#violation('has text that is not UTF-8')
+      throw this.#violation('a text field is not UTF-8')
     }
   }
 
@@ -204,17 +204,17 @@ export class FieldReader {
   }
 
   end(): void {
-    if (this.left > 0) throw this.#violation(`has ${this.left} bytes too many`)
+    if (this.left > 0) throw this.#violation(`${this.left} unexpected bytes follow the frame's last field`)
   }
 
   #take(length: number): number {
-    if (this.left < length) throw this.#violation(`of ${this.#bytes.length} bytes is too short`)
+    if (this.left < length) throw this.#violation(`the frame is too short: its ${this.#bytes.length} bytes end before its last field does`)
     const at = this.#at
     this.#at += length
     return at
   }
 
   #violation(what: string): MosaikError {
-    return new MosaikError('ERR_PROTOCOL', `a ${this.#type} frame ${what}`)
+    return new MosaikError('ERR_PROTOCOL', `malformed ${this.#type} frame: ${what}`)
   }
 }

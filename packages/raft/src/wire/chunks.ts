@@ -245,10 +245,10 @@ function readRecords(bytes: Uint8Array): SnapshotItem[] {
   const view = viewOf(bytes)
   const items: SnapshotItem[] = []
   for (let at = 0; at < bytes.length;) {
-    if (at + RECORD_BYTES > bytes.length) throw malformed('chunk: an item is truncated')
+    if (at + RECORD_BYTES > bytes.length) throw malformed('chunk: a snapshot item extends past the end of its chunk')
     const valueAt = at + RECORD_BYTES + view.getUint32(at)
     const end = valueAt + view.getUint32(at + 4)
-    if (end > bytes.length) throw malformed('chunk: an item is truncated')
+    if (end > bytes.length) throw malformed('chunk: a snapshot item extends past the end of its chunk')
     items.push([bytes.subarray(at + RECORD_BYTES, valueAt), bytes.subarray(valueAt, end)])
     at = end
   }

@@ -290,11 +290,11 @@ function decodeForward(from: FieldReader, frame: Uint8Array): ForwardRequest {
     const bytes = from.bytes(from.u32())
     // Reject an oversized proposal here. It might fit into this frame but not into the leader's append, which would
     // make the leader fail.
-    if (isTooLong(bytes)) throw malformed(`forward: a proposal of ${bytes.length} bytes is too large`)
+    if (isTooLong(bytes)) throw malformed(`forward message: a proposal of ${bytes.length} bytes is too large for a log entry`)
     const data = readRun(viewEntryData(bytes), from, frame, length - i - 1, PROPOSALS)
     const { kind } = data
     if (kind !== 'run' && kind !== 'commands' && kind !== 'session-open' && kind !== 'session-expire' && kind !== 'piece') {
-      throw malformed(`forward: only a leader may append an entry of kind ${kind}`)
+      throw malformed(`forward message: only a leader may append an entry of kind ${kind}`)
     }
     proposals.push(again ? { id, data, again } : { id, data })
     i += entryCountOf(data)
@@ -316,7 +316,8 @@ function listOf<T>(from: FieldReader, what: string, item: () => T): T[] {
 
 function lengthOf(from: FieldReader, what: string): number {
   const length = from.u32()
-  if (length > MAX_FRAME_ENTRIES) throw malformed(`${what}: a list of ${length} items is too long`)
+  if (length > MAX_FRAME_ENTRIES)
+    throw malformed(`${what} message: a list has ${length} items, but at most ${MAX_FRAME_ENTRIES} are allowed`)
   return length
 }
 

@@ -20,7 +20,7 @@ const INCARNATION = /^[0-9a-f]{16}$/
  */
 export class UnsupportedError extends MosaikError {
   constructor(what: string) {
-    super('ERR_PROTOCOL', `${what} is understood only by a later version; upgrade this member`)
+    super('ERR_PROTOCOL', `${what} is understood only by a later version of Mosaik; upgrade this member`)
   }
 }
 
@@ -102,7 +102,7 @@ export function struct<T extends object>(fields: Fields<T>): Shape<T> {
     const result: Record<string, unknown> = {}
     for (const name of names) {
       if (Object.hasOwn(from, name)) result[name] = fields[name](from[name], `${what}.${name}`)
-      else if (fields[name].isOptional !== true) throw malformed(`${what}: ${name} is missing`)
+      else if (fields[name].isOptional !== true) throw malformed(`${what}: the required field ${name} is missing`)
     }
     return result as T
   }

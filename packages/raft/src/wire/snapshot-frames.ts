@@ -49,8 +49,8 @@ export function decodeSnapshotFrame(bytes: Uint8Array): SnapshotFrame {
   const reader = new FieldReader(bytes, 'snapshot')
   const index = count(Number(reader.u64()), 'snapshot: index')
   const part = reader.u32()
-  if (part > MAX_CHUNKS) throw malformed(`snapshot: part number ${part} is too high`)
-  if (!isSnapshotFrame(bytes)) throw malformed(`frame: invalid kind ${kind}`)
+  if (part > MAX_CHUNKS) throw malformed(`snapshot frame: part number ${part} exceeds the maximum of ${MAX_CHUNKS}`)
+  if (!isSnapshotFrame(bytes)) throw malformed(`snapshot frame: its first byte, ${kind}, is not a known kind of snapshot frame`)
   const name = { index, part, ...(kind >= ANNEX_ASK && { annexOf: Buffer.from(reader.bytes(HASH_BYTES)).toString('hex') }) }
   const type = TYPES[(kind - ASK) % TYPES.length] as (typeof TYPES)[number]
   return type === 'part'

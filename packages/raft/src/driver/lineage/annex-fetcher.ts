@@ -100,10 +100,10 @@ export class AnnexFetcher {
       onRefused: () => {},
       onDone: () => {
         const annex = receiver.annex()
-        if (annex === undefined) fail('that member has no annex', true)
+        if (annex === undefined) fail('the peer has the snapshot, but no merge data (annex) for it', true)
         else onDone(annex)
       },
-      onGivenUp: () => fail('that member does not serve the snapshot', false),
+      onGivenUp: () => fail('the peer does not serve the requested snapshot', false),
       onError: (error) => fail(error, true),
     })
   }

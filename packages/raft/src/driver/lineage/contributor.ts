@@ -312,6 +312,6 @@ export class Contributor {
 }
 
 function tooLarge({ length }: Uint8Array): MosaikError {
-  const message = `an entry of ${length} bytes is too large to be merged (limit ${MAX_RECORD_BYTES}); export this member's state and import it`
+  const message = `this member's state has an entry of ${length} bytes, which is too large to be merged into another lineage (limit ${MAX_RECORD_BYTES}); export this member's state and import it into the group`
   return new MosaikError('ERR_GROUP_FAILED', message)
 }

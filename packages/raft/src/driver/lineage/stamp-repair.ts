@@ -45,7 +45,10 @@ export class StampRepair {
     if (entries.some(({ data }) => data.kind === 'snapshot-mark')) return
     const saved = snapshots.adopt(rebuilt)
     applier.apply(entries, { isQuiet: true })
-    env.logger.info('this member has fetched the write ids that merges need for its snapshot at index %d', index)
+    env.logger.info(
+      'the snapshot at index %d lacked the metadata for merging lineages (stamps); this member has fetched it from a peer',
+      index,
+    )
     this.#context.incarnation?.writer.saving(saved)
     this.#context.reportHoldings()
   }

@@ -35,7 +35,7 @@ export function joinKnownLineage(s: State): void {
  */
 export function abandonEmptyLineage(s: State): void {
   if (s.term > 0) {
-    s.halted = 'this member has voted in a lineage of which no reachable member has any log entry'
+    s.halted = 'this member cannot recover the lineage in which it has voted, because no reachable member has any of its log entries'
     return s.out.emit({ type: 'breach', reason: s.halted })
   }
   s.lineage = undefined

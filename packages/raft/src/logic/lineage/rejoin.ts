@@ -118,7 +118,7 @@ function abandonLineage(s: State, next: Lineage): true {
     s.recovery = initialRecoveryState()
     adoptLineage(s, next)
   } else {
-    s.halted = `this member's lineage has fewer than ${s.options.quorum} members (quorum), and the other members belong to another lineage`
+    s.halted = `this member's lineage has fewer than the ${s.options.quorum} members that the quorum option requires, and the other members belong to another lineage`
     s.out.emit({ type: 'breach', reason: s.halted })
   }
   return true
