@@ -155,23 +155,26 @@ export class ClientSessions {
 }
 
 /**
- * Returns the name of the stand-in session that records a client's batches when they are resubmitted after a merge. The
- * client's own session is not used: it may have been evicted, and reopening it would let its old commands be applied
- * again.
+ * Returns the name of a stand-in for a client's session. The stand-in records which of that client's batches have been
+ * resubmitted after a merge. The client's own session cannot be used for this: it may have been evicted, and reopening
+ * it would let its old commands be applied again.
  */
 function proxySessionOf(session: string): string {
   return `~${session}`
 }
 
-/** Deletes the outcomes numbered in [from, to). Iterates over the range or over the map, whichever is smaller. */
+/**
+ * Deletes the cached command results whose sequence numbers are in [from, to). Iterates over the range or over the map,
+ * whichever is smaller.
+ */
 function dropBetween(outcomes: YoungMap<number, BatchOutcome>, from: number, to: number): void {
   if (to - from <= outcomes.size) for (let number = from; number < to; number++) outcomes.delete(number)
   else for (const number of outcomes.keys()) if (number < to) outcomes.delete(number)
 }
 
 /**
- * Maximum number of session openings that a leader remembers (16 times `MAX_SESSIONS`). Beyond it, the oldest is
- * forgotten.
+ * Maximum number of client sessions for which a leader remembers the log index of the `session-open` entry (16 times
+ * `MAX_SESSIONS`). Beyond it, the oldest is forgotten.
  */
 const MAX_OPENINGS = 65_536
 

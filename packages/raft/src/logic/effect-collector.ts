@@ -5,7 +5,8 @@ import type { Log } from './log.ts'
 import type { Index } from './types.ts'
 
 /**
- * The fields of the core's state that are copied into the envelope of each message and into each write to the store.
+ * The fields of the core's state that are copied into the header (`Envelope`) of each message and into each write to
+ * the store.
  */
 export interface SenderState extends HardState {
   readonly options: { readonly me: { readonly incarnation: string } }

@@ -68,12 +68,16 @@ export type Effect =
    */
   | { readonly type: 'merge-postponed'; readonly other: LineageId }
   /**
-   * This lineage has ended or lost its majority, and the member can move to the lineage that `by` describes. Fetch
-   * `snapshot` without touching the current state. Once it is complete, archive this log and restart from the snapshot
-   * as a new incarnation. Report `successor-failed` if the fetch fails.
+   * This member's lineage has ended in a merge or lost its majority, and the member can move to the lineage that `by`
+   * describes. The driver must fetch that lineage's `snapshot` without touching the current state, then archive the
+   * current log and restart the member from the snapshot as a new incarnation. If the fetch fails, it reports
+   * `successor-failed`.
    */
   | { readonly type: 'need-successor'; readonly by: LogOutline; readonly snapshot: SnapshotMeta }
-  /** This member must discard state that it has acknowledged, so it has to rejoin as a new incarnation. */
+  /**
+   * This member cannot continue without discarding a vote or entries that it has acknowledged, so it has to rejoin as a
+   * new incarnation.
+   */
   | { readonly type: 'breach'; readonly reason: string }
   /** This member's log or state differs from the majority's, so it has to rejoin as a new incarnation. */
   | { readonly type: 'diverged'; readonly index: Index; readonly peerId: PeerId }

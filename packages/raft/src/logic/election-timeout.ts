@@ -4,8 +4,8 @@ import { standingOf } from './state.ts'
 import type { State } from './state.ts'
 
 /**
- * Delay in ms between the first election attempts of two successive voters after the connection to the leader broke (a
- * fast election). It doubles with each attempt.
+ * After the connection to the leader breaks, the voters campaign one after another (a fast election). This is the delay
+ * in ms between two successive voters on their first attempt. It doubles with each further attempt.
  */
 const SLOT_MS = 8
 /** Number of election attempts that a voter makes with a short timeout after the connection to its leader broke. */

@@ -51,11 +51,11 @@ export type Event =
   | { readonly type: 'snapshot-installed'; readonly snapshot: SnapshotMeta }
   /** The fetch requested by `need-snapshot` has failed. The core retries when the leader repeats its offer. */
   | { readonly type: 'snapshot-failed' }
-  /** The fetch requested by `need-successor` has failed. */
+  /** The snapshot of another lineage, which a `need-successor` effect requested, could not be fetched. */
   | { readonly type: 'successor-failed' }
   /**
-   * The driver reports a change in what this member could carry over to another lineage in a merge: its state or its
-   * commands.
+   * The driver reports a change in how this member's writes could survive a move to another lineage: by merging its
+   * state, or by resubmitting logged commands.
    */
   | { readonly type: 'holdings'; readonly holdings: Holdings }
   /** An operator declares that the missing voters will not return, even those with a log on disk. */

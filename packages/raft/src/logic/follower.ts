@@ -135,7 +135,8 @@ export function onSnapshotInstalled(s: State, snapshot: SnapshotMeta): void {
   const isAwaited = s.installing?.index === snapshot.index
   s.installing = undefined
   if (!isAwaited || snapshot.index <= s.commit) return
-  // A snapshot taken before the fork names the parent lineage. In that case the member keeps its current lineage.
+  // A snapshot taken before this lineage forked from its parent names the parent. Installing such a snapshot must not
+  // move the member back to the parent lineage.
   if (snapshot.lineage.id === s.lineage?.id) s.lineage = snapshot.lineage
   // Any existing entries conflict with the snapshot. The store has already discarded them.
   s.log.reset(snapshot)

@@ -45,7 +45,9 @@ export function advanceTransfer(s: State): void {
   if (s.leading === undefined || transfer === undefined) return
   if (s.now >= transfer.until || s.peers.get(transfer.to)?.isLeaving !== false) {
     s.leading.transfer = undefined
-    return reportSnapshot(s) // A majority may have agreed on a snapshot's root hash during the transfer.
+    // A majority may have agreed on a snapshot's root hash during the abandoned transfer, when the leader could not
+    // append it to the log. Check again now.
+    return reportSnapshot(s)
   }
   if (transfer.sent || s.peers.get(transfer.to)?.progress?.match !== s.log.lastIndex) return
   transfer.sent = true

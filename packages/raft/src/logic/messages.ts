@@ -97,8 +97,8 @@ export interface AppendRequest {
   readonly entries: readonly Span[]
   readonly commit: Index
   /**
-   * Set by the decoder if `entries` is followed by an entry that this version does not understand: the kind number of
-   * that entry.
+   * Kind number of the first entry that this version does not understand, if the append has one. The decoder sets it,
+   * and `entries` then stops before that entry.
    */
   readonly unknown?: number
 }
@@ -279,7 +279,10 @@ export interface AuditMessage {
   readonly answer: boolean
 }
 
-/** The merge request of protocol version 1. It is ignored, because that version's merge rules can lose data. */
+/**
+ * The message with which protocol version 1 requested a merge of lineages. It is ignored, because that version's merge
+ * rules can lose data.
+ */
 export interface MeetMessage {
   readonly type: 'meet'
   readonly other: LineageId
@@ -305,8 +308,8 @@ export interface MergeMessage {
   readonly claim: LineageSummary
   readonly stance: Stance
   /**
-   * A random nonce that the sender renews every half election timeout. The receiver returns it in `echo`, which proves
-   * that its reply is recent.
+   * A random nonce that the sender renews every half election timeout. The other lineage's leader returns it in `echo`,
+   * which proves that its reply is recent.
    */
   readonly round: number
   /** The latest nonce (`round`) that the sender has received from the other lineage, or 0 if there is none. */

@@ -31,7 +31,7 @@ export class Peer {
    * `newcomerDelay` before it gets a vote.
    */
   readonly isReturning: boolean
-  /** When the last message arrived that the peer sent within this member's lineage. */
+  /** Time of the last message that the peer sent while it belonged to this member's lineage. */
   lastContactAt: number
   introduction: Introduction | undefined
   /** The replication progress of the peer. Set only while this member is the leader. */
@@ -50,7 +50,7 @@ export class Peer {
   isProbed = false
   /** The absent voters that the peer has reported. `since` is converted to this member's clock. */
   readonly reports: Map<PeerId, Pick<Absence, 'incarnation' | 'since' | 'isForGood'>> = new Map()
-  /** Time since which the peer has reported being in this lineage without a leader. */
+  /** Time since which the peer has been reporting that it belongs to this lineage but knows no leader. */
   leaderlessSince: number | undefined
   /** The protocol version that the peer has announced, or 1 if it has announced none. */
   version = 1
@@ -97,8 +97,8 @@ export interface Absence {
   /** When any member last had contact with the voter. */
   since: number
   /**
-   * Whether some member saw its contact with the voter end. If none did, the real time is unknown and `since` is set to
-   * `notedAt`.
+   * Whether some member observed the moment at which the voter disconnected. If none did, that time is unknown and
+   * `since` is set to `notedAt`.
    */
   isWitnessed: boolean
   /** Whether there is proof that this incarnation will not return. */

@@ -93,7 +93,8 @@ export class InFlight {
 }
 
 /**
- * An unanswered probe is resent after one heartbeat interval. The wait doubles each time, up to this many intervals.
+ * Maximum number of heartbeat intervals before the leader resends an unanswered probe. The wait starts at one interval
+ * and doubles each time.
  */
 const MAX_PROBE_BACKOFF = 32
 /** Number of appends that may be in flight to a follower before the leader starts to batch small ones. */

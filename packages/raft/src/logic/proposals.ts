@@ -132,8 +132,8 @@ export function onForwardResponse(s: State, m: ForwardResponse): void {
 
 /**
  * Tracks the client sessions that have lost a proposal on its way to the leader. Later proposals of such a session must
- * not overtake the lost one, so they are dropped until one has the `again` flag. The leader does the same after a
- * refusal.
+ * not overtake the lost one, so they are dropped until the client starts to resend (the `again` flag). The leader
+ * blocks a session in the same way after refusing one of its proposals.
  */
 export class LostProposals {
   readonly #sessions = new Set<string>()

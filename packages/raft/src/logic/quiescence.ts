@@ -66,9 +66,9 @@ export function noteBondActivity(s: State, heard: ReadonlyMap<PeerId, number> | 
   if (s.leading !== undefined) {
     for (const peer of s.peers.values()) peer.lastContactAt = Math.max(peer.lastContactAt, s.now - (heard.get(peer.id.peerId) ?? Infinity))
   } else if (s.leader !== undefined) {
-    // A quiescent group gets few ticks, so the core's clock may lag behind the silence that the bond has measured. The
-    // bond's value is used only up to half an election timeout, because a longer silence may be due to a stall of this
-    // process.
+    // Take the time since the last contact with the leader from the bond, because the core's clock lags in a quiescent
+    // group, which gets few ticks. Trust the bond's value only up to half an election timeout: a longer silence may be
+    // due to a stall of this process.
     const silence = heard.get(s.leader) ?? Infinity
     const counted = Math.max(s.now - s.lastContactAt, s.options.timing.electionTimeout / 2)
     s.lastContactAt = s.now - Math.min(silence, counted)

@@ -22,8 +22,8 @@ export function setLeader(s: State, leader: PeerId | undefined): void {
   // Stop fetching log entries from other members now that there is a leader. The leader may advance this log beyond the
   // fetched one, and a late response would then truncate committed entries.
   if (leader !== undefined) s.recovery.fetching = undefined
-  // Quiescence requires a leader. A member that awaits an election needs frequent ticks, or all voters would campaign
-  // at the same moment.
+  // Leave quiescence when the leader is lost. With the rare ticks of a quiescent group, the election timers of all
+  // voters would fire at the same moment.
   if (leader === undefined) s.isQuiescent = false
   s.out.emit({ type: 'leader', leader, term: s.term })
 }

@@ -16,8 +16,8 @@ import { MERGE_VERSION } from './versions.ts'
  */
 const MAX_TAKEN = 4
 /**
- * Factor by which the snapshot interval grows while the last snapshot has no committed root. A large state takes time
- * to hash.
+ * Factor by which the interval between snapshots grows while the last snapshot's root hash is not committed yet. A
+ * large state takes time to hash.
  */
 const PENDING_FACTOR = 8
 /**
@@ -31,8 +31,8 @@ const CHEAP_CHUNKS = 64
  */
 const CHUNKS_PER_INTERVAL = 4
 /**
- * For this many ms after a snapshot, a large state waits for twice as many entries. Snapshots otherwise take a
- * sixth of a busy member's time. The limit in bytes still applies.
+ * For this many ms after a snapshot of a large state, the next snapshot requires twice as many new log entries as
+ * usual. Without this, snapshots would take a sixth of a busy member's time. The threshold in bytes is not doubled.
  */
 const RECENT_MS = 10_000
 /**

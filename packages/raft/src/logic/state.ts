@@ -32,8 +32,8 @@ export interface Leadership {
   /** Index of the latest snapshot for which this leader has appended a `snapshot-root` entry. */
   rooted?: Index
   /**
-   * When this leader last started a leadership transfer without being asked, because its store stalled or it should not
-   * be a voter.
+   * When this leader last started a leadership transfer on its own initiative, either because its store stalled or
+   * because other members are better suited to be voters.
    */
   offeredAt?: number
   /**
@@ -110,8 +110,8 @@ export interface State {
   recovery: RecoveryState
   merge: MergeState
   /**
-   * What this member could carry over to another lineage in a merge: its state or its commands. Undefined until the
-   * driver has reported it.
+   * How this member's writes could survive a move to another lineage: by merging its state, or by resubmitting logged
+   * commands. Undefined until the driver has reported it.
    */
   holdings: Holdings | undefined
   /**
@@ -147,8 +147,8 @@ export function committedCursor(s: State): Cursor {
 }
 
 /**
- * Whether the members that count reach the `quorum` option. This member counts, and so does each bonded peer for which
- * the predicate `holds` returns true. Observers never count.
+ * Whether enough members satisfy a condition to reach the `quorum` option. The count includes this member, and each
+ * bonded peer for which `holds` returns true. Observers never count.
  */
 export function hasQuorumOf({ options, peers }: State, holds: (peer: Peer) => boolean): boolean {
   if (options.quorum === 1) return true
@@ -163,12 +163,13 @@ export function isVoterPeer(s: State, peer: Peer): boolean {
 }
 
 /**
- * The voter seats to refill after recent removals. Every member tracks this, since any of them may be the next leader.
+ * The voter seats to refill after recent removals. Every member tracks these seats, since any member may be the next
+ * leader.
  */
 export interface Vacancy {
-  /** Number of voters to restore: odd, and at least three. */
+  /** Number of voters that the group should have again. It is odd, and at least three. */
   readonly places: number
-  /** Number of those voters that should keep their log on disk, as many as did before the removals. */
+  /** Number of voters that should keep their log on disk: as many as did before the removals. */
   readonly disks: number
   /**
    * Milliseconds until these seats stop counting as vacant. Measured in real time, because the core's clock runs slowly

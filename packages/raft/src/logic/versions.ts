@@ -33,9 +33,9 @@ export function everyVoterKnows(s: State, version: number): boolean {
 }
 
 /**
- * Whether no bonded voter is older than protocol `version`. Unlike `everyVoterKnows`, it ignores absent voters. That is
- * enough after a merge: every voter supported the version before the merge, and older software cannot open an absent
- * voter's store.
+ * Whether every bonded voter supports protocol `version`. Unlike `everyVoterKnows`, this ignores absent voters. That is
+ * safe after a merge: every voter supported the version before the merge, and an absent voter cannot return with older
+ * software, which could not open its store.
  */
 export function noVoterLacks(s: State, version: number): boolean {
   return s.log.configuration.voters.every((voter) => {

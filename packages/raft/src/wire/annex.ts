@@ -9,8 +9,8 @@ import { count, flag, listOf, malformed, optional, toCanonical, struct, type Sha
 // so members of older versions compute the same root.
 
 /**
- * Section numbers of a snapshot's annex (its merge metadata). They continue the section numbers of the state itself.
- * The `CONTRIBUTION` section is only stored, never sent.
+ * Section numbers of a snapshot's annex (its merge metadata). They follow the section numbers of the state itself. The
+ * `CONTRIBUTION` section, which holds this member's unmerged former states, is stored locally but never sent to peers.
  */
 const [COVERAGE, STAMPS, STAGED, CONTRIBUTION] = [2, 3, 4, 5]
 const RANGES_PER_RECORD = 1_024
@@ -20,7 +20,7 @@ const EMPTY: SnapshotSource = { count: 0, items: () => [] }
 
 /** A state that is encoded as a list of records, so that it can be contributed to another lineage in a merge. */
 export interface Records {
-  /** The ranges of commands that the state includes, as encoded by `encodeCoverage`. */
+  /** The set of commands whose writes the state includes, as encoded by `encodeCoverage`. */
   readonly coverage: readonly Uint8Array[]
   /** The state's data, as records that the state machine has encoded. */
   readonly entries: Iterable<Uint8Array>
@@ -38,13 +38,16 @@ export interface Contribution extends Records {
   readonly id: string
   /** Names of the ended lineages whose writes the state contains. */
   readonly lineages: readonly string[]
-  /** The entry that last changed the state. Absent unless the state comes from a single log. */
+  /**
+   * Id of the log entry that last changed this state. Absent if the state combines the writes of several former
+   * lineages.
+   */
   readonly lastWrite?: BatchName
 }
 
 /**
- * The merge metadata of a snapshot. It includes the stamps, which record the command behind each write. The type
- * `Stamps` is either a view of the state machine's stamps, or a list of received items.
+ * The merge metadata of a snapshot. It includes the stamps, which record the command behind each write. `Stamps` is a
+ * view of the state machine's stamps when a snapshot is written, and a list of items when one is received.
  */
 export interface Annex<Stamps> {
   readonly coverage: readonly StampRange[]
@@ -128,8 +131,8 @@ function numbered(length: number, valueAt: (number: number) => Uint8Array): Snap
 
 /**
  * Returns the snapshot section that stores contributions: states that this member has brought from other lineages and
- * that are not merged yet. The section is only read from the start, so its length need not be known. Each key begins
- * with the number of its contribution.
+ * that are not merged yet. Each key begins with the number of its contribution. The section is always read sequentially
+ * from the start, so it does not need to know its length.
  */
 function contributionSource(contributions: readonly Contribution[]): SnapshotSource {
   return {

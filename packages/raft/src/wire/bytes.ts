@@ -9,7 +9,7 @@ const CACHE_SLOTS = 2048
  */
 const HASHED_BYTES = 8
 const WORD = 2 ** 32
-/** Matches the characters that could forge or hide lines when the text is printed. */
+/** Matches control characters, with which a peer's text could forge or hide lines in a log or terminal. */
 // eslint-disable-next-line no-control-regex -- control characters are what is looked for
 const CONTROLS = /[\u0000-\u001f\u007f-\u009f\u2028-\u202e\u2066-\u2069]/g
 
@@ -26,7 +26,10 @@ export class FieldWriter {
   #memory: Buffer
   #end = 0
 
-  /** For a long-lived frame, pass its exact `size` and an `allocate` function that bypasses Node's shared pool. */
+  /**
+   * Starts a frame with its `kind` byte. For a long-lived frame, pass its exact `size` and an `allocate` function that
+   * bypasses Node's shared buffer pool.
+   */
   constructor(kind: number, size: number = SMALLEST, allocate: (size: number) => Buffer = Buffer.allocUnsafe) {
     this.#memory = allocate(size)
     this.u8(kind)
@@ -184,7 +187,9 @@ export class FieldReader {
     }
   }
 
-  /** Decodes the next `length` bytes, unless the cache has their value. */
+  /**
+   * Reads the next `length` bytes and returns their decoded value, from the cache if it has seen the same bytes before.
+   */
   cached<T>(length: number, { slots, decode }: DecodeCache<T>): T {
     const bytes = this.#bytes
     const at = this.#take(length)

@@ -12,8 +12,8 @@ const MAX_RECORD_BYTES = 2 ** 32 - 1
 /** Flag in a chunk's first byte: the chunk holds part of an item that is too large for one chunk. */
 const PIECE = 0x80
 /**
- * Size limit in bytes for using a source's `packItems` fast path. If a chunk's first item is larger, the fast path is
- * skipped, because it would encode that item three times.
+ * Maximum size in bytes of a chunk's first item for which the snapshot source's `packItems` fast path is used. The fast
+ * path would end up encoding a larger item three times.
  */
 const MAX_PACKED_BYTES = 2_048
 
@@ -41,10 +41,10 @@ let packing: Buffer | undefined
 
 /**
  * Splits a state into chunks, section by section. The chunk boundaries depend only on the items and `maxItems`. They
- * are therefore the same on every member, and when chunking resumes at the start of any chunk.
+ * are therefore the same on every member, even if chunking is resumed from the start of a later chunk.
  *
  * A chunk is a header (the section number, u8) followed by items: key length u32, value length u32, key, value. An item
- * that is too large for one chunk is split over several, whose headers have the highest bit set.
+ * that is too large for one chunk is split over several chunks, whose headers have the highest bit set.
  */
 export class Chunker {
   readonly #sections: readonly SnapshotSource[]
@@ -52,7 +52,7 @@ export class Chunker {
   #section: number
   #items: Iterator<SnapshotItem>
   #item: SnapshotItem | undefined
-  /** Number of bytes of the current oversized item that earlier chunks hold. */
+  /** Number of bytes already written to earlier chunks, if the current item is being split over several chunks. */
   #offset: number
   #last: Uint8Array | undefined
 

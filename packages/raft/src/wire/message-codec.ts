@@ -27,7 +27,10 @@ import {
 } from './shape.ts'
 
 const PLAIN = 1
-/** Maximum length of a list of lineages in a snapshot, a summary or an offer. */
+/**
+ * Maximum number of lineages in any list that a message carries, such as a lineage's ancestors. A longer list is
+ * malformed.
+ */
 const MAX_LINEAGES = 64
 /** Maximum number of terms whose first entry a snapshot's metadata or a `state-offer` message may list. */
 const MAX_TERMS = 4_096
@@ -77,7 +80,7 @@ const number: Shape<number> = (value, what) => {
   return value
 }
 
-/** An entry in a `fetched` message. Appends use the faster encoding in `replication-codec.ts`. */
+/** Validates a log entry in a `fetched` message. Appends use the faster encoding in `replication-codec.ts`. */
 const entryShape: Shape<Entry> = (value, what) => {
   const { index, term, data } = struct<{ index: number; term: number; data: Uint8Array }>({ index: count, term: count, data: bytes })(
     value,

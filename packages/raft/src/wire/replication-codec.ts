@@ -34,7 +34,7 @@ const ID_BYTES = 32
 const NO_LINEAGE = '0'.repeat(2 * ID_BYTES)
 /** Size of the frame header: kind, lineage, incarnation and term. */
 const HEADER_BYTES = 1 + ID_BYTES + INCARNATION_BYTES + 8
-/** Size of a proposal's prefix: id, `again` flag and length. */
+/** Size in bytes of the prefix of each forwarded proposal: its id, its `again` (retransmission) flag and its length. */
 const PROPOSAL_HEADER_BYTES = 8 + 1 + 4
 
 /**
@@ -46,8 +46,8 @@ const ENTRIES: ListLayout = {
   continues: (frame, first, at) => countAt(frame, at) === countAt(frame, first),
 }
 /**
- * The layout of forwarded proposals. Consecutive commands are decoded into one object (a run) only if their ids are
- * consecutive and none but the first has the `again` flag.
+ * The layout of the proposals in a `forward` frame. Consecutive commands are decoded into one object (a run) only if
+ * their ids are consecutive. A proposal with the `again` (retransmission) flag always starts a new run.
  */
 const PROPOSALS: ListLayout = {
   prefixBytes: PROPOSAL_HEADER_BYTES,
@@ -181,7 +181,10 @@ function copyRun(to: FieldWriter, term: Term, { memory, bounds }: RunData): void
   }
 }
 
-/** Returns the number of entries that a list has on the wire, and their total size including a prefix for each. */
+/**
+ * Returns how many entries `list` has on the wire, where each command of a run counts separately, and their total size
+ * in bytes including a prefix for each.
+ */
 function measure(list: readonly (Span | Proposal)[], prefixBytes: number): { readonly length: number; readonly size: number } {
   let [length, size] = [0, 0]
   for (const { data } of list) {
@@ -260,8 +263,8 @@ function decodeAppend(from: FieldReader, frame: Uint8Array): Of<'append'> {
 }
 
 /**
- * Reads the commands that directly continue `first`, the entry just read, and returns them together with it as one run.
- * Returns `first` itself if the next entry does not continue it.
+ * Combines `first`, the entry just read, with the commands of the same client session that directly follow it in the
+ * frame, and returns them as one object (a run). Returns `first` itself if no such command follows.
  */
 function readRun(first: EntryData, from: FieldReader, frame: Uint8Array, more: number, layout: ListLayout): EntryData | RunData {
   if (more === 0) return first

@@ -32,17 +32,18 @@ export interface ListLayout {
   /** Size of the prefix in bytes. Its last four bytes are the entry's length. */
   readonly prefixBytes: number
   /**
-   * Whether the entry whose prefix is at offset `at` may join a run of consecutive commands as element `n`. `first` is
-   * the offset of the prefix of the run's first entry.
+   * Whether an entry may be added to a run of consecutive commands as its element `n`. `at` is the offset of that
+   * entry's prefix in the frame, and `first` is the offset of the prefix of the run's first entry.
    */
   readonly continues: (frame: DataView, first: number, at: number, n: number) => boolean
 }
 
 /**
- * Combines the entry `first` with the commands that directly continue it in the frame into a run (one object for all of
- * them). `end` is the offset at which `first` ends, and `more` is the maximum number of entries to add. Returns `first`
- * itself if the next entry does not continue it. A malformed entry merely ends the run; the caller rejects that entry
- * when it decodes it.
+ * Combines the entry `first` with the commands of the same client session that directly follow it in the frame, and
+ * returns them as one object (a run). Returns `first` itself if no such command follows.
+ *
+ * `end` is the offset at which `first` ends, and `more` is the maximum number of entries to add. A malformed entry
+ * merely ends the run; the caller rejects that entry when it decodes it.
  */
 export function viewRun(first: EntryData, frame: DataView, end: number, more: number, layout: ListLayout): EntryData | RunData {
   if (first.kind !== 'commands' || first.payloads.length !== 1 || first.caller !== undefined) return first
@@ -155,7 +156,8 @@ export class CommandSealer {
 
   #reserve(length: number): number {
     if (this.#used + length > this.#bytes.length) {
-      // The buffer can stay uninitialised: the gap before each entry is overwritten when the entry is sent.
+      // The buffer can stay uninitialised: the space reserved for each entry's prefix is overwritten when the entry is
+      // sent.
       const { buffer } = Buffer.allocUnsafeSlow(Math.min(MAX_SLAB_BYTES, 2 * Math.max(length, this.#bytes.length)))
       this.#bytes = new Uint8Array(buffer)
       this.#memory = new DataView(buffer)

@@ -14,8 +14,9 @@ export interface AnnouncedStatus extends Required<PeerStatus> {
   /** Id of the member's process, if its operating system provides one. */
   readonly process: Uint8Array | undefined
   /**
-   * Whether the member's lineage may still lack some writes. That is the case if the member holds unmerged writes from
-   * another lineage, or if it bootstrapped before it had connected to all members. Only readiness checks use this.
+   * Whether the member's lineage may still lack some of the group's writes. That is the case if the member holds
+   * unmerged writes from another lineage, or if it bootstrapped its lineage before it had connected to all members.
+   * Only readiness checks use this flag.
    */
   readonly isHandingOver: boolean
 }

@@ -11,8 +11,8 @@ import { SnapshotInstaller } from '../snapshot/installer.ts'
  */
 const MAX_SOURCES = 8
 /**
- * Delay before the fetcher tries again to choose a member to ask, if a peer has not announced its protocol version yet,
- * ms.
+ * Delay in ms before the fetcher tries again to choose a member to ask. It has to wait while a peer has not announced
+ * its protocol version.
  */
 const ANNOUNCEMENT_MS = 50
 
@@ -31,8 +31,8 @@ export interface AnnexRequest extends Pick<SnapshotFetchOptions, 'meta' | 'onVer
 }
 
 /**
- * Fetches a snapshot's annex, the extra data that merges need. No majority has agreed on the annex's root hash, so all
- * its parts must come from the same member.
+ * Fetches a snapshot's annex, the extra data that merges need. Unlike the snapshot itself, the annex has no root hash
+ * that a majority has agreed on, so all its parts must come from the same member.
  */
 export class AnnexFetcher {
   readonly #context: DriverContext

@@ -15,8 +15,9 @@ import type { StateMerger } from './state-merger.ts'
  */
 const WINDOW_BYTES = 1024 * 1024
 /**
- * Time without progress before a `piece` entry is proposed again, in multiples of `forwardTimeout`. `LOST_AFTER`
- * applies if the piece is known to be lost, and `SILENT_AFTER` if there was merely no response.
+ * Time without progress after which a `piece` entry (a part of a state that is being merged) is proposed again, in
+ * multiples of `forwardTimeout`. `LOST_AFTER` applies if the proposal is known to be lost, and `SILENT_AFTER` if there
+ * was merely no response.
  */
 const [LOST_AFTER, SILENT_AFTER] = [0.125, 5]
 /**
@@ -45,11 +46,12 @@ interface ContributorContext extends DriverContext {
 }
 
 /**
- * Proposes contributions to the current lineage. A contribution is the state that this member had in another lineage.
- * It is sent in numbered pieces until this member has applied and stored the merge.
+ * Sends the state that this member had in a former lineage (its contribution) to the current lineage, so that the two
+ * states can be merged. The state is proposed as a series of numbered log entries (pieces), until this member has
+ * applied and stored the merge.
  *
- * Members with the same state produce the same pieces, so any of them can continue a contribution. Only the member
- * whose piece was accepted last keeps sending.
+ * Members with the same former state produce the same pieces, so any of them can take over from another. Only the
+ * member whose piece was accepted last keeps sending.
  */
 export class Contributor {
   readonly #context: ContributorContext
@@ -62,8 +64,8 @@ export class Contributor {
   /** Term in which the outstanding `piece` entries were proposed. */
   #term = 0
   /**
-   * For each state of another lineage that has partly arrived, by its contribution id: the member that sent the latest
-   * piece.
+   * The member that sent the latest piece of each state that is still arriving from another lineage, keyed by the
+   * state's id.
    */
   readonly #senders = new Map<string, PeerId>()
   /**
@@ -77,8 +79,8 @@ export class Contributor {
    */
   #progressAt = 0
   /**
-   * The member that sent the most recently applied piece of the state that this member is also trying to send.
-   * Undefined if this member sent it.
+   * Several members may try to send the same former state for merging. This is the member whose piece of that state was
+   * applied last, or undefined if it was this member.
    */
   #otherSender: PeerId | undefined
   /**
@@ -100,8 +102,8 @@ export class Contributor {
   }
 
   /**
-   * Stops proposing, and replaces the list of states that wait to be merged with `contributions`. They are sent after
-   * the next `start`.
+   * Stops sending, and replaces this member's queue of former states that wait to be merged with `contributions`.
+   * Sending resumes at the next `start`.
    */
   hold(contributions: readonly Contribution[] = this.#pending): void {
     this.#running.abort()
@@ -109,7 +111,10 @@ export class Contributor {
     this.wake()
   }
 
-  /** Begins to propose the first of the states that wait to be merged, if there is one. */
+  /**
+   * Starts sending the first of this member's former states that wait to be merged into the current lineage, if there
+   * is one.
+   */
   start(): void {
     this.hold()
     const [contribution] = this.#pending
@@ -175,9 +180,9 @@ export class Contributor {
   }
 
   /**
-   * Whether the current lineage has already applied the last write of the contributed state, which makes a merge
-   * unnecessary. This checks the log and not the set of known write ids, so it works even after those ids have been
-   * forgotten.
+   * Whether the current lineage has already applied the last write of this member's former state, which makes a merge
+   * unnecessary. The check uses the log rather than the coverage (the set of known write ids), which forgets old
+   * writes.
    */
   #isInLog({ lastWrite }: Contribution): boolean {
     const state = this.#context.state
@@ -186,8 +191,9 @@ export class Contributor {
   }
 
   /**
-   * Waits until this member's state has stamps (the write ids that merges need), and the member has applied all entries
-   * that the lineage had when it joined. Those entries may already include everything that it would contribute.
+   * Waits until this member has applied all entries that its new lineage had when the member joined, and its state has
+   * stamps (the write ids that merges need). Those entries may already include all the member's former writes, so that
+   * nothing has to be sent.
    */
   async #catchUp(signal: AbortSignal): Promise<void> {
     let target = Number.POSITIVE_INFINITY
@@ -227,8 +233,9 @@ export class Contributor {
   }
 
   /**
-   * Whether this member may send pieces of its state now: there is a leader, and no other member is sending the same
-   * state. If another sender stalls, this member takes over after a timeout, which is shorter if the two have no bond.
+   * Whether this member may send pieces of its former state now: there is a leader, and no other member is sending the
+   * same state. If another sender stalls, this member takes over after a timeout. The timeout is shorter if this member
+   * has no bond with that sender.
    */
   #maySend(): boolean {
     const state = this.#context.state
@@ -240,8 +247,8 @@ export class Contributor {
   }
 
   /**
-   * Proposes the pieces in `window` that have not been sent yet. After a timeout it starts over, and sends only the
-   * first piece until that one is applied.
+   * Proposes the `piece` entries in `window` that have not been sent yet. If earlier ones have timed out, it resends
+   * only the first piece, and holds back the rest until that one is applied.
    */
   #flush(window: Window): void {
     const { forwardTimeout } = this.#context.env.settings

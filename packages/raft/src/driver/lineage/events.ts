@@ -10,8 +10,8 @@ export function lineageEvent({ id, parent, fork }: Lineage): GroupEvent {
 }
 
 /**
- * Returns the stored lineage's ancestors, as far back as the log and the snapshot record them, followed by the lineage
- * itself.
+ * Returns the lineage that a restored member belongs to, preceded by its ancestors as far back as the stored log and
+ * snapshot record them.
  */
 export function storedLineages({ hardState, snapshot, entries }: RestoredState): readonly Lineage[] {
   const known = new Map<string, Lineage>()
@@ -43,7 +43,8 @@ export class TransitionReporter {
   }
 
   /**
-   * Called when this member has entered a lineage: by bootstrapping it, by recovering from its parent, or by joining.
+   * Called when this member has entered a lineage: by bootstrapping it, by recovering from a lost majority, or by
+   * joining it.
    */
   entered({ id, parent }: Lineage, previous: LineageId | undefined, isFounder: boolean): void {
     if (parent === undefined && isFounder) this.#report('founded', id)

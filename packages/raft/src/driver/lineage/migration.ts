@@ -28,14 +28,14 @@ import type { Resubmission } from './resubmission.ts'
 /** Number of entries decoded per event-loop iteration. */
 const DECODE_BATCH = 4_096
 /**
- * Maximum number of ended lineages whose writes wait to be brought into the current one. Beyond it, the oldest is
- * discarded. A store has the same limit.
+ * Maximum number of former lineages for which a member keeps writes that it has yet to add to its current lineage.
+ * Beyond it, the writes of the oldest lineage are discarded. The log store keeps the same number of ended lineages.
  */
 const MAX_NAMED = 16
 /**
- * Maximum number of states from other lineages that wait to be merged into the current one. Beyond it, the member
- * merges the new state with the latest waiting one locally. Values that this local merge displaces are reported only on
- * this member.
+ * Maximum number of former states that a member queues for merging into its current lineage. When the queue is full,
+ * the member first merges the new state with the latest queued one locally. Values that lose a conflict in this local
+ * merge are reported only on this member.
  */
 const MAX_PENDING = 3
 
@@ -56,41 +56,55 @@ interface FormerLineage {
   readonly entries: readonly Entry[]
   readonly coverage: readonly StampRange[]
   /**
-   * The member's former state, prepared for merging. It is set if the state can be merged but had no stamps (write
-   * ids), so that stamps were derived from its content. The value is `pending` if the `Contributor` already holds the
-   * state.
+   * The member's former state, prepared for merging into the new lineage:
+   * - an object if the state had no stamps (write ids), so that substitutes were derived from its content;
+   * - `pending` if the `Contributor` has already queued the state for sending;
+   * - undefined if the state cannot be merged.
    */
   readonly contribution: Contribution | 'pending' | undefined
-  /** Data for the `superseded` event. Undefined if the event has already been emitted. */
+  /**
+   * Data for the `superseded` event, which tells the application that its lineage was absorbed. Undefined once that
+   * event has been emitted.
+   */
   readonly unreported: { readonly former: unknown; directory: string | undefined } | undefined
 }
 
 type Successor = Extract<Effect, { type: 'need-successor' }>
 
 /**
- * Moves a member from a lineage that has ended, or has lost its majority, to a live one. The member stays in its old
- * lineage and keeps all its data until the new lineage's snapshot has arrived. It then joins as a new incarnation and
- * hands over its writes, by contributing its state or by resubmitting the missing commands.
+ * Moves a member from a lineage that has ended in a merge, or has lost its majority, to a lineage that has a leader.
+ * The member stays in its old lineage and keeps all its data until the new lineage's snapshot has arrived. It then
+ * joins as a new incarnation, and hands over its old writes by sending its former state for merging or by resubmitting
+ * the missing commands.
  */
 export class LineageMigration {
   readonly #context: MigrationContext
   #mustResume = true
-  /** Whether the store has ended lineages whose commands `#resume` has yet to propose. */
+  /**
+   * Whether the store holds logs of ended lineages whose commands still have to be resubmitted after a restart (by
+   * `#resume`).
+   */
   #hasStoredLineages = false
   /**
-   * Names of the ended lineages whose writes were handed over before `#resume` ran. `#resume` must skip them, because
-   * the store still lists them until it has durably recorded the handover.
+   * Ids of the ended lineages whose writes have already reached the current lineage. `#resume` must not resubmit their
+   * commands, although the store lists these lineages until it has durably recorded that they are done.
    */
   readonly #handedOver: string[] = []
   #isMoving = false
   /**
-   * On a leader: the members of other lineages that are expected to join, and when each was last seen. They are
-   * remembered because their bonds close briefly while they join.
+   * On a leader: the members of other lineages that are expected to join this one, and when each was last seen. The
+   * leader keeps this record because a member's bond closes briefly while it changes lineage.
    */
   readonly #expected = new Map<PeerId, number>()
-  /** The lineages that this member has left and whose writes it has yet to bring into the current one, oldest first. */
+  /**
+   * The lineages that this member has left, oldest first, with the writes that it has yet to add to its current
+   * lineage.
+   */
   readonly #formerLineages: FormerLineage[] = []
-  /** Index that the current incarnation must have applied before it brings in the writes of a former lineage. */
+  /**
+   * Log index that this member must have applied in its new lineage before it can tell which of its former writes are
+   * missing there.
+   */
   #caughtUpAt: { readonly incarnation: Incarnation; readonly index: number } | undefined
 
   constructor(context: MigrationContext) {
@@ -115,7 +129,10 @@ export class LineageMigration {
     this.#hasStoredLineages = settings.resubmit && ((await store.ended?.()) ?? []).length > 0
   }
 
-  /** Describes the merge that this member should finish before it leaves, or returns undefined if there is none. */
+  /**
+   * Returns a description of the unfinished merge for which this member should wait before it leaves the group, or
+   * undefined if there is none.
+   */
   unfinished(): string | undefined {
     const { contributor, resubmission } = this.#context
     if (contributor.pending.length > 0) return 'the state that this member had in another lineage has not been merged'
@@ -164,8 +181,9 @@ export class LineageMigration {
   }
 
   /**
-   * Saves the writes of an incarnation that has ended, so that they can be brought into the next lineage that this
-   * member joins. `isSound` is true if the incarnation's state has not diverged.
+   * Saves the writes of an incarnation that has ended, so that they can be added to the next lineage that this member
+   * joins. `isSound` is false if the incarnation's state has diverged from the majority's; only its committed log
+   * entries are then used.
    */
   async remember({ core: { state } }: Incarnation, isSound: boolean): Promise<void> {
     const { env, applier } = this.#context
@@ -178,15 +196,18 @@ export class LineageMigration {
     this.#keep({ line, entries, coverage: applier.merger.coverage.ranges(), contribution, unreported })
   }
 
-  /** Records the directory in which the store has archived the log of the last `remember` call. */
+  /**
+   * Records the directory in which the store has archived the log of the lineage that this member left last. The
+   * `superseded` event reports it.
+   */
   setArchiveDirectory(directory: string): void {
     const unreported = this.#formerLineages.at(-1)?.unreported
     if (unreported !== undefined) unreported.directory = directory
   }
 
   /**
-   * Brings the writes of the oldest former lineage into the current one. This waits until the member has applied all
-   * entries that the current lineage had when it joined, since only then can it determine which writes are missing.
+   * Adds this member's writes from its oldest former lineage to the current one. It first waits until the member has
+   * caught up with the current lineage, since only then can the member tell which writes are missing.
    */
   tick(): void {
     this.#noteExpected()
@@ -235,8 +256,9 @@ export class LineageMigration {
     const [lineage, heir] = [line.at(-1)?.id, by.line.at(-1)?.id]
     if (lineage === undefined || heir === undefined) return
     const all = unmergedCommandsOf(line, by, entries)
-    // Look for a command of the former log that the current state already includes. If there is one, merging the former
-    // state would duplicate it, because that state's write ids were derived from its content and would look new.
+    // Check whether the current state already includes a command from the former log. If so, the former state must not
+    // be merged, because that command's write would be duplicated: the former state had no real write ids, and the
+    // substitutes derived from its content would look like new writes.
     const isCovered = ({ data }: Entry): boolean => data.kind === 'commands' && applier.merger.covers(data)
     const covered = typeof contribution === 'object' ? entries.findLast(isCovered) : undefined
     const legacy = this.#uncovered(all, covered?.index)
@@ -268,13 +290,14 @@ export class LineageMigration {
           .then((stored) => this.#decode(stored))
           .catch((cause: unknown) => this.#context.fail(unreadable(`ended lineage in ${directory}`, cause)))
         if (left === undefined) return
-        // The member has moved to yet another lineage during the read, so `by` is outdated. Start over on a later tick.
+        // The member has moved to yet another lineage while the store was being read, so the log outline `by` is
+        // outdated. Start over on a later tick.
         if (this.#context.incarnation !== incarnation) return void (this.#mustResume = true)
         const founded = left.flatMap(({ data }) => (data.kind === 'founding' ? [{ ...data, id: data.lineage }] : []))
         const own = founded.length > 0 ? founded : [{ id: name as Lineage['id'] }]
         const { proposals, isComplete } = this.#uncovered(unmergedCommandsOf(own, by, left))
-        // The record of which commands the ended lineage had applied is gone. If its log is incomplete, assume that it
-        // had applied all earlier commands of each client session.
+        // After a restart, it is no longer known which commands the ended lineage had applied. If the start of its log
+        // was pruned, assume that it had applied all earlier commands of each client session.
         const sessions = new Set(isComplete ? [] : proposals.map((batch) => (batch.caller ?? batch).session))
         const earlier = [...sessions].map((session) => ({ session, from: 1, to: Number.MAX_SAFE_INTEGER, usedAt: 0 }))
         resubmission.enqueue(containmentTestOf(by), proposals, () => this.#done(handedOver()), earlier)
@@ -287,8 +310,8 @@ export class LineageMigration {
     const { state } = incarnation.core
     const [own, by] = [state.lineage, descent.line.at(-1)]
     if (own === undefined || by === undefined || this.#context.incarnation !== incarnation || this.#hasEnded()) return
-    // A lineage that had only lost its majority may have recovered during the fetch, and this member may even have
-    // followed it into the target lineage.
+    // Cancel the move if it is no longer needed. While the snapshot was being fetched, this member's lineage may have
+    // regained its majority, or the member may already have switched to the target lineage.
     if (state.closing !== undefined || own.id === by.id || (state.ended === undefined && !needsRecovery(state)))
       return incarnation.runner.submit({ type: 'successor-failed' })
     this.#isMoving = true
@@ -302,12 +325,13 @@ export class LineageMigration {
     const coverage = applier.merger.coverage.ranges()
     await snapshots.reset()
     if (this.#hasEnded()) return
-    // State, lineage and position change in one synchronous step, so that readers always see matching values.
+    // Replace the state, the lineage and the log position in one synchronous step, so that readers always see matching
+    // values.
     const views = installer.commit()
     const legacy = this.#uncovered(all)
     resubmission.enqueue(containmentTestOf(descent), [], () => {})
-    // The snapshot may be older than this member's former state. So the member keeps all its former data until it has
-    // caught up, even entries that the new log is reported to have.
+    // The new lineage's snapshot may be older than this member's former state. The member therefore keeps all its
+    // former data until it has caught up, even the entries that the new lineage's log is said to contain.
     if (contribution !== 'pending' && (contribution !== undefined || env.settings.resubmit)) {
       this.#keep({ line, entries: held, coverage, contribution, unreported: undefined })
     }
@@ -334,12 +358,12 @@ export class LineageMigration {
   }
 
   /**
-   * Prepares this member's state for being merged into another lineage. It first applies the uncommitted rest of the
+   * Prepares this member's state for being merged into another lineage. It first applies the uncommitted tail of the
    * log, which may hold acknowledged writes.
    *
-   * If the state has stamps (write ids), it is queued in the `Contributor`, ahead of earlier states since it may
-   * include them, and the result is `pending`. Otherwise stamps are derived from the state's content, and the state is
-   * returned.
+   * If the state has stamps (write ids), it is queued in the `Contributor` for sending, and the result is `pending`. It
+   * goes ahead of older queued states, since it may include them. If the state has no stamps, substitutes are derived
+   * from its content and the prepared state is returned.
    */
   async #capture({ log, commit, ended }: State, lineage: LineageId, lastWrite: BatchName | undefined): Promise<Contribution | 'pending'> {
     const { env, applier, contributor } = this.#context
@@ -359,8 +383,8 @@ export class LineageMigration {
   }
 
   /**
-   * Filters out the commands that need no resubmission: those up to index `after`, and those that the current state
-   * already includes. Comparing the ancestry of the two lineages does not always reveal such commands.
+   * Filters out the commands of a former lineage that need no resubmission: those up to index `after`, and those that
+   * the current state already includes. The ancestry of the two lineages alone does not reveal all such commands.
    */
   #uncovered({ entries, proposals, isComplete }: UnmergedCommands, after = 0): UnmergedCommands {
     const { merger } = this.#context.applier
@@ -369,8 +393,8 @@ export class LineageMigration {
   }
 
   /**
-   * Returns the log up to `last`, starting at the store's first entry. The store keeps entries for longer than the
-   * core.
+   * Returns all log entries up to `last` that this member still has. The oldest are read from the store, which keeps
+   * entries for longer than the in-memory log does.
    */
   async #held({ log }: State, last: number): Promise<Entry[]> {
     const { store } = this.#context.env
@@ -401,8 +425,9 @@ function asFailure(cause: unknown): MosaikError {
 }
 
 /**
- * Returns a test of whether the old lineage may contain a batch. If the lineage's end is committed, it contains exactly
- * `entries`. If it has only lost its majority, it may contain any batch.
+ * Returns a function that checks whether the lineage that this member has left may have committed a given batch. A
+ * lineage that ended in a merge has committed exactly `entries`. One that only lost its majority may have committed any
+ * batch.
  */
 function mayContainTest({ ended }: State, entries: readonly Entry[]): (session: string, number: number) => boolean {
   if (ended === undefined) return () => true

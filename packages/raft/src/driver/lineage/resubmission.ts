@@ -14,8 +14,8 @@ import type { DriverContext } from '../context.ts'
  */
 const CHUNK_BYTES = 1024 * 1024
 /**
- * Maximum time that a member waits for other members to resubmit earlier commands, in multiples of `forwardTimeout`.
- * The wait restarts whenever such a command arrives.
+ * Maximum time that a member waits for its peers to resubmit older commands that its own log no longer has, in
+ * multiples of `forwardTimeout`. The wait restarts whenever such a command arrives.
  */
 const EARLIER_TRIES = 5
 
@@ -39,9 +39,9 @@ export class Resubmission {
   #leaderSince: number | undefined
   #onDone: (() => void)[] = []
   /**
-   * Commands of the ended lineage that this member had applied but no longer has in its log. Other members must
-   * resubmit them first. `missing` counts the commands that have not arrived, `since` is the time of the last progress,
-   * and `lookedAt` is the time of the last check.
+   * Older commands of the ended lineage that this member had applied but has pruned from its log. It waits for other
+   * members to resubmit them before it resubmits its own, later commands. `missing` counts the commands that have not
+   * arrived, `since` is the time of the last progress, and `lookedAt` is the time of the last check.
    */
   #earlier: { readonly ranges: readonly StampRange[]; missing: number; since: number; lookedAt: number } | undefined
 
@@ -74,8 +74,8 @@ export class Resubmission {
     covered: readonly StampRange[] = [],
   ): void {
     const queued = [...this.#awaited.values(), ...this.#batches].filter((data) => !isNative(data))
-    // If `proposals` include the earlier commands that the queue is waiting for, they must go first. This happens when
-    // an older lineage is read from the store after a newer one was queued.
+    // The queue may be waiting for older commands. If the new `proposals` supply them, they must go ahead of the queued
+    // batches. This happens when an older lineage's log is read from the store after a newer one was queued.
     const isOlder = this.#earlier !== undefined && fills(this.#earlier.ranges, proposals)
     this.#batches = isOlder ? proposals.concat(queued) : queued.concat(proposals)
     this.#awaited.clear()
@@ -93,7 +93,7 @@ export class Resubmission {
     this.tick()
   }
 
-  /** Called when the member stops. Warns if batches remain. */
+  /** Called when the member stops. Logs a warning if some batches have not been resubmitted successfully yet. */
   close(): void {
     if (this.size > 0)
       this.#context.env.logger.warn(
@@ -131,8 +131,8 @@ export class Resubmission {
     const now = env.clock.monotonic()
     if (this.#awaitsEarlier(now)) return
     if (this.size === 0) return this.#finish()
-    // The format of the proposals depends on the voters' protocol version. Voters announce it with their first
-    // heartbeat, so give them time to do that.
+    // The format of resubmitted batches depends on the voters' protocol version. Voters announce their version with
+    // their first heartbeat, so allow some time for that after a new leader appears.
     if (now - this.#leaderSince < env.settings.forwardTimeout && !this.#votersKnowCallers()) return
     if (this.#triedAt !== undefined && now - this.#triedAt < env.settings.forwardTimeout) return
     if (this.#awaited.size === 0) this.#proposeNext()
@@ -148,8 +148,8 @@ export class Resubmission {
     if (earlier === undefined) return false
     const { settings, logger } = this.#context.env
     const missing = this.#context.applier.merger.coverage.countMissing(earlier.ranges)
-    // Extend the wait after a period without a leader, in which no member could propose. At most one `forwardTimeout`
-    // of that period counts as waiting time.
+    // Do not count a period without a leader as waiting time, because no member could resubmit commands then. A gap
+    // between two checks therefore counts for at most one `forwardTimeout`.
     earlier.since += Math.max(0, now - earlier.lookedAt - settings.forwardTimeout)
     earlier.lookedAt = now
     if (missing < earlier.missing) Object.assign(earlier, { missing, since: now })

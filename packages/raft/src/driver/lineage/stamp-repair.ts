@@ -10,9 +10,9 @@ interface StampRepairContext extends DriverContext {
 }
 
 /**
- * Obtains stamps (the write ids that merges need) for a member whose snapshot lacks them, because an earlier release
- * stored or served it. The member fetches the snapshot's stamps from a peer, rebuilds the state with them, and applies
- * the later entries again. The state's content and log position do not change.
+ * Obtains stamps (the write ids that merges need) for a member whose snapshot lacks them because it came from an older
+ * release. The member fetches the snapshot's stamps from a peer, rebuilds its state with them, and applies the later
+ * log entries again. The state's content and log position do not change.
  */
 export class StampRepair {
   readonly #context: StampRepairContext

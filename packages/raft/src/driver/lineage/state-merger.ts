@@ -6,8 +6,8 @@ import { decodeCoverage, encodeCoverage } from '../../wire/annex.ts'
 import type { AnnexView, ReceivedAnnex, Records } from '../../wire/annex.ts'
 
 /**
- * Maximum number of states from other lineages that can be partly received at the same time. The first piece of a
- * further state is ignored, and its sender retries.
+ * Maximum number of states from other lineages that a group can be receiving at the same time. Beyond it, the first
+ * `piece` entry of a further state is ignored, and its sender retries.
  */
 const MAX_STAGED = 16
 /**
@@ -28,8 +28,8 @@ interface Pieces {
  */
 export class StateMerger {
   /**
-   * The set of writes that the state includes. For a machine that merges states, the set stays empty until the state
-   * has stamps (write ids). For any other machine, older commands may be missing from it.
+   * The set of writes that the state includes. If the state machine merges states, the set stays empty until stamps
+   * (write ids) are being tracked. If the machine does not merge states, the set may lack older commands.
    */
   coverage: CoverageSet = new CoverageSet()
   readonly #merging: StateMerging<unknown, unknown> | undefined
@@ -66,15 +66,15 @@ export class StateMerger {
     return this.#merged.includes(id)
   }
 
-  /** Returns how many pieces have arrived of the incoming state with this id. */
+  /** Returns how many pieces of a state from another lineage have arrived so far, given that state's id. */
   piecesOf(id: string): number {
     const pieces = this.#staged.get(id)
     return pieces === undefined ? 0 : pieces.coverage.length + pieces.entries.length
   }
 
   /**
-   * Whether a command must be skipped because a merge has already added its write to the state. Nothing is skipped
-   * before the first merge, so that members of all releases apply the same commands.
+   * Whether a command must be skipped because a merge of states has already added its write. Before the first such
+   * merge nothing is skipped, so that members running older releases apply the same commands as this one.
    */
   skips(session: string, number: number): boolean {
     return this.#merged.length > 0 && this.coverage.has(session, number)
@@ -90,8 +90,8 @@ export class StateMerger {
   }
 
   /**
-   * Starts tracking stamps (the write ids that merges need). Gives each existing entry a stamp that is derived from its
-   * content, and clears all other merge data.
+   * Starts tracking stamps (the write ids that merges need). Gives each value that is already in the state a stamp
+   * derived from its content, and clears all other merge data.
    */
   *beginStamps(): Steps<void> {
     if (this.#merging === undefined) return
@@ -109,8 +109,8 @@ export class StateMerger {
   }
 
   /**
-   * Stores the next piece of an incoming state. A `drop` or `end` piece instead discards the pieces that were stored
-   * for that state.
+   * Stores the next piece of a state that is arriving from another lineage. A piece of type `drop` or `end` closes the
+   * transfer, and discards the pieces stored for that state.
    */
   stage({ session: id, part, record }: PieceData): void {
     if (part === 'drop' || part === 'end') return void this.#staged.delete(id)
@@ -181,8 +181,9 @@ export class StateMerger {
     const incoming = yield* rangesOf(records)
     const theirs = new CoverageSet(incoming)
     yield
-    // Give the machine a copy of the coverage (the set of included writes), taken at the same moment as its copy of the
-    // state. A trial merge by `isChangedBy` keeps running while later commands change the originals.
+    // Give the state machine a copy of the coverage (the set of included writes), taken at the same moment as the
+    // machine copies its state. A copy is needed because `isChangedBy` runs this in the background, while new commands
+    // keep changing the coverage.
     const own = this.coverage.ranges()
     const [ours, merged] = [new CoverageSet(own), new CoverageSet([...own, ...incoming])]
     return { prepared: yield* this.#machine.merge(records.entries, { ours, theirs, merged }), merged }

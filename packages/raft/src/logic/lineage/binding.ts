@@ -6,8 +6,9 @@ import { bareLineage, type Lineage } from './lineage.ts'
 /**
  * A lineage's ancestry and merge status, derived from the log entries up to `index`.
  *
- * A `meet` entry that names another lineage binds this lineage to absorb it. A second `meet` entry with the same id
- * records that the merge is complete, and one with this lineage's own id cancels the merge.
+ * Merges are recorded by `meet` entries. A `meet` entry that names another lineage is a promise to absorb that lineage.
+ * A second `meet` entry with the same id records that the merge is complete. A `meet` entry with this lineage's own id
+ * cancels the promise.
  */
 export interface Binding {
   /** Index of the log entry that last changed this ancestry or merge status, or 0. */
@@ -15,10 +16,11 @@ export interface Binding {
   /** This lineage's ancestors, oldest first, followed by the lineage itself. Only the latest 16 are kept. */
   readonly line: readonly Lineage[]
   /**
-   * The lineage that this one has promised to absorb. While it is set, this lineage cannot be absorbed by any other.
+   * The lineage that this one has promised to absorb in a merge. While the promise stands, no other lineage can absorb
+   * this one.
    */
   readonly bound: LineageId | undefined
-  /** The most recently absorbed lineages, oldest first. */
+  /** Ids of the lineages that this one has most recently absorbed in merges, oldest first. */
   readonly took: readonly LineageId[]
 }
 
@@ -49,9 +51,10 @@ export function snapshotFieldsOf({ index, line, bound, took }: Binding): Pick<Sn
 }
 
 /**
- * Encodes the absorbed lineages, and the one to be absorbed next, in the `meets` format of protocol version 1. Version
- * 1 wrote its own lineage's id in `facts.id`. This function writes the id of `other` there, so that a reader can tell
- * the new records from the old.
+ * Encodes the absorbed lineages, and the one to be absorbed next, for the `meets` field of a snapshot's metadata.
+ *
+ * The field keeps the record format of protocol version 1, in which `facts.id` was the writer's own lineage. This
+ * function puts the id of `other` there instead, so that `bindingOf` can recognize and skip records from version 1.
  */
 function meetsOf({ index, bound, took }: Pick<Binding, 'index' | 'bound' | 'took'>): Meet[] {
   const meet = (other: LineageId, isBound: boolean, entries: Index): Meet => ({

@@ -16,8 +16,8 @@ import { initialMergeState } from './state.ts'
 
 const NONCE_BYTES = 16
 /**
- * Number of election timeouts for which a member that has granted a bootstrap request stays committed to that
- * requester.
+ * Number of election timeouts for which a member that has granted a peer's bootstrap request waits for that peer to
+ * create the lineage. Meanwhile the member does not bootstrap one itself.
  */
 const GRANT_TIMEOUT = 2
 /**
@@ -33,7 +33,7 @@ export function tickBootstrap(s: State): void {
   if (isBootstrapBlocked(s)) return
   const { ask } = s.bootstrap
   if (ask !== undefined) return concludeBootstrap(s, s.now - ask.at >= s.options.timing.electionTimeout && !hasJustJoined(s))
-  // The delay runs from the moment this member joined. Peers that arrive later do not restart it.
+  // The bootstrap delay runs from the moment this member joined the group. Peers that arrive later do not restart it.
   if (s.now - s.bootstrap.startedAt >= s.options.timing.bootstrapDelay * electionDelayFactor(s.options.preference)) requestBootstrap(s)
 }
 
@@ -47,8 +47,8 @@ function hasJustJoined(s: State): boolean {
 }
 
 /**
- * Whether a member that has just joined must still wait for a node that may have a lineage. Until then it neither
- * bootstraps nor recovers.
+ * Whether this member has only just joined, and must still wait for a response from a node that may already have a
+ * lineage. While it waits, the member creates no lineage, either by bootstrap or by recovery.
  */
 export function awaitsContact(s: State): boolean {
   return hasJustJoined(s) && (s.bootstrap.isContactPending || [...s.peers.values()].some((peer) => peer.introduction === undefined))
@@ -106,8 +106,9 @@ function precedes(a: FounderRank, b: FounderRank): boolean {
 }
 
 /**
- * Asks the peers for consent to create a lineage. Does nothing during the retry delay, with fewer than `minMembers`
- * members, or while a new peer's `hello` is outstanding, since that may name an existing lineage.
+ * Asks the peers for consent to create a lineage. Does nothing during the retry delay, or with fewer than `minMembers`
+ * members. It also waits for the `hello` message of a newly bonded peer, which may reveal that a lineage already
+ * exists.
  */
 function requestBootstrap(s: State): void {
   const { heartbeatInterval } = s.options.timing
@@ -144,8 +145,8 @@ export function onBootstrapRequest(s: State, peer: Peer, m: BootstrapRequest): v
 }
 
 /**
- * Whether to grant a peer's bootstrap request. A member grants one request at a time, but a higher-ranked requester
- * displaces a lower-ranked one. Otherwise simultaneous requests could block each other forever.
+ * Whether to grant a peer's bootstrap request. A member normally grants only one request at a time. It does switch to a
+ * higher-ranked requester, because simultaneous requests could otherwise block each other forever.
  */
 function mayGrant(s: State, peer: Peer): boolean {
   if (s.lineage !== undefined || s.closing !== undefined || s.options.preference === 'observer' || insists(s, peer)) return false
@@ -156,8 +157,8 @@ function mayGrant(s: State, peer: Peer): boolean {
 }
 
 /**
- * Whether this member has a better claim to bootstrap than the requesting peer. It then declines the request and sends
- * its own.
+ * Whether this member has a better claim to bootstrap than the requesting peer. If so, this member declines the peer's
+ * request and sends a bootstrap request of its own.
  */
 function insists(s: State, peer: Peer): boolean {
   return s.lineage === undefined && !s.bootstrap.wasDeclined && outranks(ownRank(s), rankOf(peer))
@@ -169,7 +170,10 @@ export function onBootstrapResponse(s: State, peer: Peer, m: BootstrapResponse):
   concludeBootstrap(s, false)
 }
 
-/** Creates the lineage or schedules a retry, once every peer has responded or the request has timed out (`isLate`). */
+/**
+ * Ends this member's bootstrap request once every peer has responded or the request has timed out (`isLate`). Creates
+ * the lineage if enough peers have consented and none has declined, and otherwise schedules a retry.
+ */
 function concludeBootstrap(s: State, isLate: boolean): void {
   const { ask } = s.bootstrap
   if (ask === undefined) return
@@ -215,9 +219,11 @@ function originOf(lineage: Lineage): Omit<Lineage, 'id'> {
 }
 
 /**
- * Returns the initial voters: the member that creates the lineage, and those consenting peers that should vote. If that
- * would be just two in-memory members and the peer has only recently joined, the creator is the only voter. Either of
- * two voters can block the other, and the peer may be a short-lived program.
+ * Returns the initial voters: the member that creates the lineage, and those consenting peers that should vote.
+ *
+ * There is one exception. If the result would be two in-memory members, and the peer has only recently joined, the
+ * creator becomes the only voter. The peer may be a short-lived program, and with two voters its exit would block the
+ * group.
  */
 function firstConfiguration(s: State, granters: readonly Peer[]): Configuration {
   const { me, durable, maxVoters } = s.options

@@ -9,7 +9,10 @@ export interface StampRange {
   readonly session: string
   readonly from: number
   readonly to: number
-  /** Lamport time at which a command was last added to this range. */
+  /**
+   * Value of a logical clock when a command was last added to this range. The least recently used range is evicted
+   * first.
+   */
   readonly usedAt: number
 }
 
@@ -24,9 +27,9 @@ interface Link {
 }
 
 /**
- * The set of commands that a state has applied or merged. Each command is identified by its stamp (client session and
- * sequence number), and the set is stored as exact ranges of numbers. The same calls produce the same ranges on every
- * member.
+ * The set of commands whose writes a state includes, whether they were applied or came from a merge. Each command is
+ * identified by its stamp (client session and sequence number), and the set is stored as ranges of sequence numbers.
+ * The set is deterministic: the same calls produce the same ranges on every member.
  */
 export class CoverageSet implements Coverage {
   readonly #sessions = new Map<string, RangeList>()
@@ -134,8 +137,9 @@ export class CoverageSet implements Coverage {
 }
 
 /**
- * The ranges of one session in ascending order. They neither overlap nor touch. They are split into buckets, because a
- * single session can hold all `MAX_RANGES` ranges, and `splice` takes 0.1 ms on an array of that size.
+ * The ranges of command numbers of one client session, in ascending order. They neither overlap nor touch. The list is
+ * split into buckets, because a single session can hold all `MAX_RANGES` ranges, and `splice` takes 0.1 ms on an array
+ * of that size.
  */
 class RangeList {
   /** The ranges, in sorted buckets that are never empty. */

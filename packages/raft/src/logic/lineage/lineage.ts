@@ -9,11 +9,12 @@ import type { Cursor, Index, LineageId } from '../types.ts'
 export interface Lineage {
   readonly id: LineageId
   readonly parent?: LineageId
-  /** The last entry that this lineage took over from its parent. */
+  /** For a child lineage: the position of the last log entry that it inherited from its parent. */
   readonly fork?: Cursor
   /**
-   * The parent's commit index as known when this lineage forked from it. Both lineages have the same entries up to this
-   * index. Between it and `fork`, the parent may have committed different entries.
+   * For a child lineage: the parent's commit index, as far as it was known at the fork. Both lineages have the same
+   * entries up to this index. The child also inherited the entries from there up to `fork`, but the parent may have
+   * committed different ones.
    */
   readonly shared?: Index
 }
@@ -34,8 +35,8 @@ export function bareLineage({ id, parent, fork, shared }: Lineage): Lineage {
 }
 
 /**
- * The facts that two leaders compare to decide which lineage survives a merge. It is rebuilt for each message, so that
- * no decision rests on stale facts.
+ * The facts about a lineage that two leaders compare to decide which of their lineages survives a merge. The summary is
+ * rebuilt for each message, so that no decision rests on stale facts.
  */
 export interface LineageSummary {
   readonly id: LineageId
@@ -47,23 +48,25 @@ export interface LineageSummary {
   readonly commands: number
   /** Whether a majority of the voters keeps its log on disk. */
   readonly durable: boolean
-  /** What the lineage could carry over if another lineage absorbed it. Absent before protocol version 3. */
+  /**
+   * How this lineage's writes could survive if another lineage absorbed it: by merging its state, or by resubmitting
+   * logged commands. Absent before protocol version 3.
+   */
   readonly handover?: Handover
 }
 
 export interface Handover {
-  /**
-   * Whether the lineage can contribute its state to another lineage, and merge another lineage's state into its own.
-   */
+  /** Whether the lineage supports merging whole states, both as the absorbed lineage and as the surviving one. */
   readonly mergesStates: boolean
   /** The oldest log index from which the leader still has all commands, and could resubmit them to another lineage. */
   readonly first: Index
-  /** For each ancestor, the last index that the lineage is known to share with it. */
+  /** For each ancestor of this lineage, the last log index up to which the two are known to have the same entries. */
   readonly forks: readonly Index[]
 }
 
 /**
- * An outline of a lineage's log. It is enough to tell which entries the log contains, without the entries themselves.
+ * An outline of a lineage's log: its ancestry and where each term starts. A member of another lineage can tell from the
+ * outline which of its own entries that log already contains.
  */
 export interface LogOutline {
   /** The lineage's ancestors, oldest first, followed by the lineage itself. */

@@ -15,8 +15,9 @@ import { onRejoinOffer } from './rejoin.ts'
 const LEADER_LINGER = 2
 
 /**
- * Marks this lineage as ended by a merge. The member now looks for another lineage with a leader to join, preferably
- * `to`. It keeps its log and state until it has fetched that lineage's snapshot.
+ * Marks this lineage as ended, because the lineage `to` absorbs it. The member now looks for a lineage to join:
+ * preferably `to`, otherwise any that has a leader. The member keeps its log and state until it has fetched the new
+ * lineage's snapshot.
  */
 export function endLineage(s: State, to: LineageId, last: Index): void {
   s.ended = { to, last, at: s.now, askAt: s.now, aloneSince: undefined, isMoving: false }
@@ -43,8 +44,8 @@ export function tickHandoff(s: State): void {
 }
 
 /**
- * Whether the leader must stay because a follower has not yet learned that the lineage has ended, and would keep
- * waiting for a leader.
+ * Whether the leader of an ended lineage must delay its move to the new lineage. It waits until every follower has been
+ * told of the end, because an uninformed follower would keep waiting for a leader.
  */
 function mustLeaderStay(s: State): boolean {
   if (s.leading === undefined || s.ended === undefined || s.now - s.ended.at >= LEADER_LINGER * s.options.timing.electionTimeout)
@@ -54,8 +55,8 @@ function mustLeaderStay(s: State): boolean {
 }
 
 /**
- * Handles a request for this lineage's state. It comes from a member of another lineage, or from a follower that needs
- * a snapshot to offer.
+ * Handles a request for this lineage's snapshot. A member of another lineage sends it in order to join this one. A
+ * follower sends it to its own leader when it has been asked for a snapshot but has none yet.
  */
 export function onStateRequest(s: State, peer: Peer): void {
   if (s.lineage === undefined || s.ended !== undefined || s.log.yieldIndex !== undefined) return
@@ -66,9 +67,9 @@ export function onStateRequest(s: State, peer: Peer): void {
 }
 
 /**
- * Offers this lineage's snapshot to a member of another lineage. The offer is sent only if this member is up to date
- * with its leader, because the requester uses the Raft terms listed in it to work out which commands this lineage
- * lacks.
+ * Offers this lineage's snapshot to a member of another lineage. The offer lists the terms of this member's log, from
+ * which the requester works out which of its commands this lineage lacks. The offer is therefore sent only if this
+ * member is up to date with its leader.
  */
 function offerState(s: State, peer: Peer, snapshot: SnapshotMeta): void {
   const isLed = s.leading !== undefined || (s.leader !== undefined && s.now - s.lastContactAt < s.options.timing.electionTimeout)
@@ -88,7 +89,9 @@ export function offerToRequesters(s: State, snapshot: SnapshotMeta): void {
   requesters.clear()
 }
 
-/** Triggers a snapshot if this member has none yet, however short the log is. A follower asks its leader. */
+/**
+ * Triggers a snapshot if this member has none yet, however short the log is. A follower asks its leader to trigger it.
+ */
 export function ensureSnapshot(s: State): void {
   const { leading, merge } = s
   if (s.snapshot !== undefined || s.log.yieldIndex !== undefined || s.now - merge.markedAt < s.options.timing.electionTimeout) return
@@ -103,8 +106,8 @@ export function ensureSnapshot(s: State): void {
 }
 
 /**
- * Handles a snapshot offered by a member of another lineage. This member has asked for it because its own lineage has
- * ended or lost its majority.
+ * Handles a snapshot offered by a member of another lineage. This member requested the snapshot in order to join that
+ * lineage, because its own has ended in a merge or lost its majority.
  */
 export function onStateOffer(s: State, peer: Peer, offer: StateOffer): void {
   const { ended } = s
@@ -115,7 +118,9 @@ export function onStateOffer(s: State, peer: Peer, offer: StateOffer): void {
   s.out.emit({ type: 'need-successor', by: { line, terms }, snapshot })
 }
 
-/** Schedules another state request after the offered snapshot could not be fetched. */
+/**
+ * Called when the snapshot of the lineage that this member wants to join could not be fetched. Schedules a new request.
+ */
 export function onSuccessorFailed(s: State): void {
   if (s.recovery.rejoin !== undefined) s.recovery.rejoin.isMoving = false
   if (s.ended === undefined) return

@@ -13,27 +13,28 @@ import { awaitsUpgrade, outranks, prevails } from './precedence.ts'
 import { lineageSummaryOf } from './summary.ts'
 
 // This file implements the protocol that merges two lineages. Their leaders exchange summaries, which determine the
-// winner. The winner commits a `meet` entry, a promise to absorb the loser; it is then "bound". Only then does the
-// loser commit a `yield` entry, which ends its log. A bound lineage never yields, so lineages cannot yield to each
-// other in a cycle.
+// winner. The winner commits a `meet` entry, a promise to absorb the loser; the winner is then "bound", and sends the
+// loser an offer. Only then does the loser commit a `yield` entry, which ends its log. A bound lineage never yields, so
+// lineages cannot yield to each other in a cycle.
 
 /**
- * Maximum number of times that a `merge` message is relayed. It normally passes at most one follower on each side, and
- * one more if the leader has just changed.
+ * Maximum number of times that a `merge` message is relayed on its way between the leaders of two lineages. It normally
+ * passes through at most one follower in each lineage, and one more if a leader has just changed.
  */
 const MAX_HOPS = 4
 /** Another lineage is forgotten after this many merge periods without contact. A period is half an election timeout. */
 const FORGET_PERIODS = 4
 /**
- * A lineage that has promised to absorb another one repeats its offer for a random 4 to 12 merge periods (half an
- * election timeout each). It cancels the promise 3 periods later, when its last offer can no longer be accepted.
+ * Timing of an offer to absorb another lineage, in merge periods (half an election timeout each). The leader repeats
+ * the offer for a random 4 to 12 periods. It then waits 3 more, until the last offer can no longer be accepted, and
+ * cancels its promise to absorb that lineage.
  */
 const MIN_OFFER_PERIODS = 4
 const OFFER_SPREAD_PERIODS = 8
 const RELEASE_PERIODS = 3
 /**
- * How long a leader waits for an absorbed lineage to contribute its state, in merge periods (half an election timeout
- * each).
+ * How long the surviving lineage's leader waits for members of the absorbed lineage to send their state for merging, in
+ * merge periods (half an election timeout each).
  */
 const STATE_WAIT_PERIODS = 30
 
@@ -42,7 +43,10 @@ function periodOf(s: State): number {
   return s.options.timing.electionTimeout / 2
 }
 
-/** Returns the index of the `yield` entry, beyond which nothing may commit, or `Infinity` if there is none. */
+/**
+ * Returns the index of the `yield` entry that ends this lineage in a merge, or `Infinity` if there is none. No later
+ * entry may commit.
+ */
 export function yieldIndexOf(s: State): Index {
   return s.log.yieldIndex ?? Infinity
 }
@@ -72,7 +76,10 @@ function beginRound({ merge, prng }: State): void {
   merge.round = 1 + Math.floor(prng.float() * (Number.MAX_SAFE_INTEGER - 1))
 }
 
-/** Sends `merge` at once when the leader learns that a bonded peer belongs to another lineage and supports merging. */
+/**
+ * Starts merge negotiations at once when this leader learns that a bonded peer belongs to another lineage and supports
+ * merging.
+ */
 export function greetLineage(s: State, peerId: PeerId): void {
   const peer = s.peers.get(peerId)
   const other = peer?.introduction?.lineage
@@ -151,16 +158,16 @@ function canMerge(s: State): boolean {
 }
 
 /**
- * Whether this leader's state is about to get stamps, the per-write metadata for merging states. A merge waits for
- * them, so that it can merge states instead of resubmitting commands.
+ * Whether this leader's state supports merging but does not have stamps (the id of the write behind each value) yet. A
+ * merge is delayed until it has them, so that the lineages can merge their states instead of resubmitting commands.
  */
 function awaitsStamps(s: State): boolean {
   return s.holdings?.mergesStates === true && !s.holdings.hasStamps && everyVoterKnows(s, STAMPS_VERSION)
 }
 
 /**
- * Returns whether the merge with another lineage must wait until members are upgraded. Emits `merge-postponed` the
- * first time.
+ * Returns whether the merge with another lineage must wait until members are upgraded to a newer version. Emits the
+ * `merge-postponed` effect when the wait begins.
  */
 function postpones(s: State, own: LineageSummary, other: LineageSummary): boolean {
   const { postponed } = s.merge
@@ -188,7 +195,7 @@ function routeTo(s: State, other: LineageId): PeerId | undefined {
 export function onMerge(s: State, peer: Peer, m: MergeMessage): void {
   if (s.lineage === undefined || m.hops > MAX_HOPS) return
   if (m.to !== s.lineage.id) {
-    // The message comes from this member's own leader, which has no direct bond with the other lineage.
+    // This follower's own leader has no bond with the other lineage, so the follower relays the message there.
     if (m.claim.id === s.lineage.id && s.leading === undefined) relayMerge(s, routeTo(s, m.to), m)
     return
   }
@@ -208,14 +215,14 @@ function respondToMerge(s: State, { claim, stance, echo }: MergeMessage): void {
   const { lineage, log, merge } = s
   const other = claim.id
   if (lineage !== undefined && stance !== 'yields' && canMerge(s) && postpones(s, lineageSummaryOf(s, lineage.id), claim)) return
-  if (stance === 'busy') return // the leader retries in the next period
+  if (stance === 'busy') return // the other lineage cannot merge now; `tickMerge` asks it again later
   if (lineage === undefined || s.ended !== undefined || log.yieldIndex !== undefined || !canMerge(s)) return sendMerge(s, other)
   const { bound } = log.binding
   const own = lineageSummaryOf(s, lineage.id)
   if (bound === other) {
-    // Expect the other lineage's whole state, and refuse resubmitted commands meanwhile. Observers that run protocol
-    // version 2 resubmit their commands, which must not be applied before that state. Those observers halt when they
-    // reach the first log entry that carries it.
+    // Both lineages can merge states, so the absorbed one will send its whole state. Until then, refuse commands that
+    // are resubmitted from it: its observers on protocol version 2 resubmit theirs, and these must not be applied
+    // before the state. (Such observers halt later, at the first log entry that carries the state.)
     if (own.handover?.mergesStates === true && claim.handover?.mergesStates === true)
       merge.expectsStateUntil = s.now + STATE_WAIT_PERIODS * periodOf(s)
     if (stance === 'yields') appendOwn(s, { kind: 'meet', other })
@@ -244,8 +251,8 @@ function hasOfferExpired({ now, merge: { bound } }: State): boolean {
 }
 
 /**
- * Cancels the promise to absorb another lineage once the offer has expired. The other lineage may have vanished or be
- * busy with a merge of its own, and must not block this one forever.
+ * Cancels this lineage's promise to absorb another one if that lineage has not accepted the offer in time. It may have
+ * vanished or be busy with a different merge, and must not block this lineage forever.
  */
 function reviewBinding(s: State): void {
   const { merge, log } = s
@@ -260,8 +267,8 @@ function reviewBinding(s: State): void {
 }
 
 /**
- * Handles a committed `meet` entry. If the entry is a promise to absorb another lineage, the leader prepares a snapshot
- * and sends its offer to that lineage.
+ * Handles a committed `meet` entry, which starts, completes or cancels a merge. If it starts one, the leader prepares a
+ * snapshot and tells the other lineage that this one is ready to absorb it.
  */
 export function afterMeet(s: State, index: Index, _: MeetData): void {
   const { bound } = s.log.binding
@@ -271,10 +278,10 @@ export function afterMeet(s: State, index: Index, _: MeetData): void {
   sendMerge(s, bound)
 }
 
-/** Handles a committed `yield` entry, which ends this lineage. */
+/** Handles a committed `yield` entry, which ends this lineage so that the lineage `to` can absorb it. */
 export function afterYield(s: State, index: Index, { to }: YieldData): void {
-  // Ignore a `yield` entry that was inherited from the parent lineage. The parent never committed it, and was continued
-  // by this child lineage instead.
+  // Ignore a `yield` (end of lineage) entry that this child lineage inherited from its parent. The entry was meant to
+  // end the parent, which never committed it.
   if (index <= (s.lineage?.fork?.index ?? 0)) return
   endLineage(s, to, index)
   sendMerge(s, to)

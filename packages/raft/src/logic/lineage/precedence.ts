@@ -2,12 +2,15 @@ import type { LineageSummary } from './lineage.ts'
 import { sharedIndex } from './summary.ts'
 
 /**
- * Maximum number of commands up to which a lineage cannot have pruned its log. It is used for leaders of protocol
- * version 2, which do not report how far back their log reaches.
+ * A lineage with at most this many commands cannot have pruned its log yet. This estimate is used for leaders of
+ * protocol version 2, which do not report how far back their log reaches.
  */
 const UNPRUNED_COMMANDS = 4_096
 
-/** Whether lineage `a` could hand over all of its writes if lineage `b` absorbed it. */
+/**
+ * Whether all writes of lineage `a` would survive if lineage `b` absorbed it, through a merge of states or
+ * resubmission.
+ */
 export function canHandOver(a: LineageSummary, b: LineageSummary): boolean {
   if (a.handover === undefined) return a.commands <= UNPRUNED_COMMANDS
   if (a.handover.mergesStates && b.handover?.mergesStates === true) return true
@@ -24,9 +27,9 @@ export function prevails(a: LineageSummary, b: LineageSummary): boolean {
 }
 
 /**
- * Whether lineage `a` takes precedence over `b` on facts that, unlike the number of commands, rarely change during a
- * merge. The first rule that separates them decides:
- * 1. A lineage that cannot hand over all its commands outranks one that can, if both leaders know this rule.
+ * Whether lineage `a` should survive a merge with `b`, judging only by facts that rarely change during the negotiation.
+ * The first rule that separates the two lineages decides:
+ * 1. A lineage that would lose writes if it were absorbed outranks one that would not, if both leaders know this rule.
  * 2. An ancestor, or a lineage that has absorbed the ancestor, outranks its descendant.
  * 3. A lineage with commands outranks an empty one.
  * 4. A lineage on disk outranks one in memory.

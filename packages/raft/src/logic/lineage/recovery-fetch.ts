@@ -63,7 +63,7 @@ export function onFetched(s: State, peer: Peer, m: EntriesResponse): void {
     recovery.contradicted.add(peerId)
     return abandonFetch(s)
   }
-  s.mustSendHello = true // Announce the new last index, because other members base their recovery decisions on it.
+  s.mustSendHello = true // Announce the new end of this log, because peers compare logs during a recovery.
   requestEntries(s, peerId, s.log.last)
 }
 

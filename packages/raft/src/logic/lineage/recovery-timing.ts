@@ -3,8 +3,8 @@ import { isGoneForGood, missingVoters, reachesQuorum } from '../membership/reach
 import type { State } from '../state.ts'
 
 /**
- * Minimum wait before a recovery, in heartbeat intervals. It applies even if no voter can return, because bonds and
- * `hello` messages arrive one by one.
+ * Minimum time that a member waits before it recovers from a lost majority, in heartbeat intervals. The wait applies
+ * even if no missing voter can return, because the surviving members connect and introduce themselves one by one.
  */
 const MIN_RECOVERY_DELAY = 2
 /**
@@ -67,8 +67,8 @@ export function voterWaitDeadline(s: State): number {
 }
 
 /**
- * Whether other members have already continued this lineage in a child lineage that has a leader. Waiting for the
- * missing voters would then only keep this member from joining them.
+ * Whether other members have already recovered from the lost majority, and now run a child lineage that has a leader.
+ * If so, waiting for the missing voters would only delay this member from joining that child.
  */
 function hasLivingChild(s: State): boolean {
   for (const { introduction } of s.peers.values()) {

@@ -23,8 +23,9 @@ const GRANT_TIMEOUT = 2
 const MAX_DOUBLINGS = 6
 
 /**
- * Advances the recovery of a lineage that has lost its majority. Once the wait is over and it is this member's turn, it
- * asks the other survivors for consent, collects their entries and forks a child lineage.
+ * Advances the recovery of a lineage that has lost its majority. The surviving members first wait for the missing
+ * voters, then try in order of rank. On its turn, this member asks the others for consent, fetches any log entries that
+ * it lacks, and creates a child lineage that continues the log.
  */
 export function tickRecovery(s: State): void {
   const { recovery } = s
@@ -47,8 +48,8 @@ export function tickRecovery(s: State): void {
 }
 
 /**
- * Fetches log entries from a peer right away if this member's log does not list its own lineage's voters yet. Otherwise
- * this member would wait for the parent lineage's voters, which may all have left.
+ * Fetches log entries from a peer right away if this member has joined a child lineage but its log still lists only the
+ * parent's voters. Without the newer entries, the member would wait for those old voters, which may all have left.
  */
 function learnVoters(s: State): void {
   if (knowsVoters(s) || s.log.lastIndex === 0 || s.recovery.fetching !== undefined) return
@@ -81,8 +82,9 @@ export function recoverNow(s: State): void {
 }
 
 /**
- * Passes an operator's forced recovery on to the peers, because an observer cannot recover a lineage itself. The peers
- * decline the request but remember its `forced` flag.
+ * Passes an operator's command to force a recovery on to the peers, because an observer cannot recover a lineage
+ * itself. The command travels as a recovery request with the `forced` flag. The peers decline the request but remember
+ * the flag.
  */
 function forwardForcedRecovery(s: State): void {
   if (s.leader !== undefined) return
@@ -136,7 +138,7 @@ function askSurvivors(s: State): void {
   concludeRecovery(s, false)
 }
 
-/** Handles a peer's request to recover this lineage by forking a child. */
+/** Handles a peer's request for consent to continue this lineage, which has lost its majority, as a child lineage. */
 export function onRecoveryRequest(s: State, peer: Peer, m: BootstrapRequest): void {
   const { peerId } = peer.id
   const { recovery } = s
@@ -147,8 +149,8 @@ export function onRecoveryRequest(s: State, peer: Peer, m: BootstrapRequest): vo
   if (stuck && m.forced === true) recovery.isForced = true
   const stands = s.options.preference !== 'observer' && s.closing === undefined && s.log.lastIndex > 0 && stuck && isRecoveryDue(s, 0)
   const isMine = (stands || recovery.ask !== undefined || recovery.fetching !== undefined) && !comesBefore(s, peer)
-  // A requester with a more advanced log may know a newer set of voters. Its request can therefore be granted even if
-  // this member believes that a majority is reachable.
+  // A requester with a more advanced log may know a newer set of voters than this member does. Its recovery request can
+  // therefore be granted even if this member believes that a majority is reachable.
   const isAhead = !isUpToDate(s.log.last, m.last)
   const isLost = s.lineage?.id === m.parent && (stuck || (s.leader === undefined && isAhead))
   const granted = isLost && isFree && !isMine && (isAhead || s.log.lastIndex === 0 || isRecoveryDue(s, 0))
@@ -180,8 +182,8 @@ function concludeRecovery(s: State, isLate: boolean): void {
   const { electionTimeout } = s.options.timing
   const silent = ask.asked.filter((peerId) => s.peers.has(peerId) && !ask.answers.has(peerId))
   if (!isLate && silent.length > 0) return
-  // Wait longer for silent peers that have a longer log. On a slow link, their response may be queued behind a frame of
-  // entries.
+  // Keep waiting for peers that have not responded but have a longer log. On a slow link, their response may be queued
+  // behind a frame of entries.
   const awaited = silent.filter((peerId) => !contradicted.has(peerId) && hasLongerLog(s, s.peers.get(peerId) as Peer))
   if (awaited.length > 0 && s.now - ask.at < electionTimeout * 2 ** MAX_DOUBLINGS) return
   for (const peerId of awaited) contradicted.add(peerId)
@@ -190,8 +192,9 @@ function concludeRecovery(s: State, isLate: boolean): void {
   const answers = present.filter(([, answer]) => answer.granted)
   const ahead = present.filter(([peerId, { last }]) => !contradicted.has(peerId) && !isUpToDate(s.log.last, last))
   const best = ahead.sort(([, a], [, b]) => (isUpToDate(a.last, b.last) ? -1 : 1))[0]
-  // Some peer has declined: it sees a leader or a majority, has granted another request, or is still waiting. It may
-  // know voters that this member's log does not list yet, so fetch any newer entries before retrying.
+  // Some peer has declined the recovery: it sees a leader or a majority, has granted another member's request, or is
+  // still waiting for missing voters. That peer may know voters that this member's log does not list yet, so fetch any
+  // newer entries before retrying.
   if (answers.length < present.length) {
     s.recovery.retryAt = s.now + s.options.timing.electionTimeout
     return best === undefined ? undefined : fetchFrom(s, best[0])
@@ -203,7 +206,8 @@ function concludeRecovery(s: State, isLate: boolean): void {
   }
   if (best !== undefined) return fetchFrom(s, best[0])
   if (s.log.lastIndex === 0) {
-    // Members that do have a log may be only temporarily unreachable, so wait for `memberGrace` first.
+    // No reachable member has a log. Members that have one may be only temporarily unreachable, so wait for
+    // `memberGrace` before abandoning the lineage.
     if (s.now - (s.recovery.since ?? s.now) >= s.options.timing.memberGrace) abandonEmptyLineage(s)
     else s.recovery.retryAt = s.now + s.options.timing.electionTimeout
     return

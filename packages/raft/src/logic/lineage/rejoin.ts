@@ -12,18 +12,20 @@ import { initialRecoveryState } from './state.ts'
 import { type Ancestry, ancestryOf, sharedIndex } from './summary.ts'
 
 // When a lineage has lost its majority, its members first try to join another lineage that has a leader, instead of
-// creating a child lineage. A member requests the other lineage's snapshot, and decides once the offer shows that
-// lineage's ancestry. It remains a full member of its own lineage until the snapshot has arrived.
+// creating a child lineage. A member asks the other lineage to offer a snapshot. The offer includes that lineage's
+// ancestry, from which the member decides whether to move. The member stays in its own lineage until the snapshot has
+// arrived.
 
 /**
- * Number of election timeouts that a member waits for another lineage to offer its snapshot. After that, it creates a
- * child lineage instead.
+ * Number of election timeouts that a member whose lineage has lost its majority waits for another lineage to offer a
+ * snapshot. After that, the member stops trying to join that lineage and may create a child lineage instead.
  */
 const OFFER_TIMEOUT = 3
 
 /**
- * Requests the snapshot of another lineage that has a leader, if one is reachable. Returns true while this member must
- * not create a child lineage. Called on each tick while its own lineage needs recovery.
+ * Tries to join another lineage that has a leader, by requesting its snapshot. Called on each tick while this member's
+ * own lineage needs recovery. Returns true while the attempt is under way, during which no child lineage may be
+ * created.
  */
 export function tickRejoin(s: State): boolean {
   const living = [...s.peers.values()].filter((peer) => isOfLiveLineage(s, peer))
@@ -45,7 +47,8 @@ export function tickRejoin(s: State): boolean {
 }
 
 /**
- * Decides whether this member leaves its lineage, which has lost its majority, for the lineage that offers its state.
+ * Handles another lineage's offer of its snapshot, after this member's own lineage has lost its majority. Decides
+ * whether the member moves to the offering lineage.
  */
 export function onRejoinOffer(s: State, peer: Peer, { line, terms, snapshot }: StateOffer): void {
   const { rejoin } = s.recovery
@@ -58,8 +61,8 @@ export function onRejoinOffer(s: State, peer: Peer, { line, terms, snapshot }: S
   rejoin.awaitsUntil = s.now + OFFER_TIMEOUT * s.options.timing.electionTimeout
   const isDescendant = [...target.ancestors, ...target.took].includes(s.lineage.id)
   const isLastChance = s.holdings?.isClosing === true && !s.options.durable
-  // Missing durable voters are normally awaited without limit, but not when another lineage with a leader is reachable.
-  // If they return later, their lineage merges with that one.
+  // Missing durable voters are normally awaited forever. Here the wait ends after `recoveryTimeout`, because this
+  // member can join another lineage without losing a write. If those voters return later, the two lineages merge.
   const isOverdue = isLossless && s.now - (s.recovery.since ?? s.now) >= s.options.timing.recoveryTimeout
   if (!isDescendant && !isLastChance && !isOverdue && !isRecoveryDue(s, 0)) return
   rejoin.isMoving = true
@@ -68,7 +71,8 @@ export function onRejoinOffer(s: State, peer: Peer, { line, terms, snapshot }: S
 
 /**
  * Whether this member can join the lineage `target` without losing a command. That is the case if `target` already has
- * all of this member's commands, or if this member can carry the missing ones over.
+ * all of this member's commands, or if the member can add the missing ones by merging its state or by resubmitting
+ * them.
  */
 function losesNothing(s: State, target: Ancestry): boolean {
   const { log, holdings, lineage } = s
@@ -81,8 +85,8 @@ function losesNothing(s: State, target: Ancestry): boolean {
 }
 
 /**
- * Whether this member or another survivor could fork a child lineage, whose leader would then negotiate a regular
- * merge.
+ * Whether this member or a bonded peer could continue this lineage as a child lineage. The child's leader could then
+ * negotiate a regular merge with the other lineage.
  */
 function canContinueAlone(s: State): boolean {
   if (!reachesEnoughMembers(s)) return false
@@ -92,9 +96,10 @@ function canContinueAlone(s: State): boolean {
 }
 
 /**
- * Returns the lineage to switch to when enough members for the `quorum` option are connected, but too few of them are
- * in this lineage to elect a leader. All members pick the lineage with the longest log. They cannot wait to be offered
- * a snapshot, because only a lineage with a leader offers one.
+ * Resolves a deadlock in which the connected members are enough for the `quorum` option, but are split over lineages so
+ * that this one has too few to elect a leader. All members then switch to the lineage with the longest log. Returns
+ * that lineage, or undefined if this member should stay. A regular join is impossible here, because it needs a lineage
+ * with a leader.
  */
 function longerLineage(s: State): Lineage | undefined {
   if (s.lineage === undefined || s.options.preference === 'observer') return undefined
@@ -110,8 +115,8 @@ function longerLineage(s: State): Lineage | undefined {
 }
 
 /**
- * Leaves this lineage for `next`. A member with a term or a log restarts as a new incarnation, and resubmits its
- * commands once its next lineage has a leader.
+ * Leaves this lineage for `next`. A member that has no term and no log switches directly. Any other member halts and
+ * restarts as a new incarnation, which resubmits the old commands once its new lineage has a leader.
  */
 function abandonLineage(s: State, next: Lineage): true {
   if (s.term === 0 && s.log.lastIndex === 0) {

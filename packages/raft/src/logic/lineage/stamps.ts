@@ -17,9 +17,9 @@ const ANNOUNCEMENT = 2
 /**
  * Makes the leader append the entry that tells the state machine to start keeping stamps, if no member has stamps yet.
  *
- * A stamp identifies a write by its client session and sequence number. Stamps let the states of two lineages merge.
- * The entry resets all stamps, so they depend only on the log. If some member already has stamps, the members without
- * them fetch a copy instead.
+ * A stamp identifies a write by its client session and sequence number. Stamps are needed to merge the states of two
+ * lineages. Applying the entry resets all stamps, so that every member gets the same ones. If some member already has
+ * stamps, no entry is appended, and the members without stamps fetch them from a peer.
  */
 export function beginStamps(s: State): void {
   const { leading, holdings } = s
@@ -54,7 +54,7 @@ export function everyVoterHasStamps(s: State): boolean {
   })
 }
 
-/** Whether a bonded member of `lineage` that votes, or may get a vote, runs a version that cannot merge states. */
+/** Whether the given lineage has a bonded voter, or potential voter, whose software is too old to merge states. */
 export function hasOlderVoter(s: Readonly<State>, lineage: LineageId): boolean {
   return s.peers
     .values()
@@ -62,8 +62,8 @@ export function hasOlderVoter(s: Readonly<State>, lineage: LineageId): boolean {
 }
 
 /**
- * Returns those of `peerIds` that may have a snapshot's annex (its merge metadata), the leader first. Returns undefined
- * while any of their versions is unknown.
+ * Returns the peers among `peerIds` that may have a snapshot's annex (its merge metadata), the leader first. Returns
+ * undefined while the protocol version of any of these peers is still unknown.
  */
 export function annexSources(s: Readonly<State>, peerIds: readonly PeerId[]): readonly PeerId[] | undefined {
   const peers = peerIds.flatMap((peerId) => s.peers.get(peerId) ?? [])

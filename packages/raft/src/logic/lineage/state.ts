@@ -14,10 +14,14 @@ export interface BootstrapState {
   granted: { readonly peerId: PeerId; readonly at: number } | undefined
   retryAt: number
   /**
-   * Whether a peer has declined this member's request. The member then stops competing with lower-ranked requesters.
+   * Whether a peer has declined this member's bootstrap request. If so, this member no longer refuses other members'
+   * requests just because it outranks them.
    */
   wasDeclined: boolean
-  /** Whether, at the last tick, a bootstrap node or a member in the catalog had yet to respond. */
+  /**
+   * Whether, at the last tick, this node was still waiting for a first response from a bootstrap node or from a group
+   * member listed in the catalog. Such a node may already have a lineage.
+   */
   isContactPending: boolean
 }
 
@@ -27,15 +31,15 @@ export function initialBootstrapState(): BootstrapState {
 
 /** This member's progress in recovering a lineage that has lost its majority. */
 export interface RecoveryState {
-  /** Time since which the lineage has needed recovery. */
+  /** When this member first noticed that its lineage cannot make progress and needs recovery. */
   since: number | undefined
   ask: RecoveryAttempt | undefined
   granted: { readonly peerId: PeerId; readonly at: number } | undefined
   /** The pending request for a peer's log entries. */
   fetching: { readonly peerId: PeerId; readonly previous: Cursor; readonly at: number } | undefined
   /**
-   * Number of requests for log entries that have timed out. Each one doubles the timeout, since a frame may take longer
-   * on a slow link.
+   * Number of requests for a peer's log entries that have timed out in this recovery. Each timeout doubles the next
+   * one, since a frame may take longer on a slow link.
    */
   lateFetches: number
   /**
@@ -61,7 +65,7 @@ interface Rejoin {
    * lineage.
    */
   awaitsUntil: number
-  /** Whether the driver is fetching the offered state. */
+  /** Whether the driver is fetching the snapshot of the lineage that this member wants to join. */
   isMoving: boolean
 }
 
@@ -106,17 +110,22 @@ export interface MergeState {
   formerRound: number
   sentAt: number
   /**
-   * Set while this lineage has promised to absorb another: when this leader first saw the promise, and for how many ms
-   * it keeps repeating its offer.
+   * Set while this lineage has promised to absorb another one. `at` is when this leader first saw the committed
+   * promise, and `offerMs` is how long it keeps offering the merge to the other lineage.
    */
   bound: { readonly at: number; readonly offerMs: number } | undefined
   /** Members of other lineages that are waiting for a snapshot of this one. */
   readonly requesters: Set<PeerId>
-  /** When this member last triggered a snapshot for `requesters`. */
+  /** When this member last triggered a snapshot so that members of another lineage can join this one. */
   markedAt: number
-  /** When this follower last requested leadership because it reaches members that the leader cannot. */
+  /**
+   * When this follower last asked to become the leader because it is bonded with members that the leader cannot reach.
+   */
   bridgedAt: number
-  /** The other lineages with which a merge is postponed until members are upgraded. A subset of the keys of `heard`. */
+  /**
+   * The other lineages with which a merge is postponed until members run a newer version. Each is also a key of
+   * `heard`.
+   */
   readonly postponed: Set<LineageId>
   /**
    * Time until which this leader refuses commands that are resubmitted from an absorbed lineage, because it expects
@@ -126,7 +135,10 @@ export interface MergeState {
 }
 
 export interface KnownLineage {
-  /** The peer that relays messages to that lineage: one of its members, or a follower that is bonded with one. */
+  /**
+   * The peer through which messages reach the other lineage: one of that lineage's members, or a follower in this
+   * lineage that is bonded with one.
+   */
   readonly via: PeerId
   readonly at: number
   /** The latest nonce (`round`) received in a `merge` message from that lineage's leader, or 0 if none has arrived. */
@@ -155,20 +167,20 @@ export function initialMergeState(): MergeState {
 export interface EndedLineage {
   /** The lineage that absorbs this one. */
   readonly to: LineageId
-  /** Index of the `yield` entry, the last of this lineage. */
+  /** Index of the `yield` entry, which ended this lineage and is its last committed entry. */
   readonly last: Index
   readonly at: number
   /** Earliest time at which this member asks another lineage for its snapshot again. */
   askAt: number
   /** Time since which this member has had no bond with any other lineage that has a leader. */
   aloneSince: number | undefined
-  /** Whether the driver is fetching the state of another lineage. */
+  /** Whether the driver is fetching the snapshot of the lineage that this member wants to join. */
   isMoving: boolean
 }
 
 /**
- * What this member could carry over to another lineage in a merge (its state or its commands), as reported by the
- * driver.
+ * How this member's writes could survive a move to another lineage: by merging its state, or by resubmitting logged
+ * commands. The driver reports these facts.
  */
 export interface Holdings {
   /** Whether the state machine can merge states. */
@@ -177,7 +189,10 @@ export interface Holdings {
   readonly hasStamps: boolean
   /** Whether the member resubmits the commands of its old lineage to the lineage that it joins after a merge. */
   readonly resubmits: boolean
-  /** Whether the member is about to leave the group, and is first handing over as many of its writes as it can. */
+  /**
+   * Whether the member is about to leave the group, and is first trying to get its unmerged writes into a surviving
+   * lineage.
+   */
   readonly isClosing: boolean
   /** The oldest log index from which the store still has all commands. */
   readonly first: Index

@@ -25,7 +25,10 @@ export function ancestryOf(id: LineageId, line: readonly Lineage[], took: readon
   return { id, ancestors, took, forks: ancestors.map((_, i) => line[i + 1]?.shared ?? 0) }
 }
 
-/** Returns the last log index up to which lineage `b` is known to have the commands of lineage `a`. */
+/**
+ * Returns the index in lineage `a`'s log up to which lineage `b` is known to have all of `a`'s commands, through a
+ * common ancestor or an earlier merge.
+ */
 export function sharedIndex(a: Ancestry, b: Ancestry): Index {
   const shared = [...a.ancestors, a.id].map((lineage, i) => {
     const inOther = lineage === b.id || b.took.includes(lineage) ? Infinity : (b.forks[b.ancestors.indexOf(lineage)] ?? 0)

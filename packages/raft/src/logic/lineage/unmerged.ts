@@ -12,7 +12,10 @@ export interface UnmergedCommands {
    * batch, so the batch is applied only once even if several members resubmit it.
    */
   readonly proposals: readonly CommandsData[]
-  /** Whether the log reaches back far enough, so that no command is missing because of pruning. */
+  /**
+   * Whether `entries` has all the commands that the surviving lineage lacks. False if some may have been pruned from
+   * the log.
+   */
   readonly isComplete: boolean
 }
 
@@ -33,7 +36,7 @@ export function unmergedCommandsOf(own: readonly Lineage[], by: LogOutline, entr
     const { data } = entry
     if (data.kind !== 'commands') continue
     const { session, number, lowWater, payloads } = data
-    // A retried batch is in the log twice, but was applied only once.
+    // A batch that its client retried may be in the log twice. It was applied only once, so skip the second copy.
     const isAgain = seen.has(`${session} ${number}`)
     seen.add(`${session} ${number}`)
     const name = hasMergeName(data) ? data : names.of(entry)
@@ -55,8 +58,8 @@ export function unmergedCommandsOf(own: readonly Lineage[], by: LogOutline, entr
 export type BatchName = Pick<CommandsData, 'session' | 'number'>
 
 /**
- * Returns an id (`BatchName`) for the last log entry that changed the state. A lineage whose log contains that entry
- * already has the whole state.
+ * Returns an id for the last log entry that changed the state, derived from the entry's lineage, term and index. If
+ * another lineage's log contains that entry, that lineage already has this whole state and needs no merge.
  */
 export function lastWriteOf(line: readonly Lineage[], entries: readonly Entry[]): BatchName | undefined {
   const last = entries.findLast(({ data }) => data.kind === 'commands' || data.kind === 'piece') ?? entries[0]
@@ -66,14 +69,17 @@ export function lastWriteOf(line: readonly Lineage[], entries: readonly Entry[])
 const NAME = /^[0-9a-f]{64}$/
 
 /**
- * Whether a batch was already resubmitted in an earlier merge. Its session name is then 64 hex digits, a form that no
- * client's session has.
+ * Whether a batch is itself a resubmission from an earlier merge. Resubmitted batches have a derived session name of 64
+ * hex digits, which an ordinary client session never has.
  */
 export function hasMergeName({ session }: BatchName): boolean {
   return NAME.test(session)
 }
 
-/** Maximum number of resubmitted batches that a member has in flight. */
+/**
+ * Maximum number of command batches that a member has in flight while it resubmits them after a merge. Further batches
+ * wait.
+ */
 export const MAX_AWAITED = 256
 
 /**
@@ -85,8 +91,8 @@ function nameOf(lineage: LineageId, term: Term): string {
 }
 
 /**
- * Returns the lineage in which the entries of `term` were written. A child lineage starts with the term after the last
- * one that it inherited.
+ * Returns the lineage in which the entries of `term` were written: one of the ancestors in `line`, or the lineage
+ * itself. A child lineage's own terms are higher than all the terms that it inherited.
  */
 function ownerOf(line: readonly Lineage[], term: Term): LineageId {
   const owner = line.findLast(({ fork }) => fork === undefined || fork.term < term)?.id
@@ -117,9 +123,9 @@ class BatchNamer {
   }
 
   /**
-   * Returns the `lowWater` value for a resubmitted batch: the index of the batch `MAX_AWAITED` places earlier in the
-   * same term, or 0. No older batch can still be in flight, so the group may discard the cached results of those
-   * batches.
+   * Returns the `lowWater` value for a resubmitted batch, below which the group may discard cached results. It is the
+   * log index of the batch `MAX_AWAITED` places earlier in the same term, or 0, since no older batch can still be in
+   * flight.
    */
   settledBefore({ number }: BatchName): Index {
     this.#numbers.push(number)
@@ -149,22 +155,24 @@ class RecentBatches {
 }
 
 /**
- * A `LogOutline` lists only recent terms. This is the maximum number of earlier terms whose batches are still
- * recognised as part of that log.
+ * Maximum number of terms, before the oldest one listed in a `LogOutline`, whose batches are still recognised as part
+ * of the outlined log. An outline lists only recent terms.
  */
 const MAX_EARLIER = 1_024
 
 /**
- * Returns a function that checks whether the log of the given lineage already contains a batch. Call it before every
- * resubmission, even for a batch that was resubmitted before to another lineage that has since ended.
+ * Returns a function that checks whether the outlined lineage's log already contains a batch of commands, so that the
+ * batch needs no resubmission. Check every batch, even one that was previously resubmitted to a different lineage that
+ * has since ended.
  */
 export function containmentTestOf({ line, terms }: LogOutline): (name: BatchName) => boolean {
   const natives = new Map<string, readonly [from: Index, to: Index]>()
   const [oldest] = terms
   if (oldest !== undefined && oldest.index > 1) {
     for (let term = Math.max(0, oldest.term - MAX_EARLIER); term < oldest.term; term++) {
-      // The outline does not say where these old terms begin and end. Assume that each ends at the next fork at the
-      // latest, because the parent lineage may have written more entries in that term which the child never got.
+      // These terms are too old to be listed in the outline, so their index ranges are unknown. Assume that each ends
+      // no later than the point where the next child lineage forked: the parent may have written more entries in that
+      // term, but the child did not inherit them.
       const fork = line.find((each) => each.fork !== undefined && each.fork.term >= term)?.fork
       natives.set(nameOf(ownerOf(line, term), term), [0, Math.min(oldest.index - 1, fork?.index ?? Infinity)])
     }

@@ -93,8 +93,8 @@ export function laggingPeers(s: State): Peer[] {
 }
 
 /**
- * Whether a leaving peer's disk may end up as the only copy of the log, because this leader is in memory and may be
- * closing too.
+ * Whether a leaving peer's disk may end up holding the only copy of the log, because this leader keeps its own log only
+ * in memory and may be closing too.
  */
 function outlivesLeader(s: State, { introduction, progress }: Peer): boolean {
   return !s.options.durable && introduction?.durable === true && progress !== undefined
@@ -106,8 +106,8 @@ export function leavesVoteBehind(s: State): boolean {
 }
 
 /**
- * Whether an in-memory state would be lost if this member left now. That is the case if it has no leader, and all peers
- * that stay belong to other lineages.
+ * Whether this member's in-memory state would be lost if the member left now. That is the case if the member has no
+ * leader, and all peers that stay belong to other lineages.
  */
 export function leavesLastCopy(s: State): boolean {
   if (s.options.durable || s.leader !== undefined || s.log.lastIndex === 0 || stayingPeers(s).length > 0) return false

@@ -12,8 +12,8 @@ export function peerOfVoter(s: State, voter: Voter): Peer | undefined {
 }
 
 /**
- * Whether the peer has missed several heartbeats. The limit is below the election timeout, so that the leader of a
- * two-voter group can still act before it steps down.
+ * Whether the peer has missed several heartbeats. The threshold is shorter than the election timeout, so that the
+ * leader of a two-voter group notices a dead peer before it has to step down.
  */
 export function isSilent(s: State, peer: Peer): boolean {
   const { electionTimeout, heartbeatInterval } = s.options.timing

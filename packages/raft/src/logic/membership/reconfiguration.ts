@@ -164,8 +164,8 @@ function eligibleMembers(s: State, learners: readonly Peer[]): Candidate[] {
   const stayed = learners.filter((peer) => !isNew(peer)).map(candidateOf)
   const newcomers = learners.filter(isNew).map(candidateOf)
   const early = fillVacancy(s, stayed, newcomers)
-  // With two voters, either one can block the other, so a sole voter promotes newly joined members only in pairs. The
-  // seats of leaving voters count as free.
+  // With two voters, either one can block the other, so a sole voter promotes newly joined members only in pairs. When
+  // counting how many newcomers can be promoted, the seats of leaving voters count as free.
   const coming = Math.min(newcomers.length, early.length + s.log.configuration.voters.length - voters.length)
   return [...voters, ...stayed, ...(voters.length + stayed.length + coming < 3 ? [] : early)]
 }
