@@ -140,9 +140,9 @@ describe('a state in chunks', () => {
     read(...good)
     expect(() => read(new Uint8Array())).toThrowError(/malformed chunk/)
     expect(() => read(good[0]!.subarray(0, 15))).toThrowError(/malformed chunk/)
-    expect(() => read(...good.slice(0, -1))).toThrowError(/incomplete/)
-    expect(() => read(...good.slice(0, 2), good[0]!)).toThrowError(/incomplete/)
-    expect(() => read(...good, good[1]!, good[1]!, good[1]!)).toThrowError(/beyond the end of its item/)
+    expect(() => read(...good.slice(0, -1))).toThrowError(/ends in the middle of an item/)
+    expect(() => read(...good.slice(0, 2), good[0]!)).toThrowError(/before the previous, split item is complete/)
+    expect(() => read(...good, good[1]!, good[1]!, good[1]!)).toThrowError(/exceed its declared length/)
   })
 })
 

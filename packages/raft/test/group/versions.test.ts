@@ -58,7 +58,9 @@ it('a store that a later version has written is refused as such, and stays as it
   await world.restart(node, { storage: store() })
   const failed = (): GroupEvent | undefined => node.told.find(({ type }) => type === 'failed')
   await world.run(world.until(() => failed() !== undefined, 'it is refused'))
-  expect(failed()).toMatchObject({ error: { code: 'ERR_STORAGE', message: expect.stringContaining('kind 77 is of a later version') } })
+  expect(failed()).toMatchObject({
+    error: { code: 'ERR_STORAGE', message: expect.stringContaining('kind 77 is understood only by a later version') },
+  })
   await log.open()
   expect(log.last.index).toBe(index + 1)
 })
