@@ -94,7 +94,7 @@ const HERE = /^\/(?:ip4\/127\.|ip6\/::1\/|unix\/|memory\/)/
  * address that other machines can dial.
  */
 export function invitation(addresses: readonly string[]): readonly string[] {
-  if (addresses.length === 0) return ['Others cannot join through this node: it does not listen']
+  if (addresses.length === 0) return ['Others cannot join through this node: it does not listen on any address']
   const [here] = addresses.filter((address) => HERE.test(address))
   const elsewhere = addresses.filter((address) => !HERE.test(address))
   return [

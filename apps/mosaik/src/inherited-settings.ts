@@ -47,14 +47,14 @@ export function besideService(command: ProgramCommand, inherited: ReadonlySet<Se
 async function connect(run: Run, inherited: ReadonlySet<Setting>, overrides: Parameters<Run['connect']>[0]): ReturnType<Run['connect']> {
   const { options, logger } = run
   const identity = inherited.has('secret') && !(await isIdentityFree(run)) && { secretKey: generateSecretKey() }
-  if (identity !== false) logger.info('MOSAIK_SECRET may be the identity of a running node; using a fresh one')
+  if (identity !== false) logger.info('MOSAIK_SECRET may be the identity of a running node; using a new random identity')
   // An announced address points to a fixed port, so it is dropped when this node listens on free ports.
   const unannounced = inherited.has('announce') && { announce: [] }
   try {
     return await run.connect({ ...identity, ...(options.listen.length === 0 && unannounced), ...overrides })
   } catch (error) {
     if (!inherited.has('listen') || !MosaikError.is(error, 'ERR_LISTEN')) throw error
-    logger.info('MOSAIK_LISTEN is in use; listening on free ports')
+    logger.info('an address in MOSAIK_LISTEN is in use; listening on free ports')
     return run.connect({ ...identity, ...unannounced, listen: onFreePorts(options.listen), ...overrides })
   }
 }

@@ -142,7 +142,7 @@ it(
       await expect.poll(() => run('group', 'orderbook'), soon).toMatchObject([{ mayLose: 0, advice }])
     }
     const pageSays = async (): Promise<void> => {
-      const wanted = `${running - 1} of ${running} nodes up[^]*may not lose another member${RegExp.escape(help)}`
+      const wanted = `${running - 1} of ${running} nodes up[^]*cannot afford to lose another member${RegExp.escape(help)}`
       if (page !== undefined) await expect.poll(() => page.locator('.page').textContent(), soon).toMatch(new RegExp(wanted))
     }
     await lost.kill()

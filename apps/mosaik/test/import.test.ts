@@ -61,7 +61,7 @@ describe('an import of a table', () => {
   it('must agree with the stored entries', async () => {
     const found = await read('key,value\na,7\n')
     expect(() => checkTypes(found, [{ key: 'b', value: 'x' }], MAP)).toThrow(
-      ':2: value is 7, a number, and each stored value is text; --text',
+      ':2: value is 7, a number, but each stored value is text; give --text',
     )
     expect(() => checkTypes(found, [{ key: 'b', value: 1 }], MAP)).not.toThrow()
     expect(() => checkTypes(found, [], MAP)).not.toThrow()
@@ -99,17 +99,17 @@ describe('an import refuses, with the line,', () => {
     ['a missing value', 'key,value\na,\n', /:2: value is missing/],
     ['no header', 'a,1\nb,2\n', /:1: the first row must name the columns.*key is missing/],
     ['numbers as the header', '1\n2\n', /:1: the first row must name the columns/, { kind: 'vec' }],
-    ['too many cells', 'key,value\na,1,5\n', /:2: the row has 3 cells and the header 2/],
-    ['a row with another separator', 'key,a,b\nx,1,2\ny;3;4\n', /:3: the row has 1 cell and the header 3/],
-    ['a cell without a column', 'key,value,\na,1,\nb,2,5\n', /:3: cell 3 is filled, and its column has no name/],
+    ['too many cells', 'key,value\na,1,5\n', /:2: the row has 3 cells, but the header has 2/],
+    ['a row with another separator', 'key,a,b\nx,1,2\ny;3;4\n', /:3: the row has 1 cell, but the header has 3/],
+    ['a cell without a column', 'key,value,\na,1,\nb,2,5\n', /:3: cell 3 is filled, but its column has no name/],
     ['a column __proto__', 'key,a,__proto__\nx,1,2\n', /:2: .*__proto__/],
-    ['a repeated key', 'key,value\na,1\nb,2\na,3\n', /:4: the key "a" is there twice, first in line 2/],
+    ['a repeated key', 'key,value\na,1\nb,2\na,3\n', /:4: the key "a" appears twice, first in line 2/],
     ['keys that are equal by value', '{"key":{"a":1,"b":2},"value":1}\n{"key":{"b":2,"a":1},"value":2}', /:2: the key .* twice/],
-    ['a repeated field', '{\n"a": 1,\n"\\u0061": 2\n}', /:3: "a" is there twice, first in line 2/],
-    ['a repeated inner field', second('[{"x":1,"x":2}]'), /:2: "x" is there twice/],
-    ['a misspelt key', '{"kye":"a","value":1}', /:1: key is missing/],
-    ['a misspelt value', '{"key":"a","value":1}\n{"key":"b","vaule":1}', /:2: value is missing/],
-    ['an array without keys', '[{"a":1}]', /:1: key is missing/],
+    ['a repeated field', '{\n"a": 1,\n"\\u0061": 2\n}', /:3: the field "a" appears twice, first in line 2/],
+    ['a repeated inner field', second('[{"x":1,"x":2}]'), /:2: the field "x" appears twice/],
+    ['a misspelt key', '{"kye":"a","value":1}', /:1: the field key is missing/],
+    ['a misspelt value', '{"key":"a","value":1}\n{"key":"b","vaule":1}', /:2: the field value is missing/],
+    ['an array without keys', '[{"a":1}]', /:1: the field key is missing/],
     ['a broken object', '{"key":"a","value":1}\n{"key":"b"\n', /:2: .*JSON/],
     ['a long integer', second('12345678901234567890'), /:2: 12345678901234567890 has more digits/],
     ['a long fraction', second('0.1234567890123456789'), /:2: .* has more digits/],
@@ -119,7 +119,7 @@ describe('an import refuses, with the line,', () => {
     ['bad base64', second('{"$bytes":"a*b"}'), /:2: \$bytes is "a\*b"/],
     ['a bad number', second('{"$number":"seven"}'), /:2: \$number is "seven"/],
     ['a day that does not exist', second('{"$date":"2026-02-30"}'), /:2: "2026-02-30" is not a time/],
-    ['an item out of range', second('{"$Int8Array":[300]}'), /:2: 300 does not fit/],
+    ['an item out of range', second('{"$Int8Array":[300]}'), /:2: 300 is not a valid element/],
     ['a repeated key of a $map', second('{"$map":[[1,2],[1,3]]}'), /:2: .*same key twice/],
     ['undefined', second('{"$undefined":true}'), /:2: .*value is undefined/],
     ['half a character', second('"\\ud800"'), /:2: .*surrogate/],
@@ -128,8 +128,8 @@ describe('an import refuses, with the line,', () => {
     ['NaN as a key', '{"key":{"$number":"NaN"},"value":1}', /:1: NaN cannot be a key/],
     ['a priority without an order', 'Priority,key,value\ntrue,a,1\n', /:2: priority is true/, { kind: 'priority-queue' }],
     ['indexes out of order', 'index,value\n1,a\n0,b\n', /:3: index is 0/, { kind: 'vec' }],
-    ['a second value of a cell', 'value\na\nb\n', /:3: a cell holds one value/, { kind: 'cell' }],
-    ['a workbook', 'PK\u0003\u0004', /:1: this is not text/],
+    ['a second value of a cell', 'value\na\nb\n', /:3: a cell collection holds one value/, { kind: 'cell' }],
+    ['a workbook', 'PK\u0003\u0004', /:1: the file is not text/],
   ])('%s', async (_, text, message, options) => {
     await expect(read(text, options)).rejects.toMatchObject({ code: 'ERR_BAD_LINE', message: expect.stringMatching(message) })
   })

@@ -104,7 +104,7 @@ describe('CSV', () => {
       /headless.csv:1: the first row must name the columns, with commas, semicolons or tabs between them; trader, sequence, type, pair, side, price, quantity are missing; in ann,1,order/,
     )
     await expect(readAll(file('twice.csv', [`${CSV_HEADER},price`, `${csvLine(ORDER)},9`]))).rejects.toThrow(
-      /the column price is there twice/,
+      /the column price appears twice/,
     )
     await expect(readAll(join(room, 'nowhere.csv'))).rejects.toMatchObject({ code: 'ENOENT' })
   })
@@ -139,10 +139,10 @@ describe('JSON lines', () => {
     expect(read).toEqual([])
     expect(bad).toEqual([
       expect.stringMatching(/^:1: .*JSON/),
-      ':2: not a JSON object; in []',
-      ':3: not a JSON object; in null',
+      ':2: the record is not a JSON object; in []',
+      ':3: the record is not a JSON object; in null',
       expect.stringMatching(/^:4: price is "7 EUR"/),
-      expect.stringContaining(`:6: the value has more than ${MAX_LINE} characters`),
+      expect.stringContaining(`:6: the JSON value has more than ${MAX_LINE} characters`),
     ])
   })
 })
@@ -151,7 +151,7 @@ it('an overlong line is reported, even at the end of the file, and its remainder
   const text = `${JSON.stringify(ORDER)}${' '.repeat(MAX_LINE)}x`
   for (const lines of [[text], [text, JSON.stringify(CANCEL)]]) {
     expect((await readAll(file('long.jsonl', [lines.join('\n')], ''))).bad[0]).toContain(
-      `:1: the value has more than ${MAX_LINE} characters`,
+      `:1: the JSON value has more than ${MAX_LINE} characters`,
     )
   }
 })

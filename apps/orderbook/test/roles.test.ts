@@ -201,7 +201,7 @@ it('a trader gives up when nobody takes its orders, before the first and in betw
     await alone.ended
     expect(alone.lastEvent.get('failed')?.['error']).toMatchObject({
       code: 'ERR_TIMEOUT',
-      message: expect.stringContaining('nothing was acknowledged'),
+      message: expect.stringContaining('acknowledged no instruction'),
     })
     for (let i = 0; i < 3; i++) await market.matcher()
     const left = await market.trader('ann', 100_000, 100)

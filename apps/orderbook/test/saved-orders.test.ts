@@ -97,12 +97,12 @@ describe('a table is refused with the cause', () => {
     [
       'a decimal comma',
       priced('7,31', '12'),
-      /:2: order is "12", but only a cancel has one; a number that contains a comma must be in quotes; in ann,/,
+      /:2: order is "12", but only a cancel may fill in that column; a number that contains a comma must be in quotes; in ann,/,
     ],
     [
       'a decimal comma without the column order',
       priced('7,31', '12').replace(',order', ''),
-      /:2: the row has 8 cells and the header 7; a cell that contains "," must be in quotes/,
+      /:2: the row has 8 cells, but the header has 7; a cell that contains "," must be in quotes/,
     ],
     ['a fraction', priced('"7,31"'), /:2: price is "7,31"; it must be a whole number/],
     ['thousands or a fraction', priced('"1,250"'), /:2: price is "1,250", which may mean 1250 or 1.25; write it without ","/],
@@ -123,11 +123,11 @@ describe('a table is refused with the cause', () => {
     [
       'two columns of one name',
       CSV.replace(HEADER, 'TRADER,Trader,sequence,type,pair,side,price,quantity'),
-      /:1: the column trader is there twice/,
+      /:1: the column trader appears twice/,
     ],
-    ['a file that was cut off', CSV.slice(0, CSV.indexOf(',5,\n')), /:3: the row has 6 cells .* may have been cut off; in 1001,/],
+    ['a file that was cut off', CSV.slice(0, CSV.indexOf(',5,\n')), /:3: the row has 6 cells, .* may have been cut off; in 1001,/],
     ['a quote that swallows rows', `note,${HEADER}\n"x,${ROWS[0]}\n"y,${ROWS[1]}\n`, /:2: a quote is not closed/],
-    ['a workbook', 'PK\u0003\u0004', /:1: this is not text; save a workbook as CSV/],
+    ['a workbook', 'PK\u0003\u0004', /:1: the file is not text; if it is a workbook, save it as CSV/],
   ])('%s', async (_how, content, cause) => {
     expect(await refusal(content)).toMatch(cause)
   })
@@ -157,11 +157,11 @@ describe('JSON', () => {
   })
 
   it.each([
-    ['an array that is cut off', array.slice(0, -1), /^:1: a bracket is not closed; the file may have been cut off/],
-    ['an item that is cut off', array.slice(0, -5), /^:1: a bracket is not closed; the file may have been cut off; in \{/],
+    ['an array that is cut off', array.slice(0, -1), /^:1: a JSON bracket is not closed; the file may have been cut off/],
+    ['an item that is cut off', array.slice(0, -5), /^:1: a JSON bracket is not closed; the file may have been cut off; in \{/],
     ['a comma too many', JSON_LINES.replace('12}', '12,}'), /^:1: not valid JSON: Expected .* after .*"quantity":12,; in \{/],
     ['a value that JSON lacks', JSON_LINES.replace('731', 'NaN'), /^:1: not valid JSON: Unexpected token 'N', .*; in \{/],
-    ['values without names', '[["ann",1,"cancel",1]]', /^:1: not a JSON object; in \["ann",1,"cancel",1\]$/],
+    ['values without names', '[["ann",1,"cancel",1]]', /^:1: the record is not a JSON object; in \["ann",1,"cancel",1\]$/],
   ])('is refused with the cause: %s', async (_how, content, cause) => {
     expect(await refusal(content, 'orders.json')).toMatch(cause)
   })

@@ -77,7 +77,7 @@ describe('sums that are broken', () => {
     const key = Uint8Array.from(bid[0])
     new DataView(key.buffer).setBigUint64(4, BigInt(MOST - price)) // replaces the original price of 10
     const book = installed(items.map((item) => (item === bid ? [key, bid[1]] : item)))
-    expect(book.brokenSums()).toContain(`A/B: somebody waits at ${price} for what is offered at 11`)
+    expect(book.brokenSums()).toContain(`A/B: the best bid (${price}) is not below the best ask (11), so the orders should have matched`)
   })
 })
 

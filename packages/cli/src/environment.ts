@@ -82,8 +82,8 @@ export function strayVariables(program: string, known: ReadonlySet<string>, env:
     const written = name.toUpperCase().replace(DEPRECATED_PREFIX, CLI_PREFIX)
     if (read.has(name) || !written.startsWith('MOSAIK_') || value === '' || isFromKubernetes(name, value)) return []
     const meant = [written, written.replace('MOSAIK_', own)].find((each) => known.has(each)) ?? nearest(written, known)
-    if (meant !== undefined) return [`${name} is not read; did you mean ${meant}?`]
-    return written.startsWith(own) ? [`${name} is not read; --help lists the variables`] : []
+    if (meant !== undefined) return [`the environment variable ${name} is not read; did you mean ${meant}?`]
+    return written.startsWith(own) ? [`the environment variable ${name} is not read; --help lists the variables`] : []
   })
 }
 

@@ -61,10 +61,13 @@ export function connectionFlags(defaults: ConnectionDefaults = {}, json?: 'event
   return [
     new Option('-n, --network-id <text>', 'network: a name, or 64 hex digits').default(defaults.networkId, defaults.networkId ?? 'random'),
     new Option('-s, --secret <text>', 'secret key of this node: 64 hex digits, or text to derive it from; random if omitted'),
-    storedAs('networkSecretText', new Option('--network-secret <text>', 'only nodes with this secret connect; prefer the variable')),
+    storedAs(
+      'networkSecretText',
+      new Option('--network-secret <text>', 'only nodes with this secret connect; safer as an environment variable'),
+    ),
     storedAs(
       'previousNetworkSecretText',
-      new Option('--previous-network-secret <text>', 'also accepted during a rotation; none admits nodes without a secret'),
+      new Option('--previous-network-secret <text>', 'old secret to accept during a rotation; "none" admits nodes without a secret'),
     ),
     new Option('-p, --peers <address>', 'address or peer id of another node, repeatable').argParser(peers).default([], 'none'),
     new Option('--zero-config <reach>', 'how far to search for peers without an address')

@@ -80,7 +80,7 @@ export function parseProgram<Line extends CommandLine>(
   if (version !== undefined && !hasOwn) root.version(version, '--version', 'print the version')
   refuseFlagBeforeRole(root, argv)
   root.parse(argv, { from: 'user' })
-  return chosen ?? root.error('error: nothing to do')
+  return chosen ?? root.error('error: no command was given; run with --help to list the commands')
 }
 
 function refuseFlagBeforeRole(root: Command, [first = '']: readonly string[]): void {

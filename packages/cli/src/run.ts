@@ -99,7 +99,8 @@ async function runCommand(name: string, { line, options }: Parsed<ProgramCommand
   signal.addEventListener('abort', () => {
     leaveBy = performance.now() + LEAVE_TIMEOUT_MS
     emit('leaving', { reason: shutdown.reason })
-    if (shutdown.reason === 'output-stalled') logger.warn('stopping: too much unread output')
+    if (shutdown.reason === 'output-stalled')
+      logger.warn('stopping: over 16 MiB of stdout is waiting, because the program that reads it is too slow')
   })
 
   const connect: Run['connect'] = async ({ networkId = options.networkId, ...overrides } = {}) => {
@@ -113,7 +114,7 @@ async function runCommand(name: string, { line, options }: Parsed<ProgramCommand
   const left = leaveBy === undefined ? LEAVE_TIMEOUT_MS : Math.max(0, leaveBy - performance.now())
   await Promise.all(connections.map((connection) => connection.close(left)))
   const code = await within(MAIN_GRACE_AFTER_CLOSE_MS, ended, () => {
-    process.stderr.write(`${name}: did not stop in time; exiting\n`)
+    process.stderr.write(`${name}: did not stop in time after the request to stop; forcing an exit\n`)
     process.exit(FAILED)
   })
   shutdown.finish(code)

@@ -29,7 +29,9 @@ it('mosaik lists and suggests only the MOSAIK_CLI_ names', () => {
   const help = parse('mosaik', {}, ['--help']).printed
   expect(help).toContain('MOSAIK_CLI_KEY')
   expect(help).not.toContain('MOSAIK_MOSAIK')
-  expect(parse('mosaik', { MOSAIK_MOSAIK_KYE: 'id' }).printed).toBe('mosaik: MOSAIK_MOSAIK_KYE is not read; did you mean MOSAIK_CLI_KEY?\n')
+  expect(parse('mosaik', { MOSAIK_MOSAIK_KYE: 'id' }).printed).toBe(
+    'mosaik: the environment variable MOSAIK_MOSAIK_KYE is not read; did you mean MOSAIK_CLI_KEY?\n',
+  )
 })
 
 it('a generic name does not set a flag of mosaik', () => {

@@ -109,7 +109,7 @@ describe('mistakes', () => {
       parseProgram(talk, ['--room', 'x', ...argv], { [name]: 'y' }, (command) => void configure(command))
       return text
     }
-    expect(warned([])).toBe(`mosaik-talk: ${name} is not read; ${hint}\n`)
+    expect(warned([])).toBe(`mosaik-talk: the environment variable ${name} is not read; ${hint}\n`)
     expect(warned(['--quiet'])).toBe('')
   })
 

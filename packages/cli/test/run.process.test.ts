@@ -77,7 +77,9 @@ it('continues and exits cleanly when stderr is closed', async () => {
 it('stops cleanly when its output is not read, before memory runs out', async () => {
   const child = start(['--way', 'floods', '--json'])
   const exit = once(child, 'exit')
-  expect(await text(child.stderr)).toMatch(/^.* stopping: too much unread output\n$/)
+  expect(await text(child.stderr)).toMatch(
+    /^.* stopping: over 16 MiB of stdout is waiting, because the program that reads it is too slow\n$/,
+  )
   expect(await exit).toEqual([0, null])
 })
 
@@ -90,7 +92,7 @@ it('closes the network if main does not return', async () => {
 
 it('exits even if main hangs', async () => {
   const { code, stderr, took } = await run(['--way', 'hangs', '--json'], 'SIGTERM')
-  expect([code, stderr]).toEqual([1, 'mosaik-test: did not stop in time; exiting\n'])
+  expect([code, stderr]).toEqual([1, 'mosaik-test: did not stop in time after the request to stop; forcing an exit\n'])
   latencyBound(took, 5_000)
 })
 
@@ -106,7 +108,7 @@ it('treats an immediately repeated signal as one', async () => {
 
 it.each(['SIGHUP', 'SIGTERM'] as const)('does not count SIGHUP and %s as two signals', async (signal) => {
   expect(await run(['--way', 'hangs', '--json'], 'SIGHUP', signal)).toMatchObject({
-    stderr: 'mosaik-test: did not stop in time; exiting\n',
+    stderr: 'mosaik-test: did not stop in time after the request to stop; forcing an exit\n',
   })
 })
 
@@ -119,7 +121,7 @@ it('does not count a signal after a closed stdout as a second one', async () => 
     errors.push(line)
     if (line.endsWith('it is asked to end')) child.kill('SIGINT')
   }
-  expect(errors.at(-1)).toBe('mosaik-test: did not stop in time; exiting')
+  expect(errors.at(-1)).toBe('mosaik-test: did not stop in time after the request to stop; forcing an exit')
 })
 
 it('keeps its exit code when a signal comes after its end', async () => {

@@ -58,7 +58,10 @@ export const restore: ProgramCommand<RestoreFlags> = {
 async function save(run: Run<BackupFlags>): Promise<void> {
   const { options, output, signal, logger } = run
   if (options.file === '-' && (output.isJson || process.stdout.isTTY))
-    throw new MosaikError('ERR_INVALID_OPTION', '- writes binary data to the standard output; redirect it, without --json and a terminal')
+    throw new MosaikError(
+      'ERR_INVALID_OPTION',
+      'the file name "-" writes binary data to the standard output; redirect the output to a file or pipe, and leave out --json',
+    )
   using client = await connectToNetwork(run, 'acting')
   using progress = createProgress(run)
   const saved = await saveCollections(client, {
@@ -135,8 +138,9 @@ async function load(run: Run<RestoreFlags>): Promise<void> {
     onRestored: (each, { written, removed, differing, hasOtherOptions }) => {
       progress.finish(each, `${formatCount(written)} written, ${formatCount(removed)} removed`)
       output.value({ ...factsOf(each), written, removed, differing })
-      if (hasOtherOptions) logger.warn('%s is now defined with other options or another secret than in the backup', collectionTitle(each))
-      if (differing > 0) logger.warn('%s was written to during the restore and differs from the file in %s; for an exact and verified copy, stop the writers and repeat', collectionTitle(each), plural(differing, 'entry', 'entries')) // prettier-ignore
+      if (hasOtherOptions)
+        logger.warn('%s is now defined with options or a secret that differ from those in the backup', collectionTitle(each))
+      if (differing > 0) logger.warn('%s was written to during the restore and differs from the file in %s; for an exact and verified copy, stop the writers and repeat the restore', collectionTitle(each), plural(differing, 'entry', 'entries')) // prettier-ignore
     },
   })
   createScreen(output, options).line(`restored ${summary}`)
@@ -145,7 +149,10 @@ async function load(run: Run<RestoreFlags>): Promise<void> {
 async function read(file: string, signal: AbortSignal): Promise<Backup> {
   const name = file === '-' ? 'the standard input' : sanitize(file)
   if (file === '-' && process.stdin.isTTY)
-    throw new MosaikError('ERR_INVALID_OPTION', '- reads binary data from the standard input; redirect it, without a terminal')
+    throw new MosaikError(
+      'ERR_INVALID_OPTION',
+      'the file name "-" reads binary data from the standard input, which is a terminal; redirect the input from a file or pipe',
+    )
   const stream = addAbortSignal(signal, file === '-' ? process.stdin : createReadStream(file))
   const stored = await stream.toArray().then(Buffer.concat, (cause: Error) => {
     throw new MosaikError('ERR_INVALID_OPTION', `${name} cannot be read: ${cause.message}`, { cause })

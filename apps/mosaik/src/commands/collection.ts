@@ -175,5 +175,5 @@ function checkWords(kind: CollectionKindName, action: Action, words: readonly st
   const least = wanted.filter((word) => !word.startsWith('[')).length
   if (words.length >= least && (usage.includes('…') || words.length <= wanted.length)) return
   const given = words.length === 0 ? 'nothing' : words.map((word) => JSON.stringify(word)).join(' ')
-  throw new MosaikError('ERR_INVALID_OPTION', `${action} takes ${usage === '' ? 'nothing' : usage}, and was given ${given}`)
+  throw new MosaikError('ERR_INVALID_OPTION', `the action ${action} takes ${usage === '' ? 'no arguments' : usage}, but was given ${given}`)
 }

@@ -65,6 +65,6 @@ function list({ current, contexts }: Contexts, screen: Screen): void {
       sanitize(peers),
     ],
   )
-  if (rows.length === 0) return screen.line('no context is saved; mosaik context save NAME --network-id … saves one')
+  if (rows.length === 0) return screen.line('no context is saved; to save one, run: mosaik context save NAME --network-id …')
   screen.table([{ title: '  CONTEXT' }, { title: 'NETWORK', min: 10 }, { title: 'REACH' }, { title: 'PEERS', min: 10 }], rows)
 }

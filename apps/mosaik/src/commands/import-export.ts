@@ -28,7 +28,11 @@ export function checkTransferFlags(action: string, { replace, stale, skip }: Tra
   if (stale === true && action !== 'export') throw new MosaikError('ERR_INVALID_OPTION', `--stale is for export, not for ${action}`)
   if (replace !== true) return
   if (action !== 'import') throw new MosaikError('ERR_INVALID_OPTION', `--replace is for import, not for ${action}`)
-  if (skip > 0) throw new MosaikError('ERR_INVALID_OPTION', '--replace skips the entries that are written already; leave out --skip')
+  if (skip > 0)
+    throw new MosaikError(
+      'ERR_INVALID_OPTION',
+      '--skip cannot be used with --replace, which itself skips the entries that are already written; leave out --skip',
+    )
 }
 
 /**
@@ -88,7 +92,10 @@ export async function importFrom(
   const { options, output, signal } = run
   const { entries, types, repeated, isWindows1252 } = read
   if (options.skip > entries.length)
-    throw new MosaikError('ERR_INVALID_OPTION', `--skip is ${options.skip}, and the file has ${plural(entries.length, 'entry', 'entries')}`)
+    throw new MosaikError(
+      'ERR_INVALID_OPTION',
+      `--skip is ${options.skip}, but the file has only ${plural(entries.length, 'entry', 'entries')}`,
+    )
   if (options.replace === true && entries.length === 0)
     throw new MosaikError(
       'ERR_INVALID_OPTION',

@@ -38,7 +38,8 @@ export interface StreamSpeed {
 export async function measureStream({ streams, discovery }: Network, size: number, ms: number, signal: AbortSignal): Promise<StreamSpeed> {
   const { clock, prng } = discovery.endpoint
   await using producer = streams.produce(BENCH, { lagging: 'wait' })
-  const late = (): Error => new MosaikError('ERR_UNREACHABLE', `no beacon has connected within ${CONNECT_MS / 1000} s; run mosaik doctor`)
+  const late = (): Error =>
+    new MosaikError('ERR_UNREACHABLE', `no "mosaik beacon" node has connected within ${CONNECT_MS / 1000} s; run mosaik doctor`)
   await deadline(clock, CONNECT_MS, (within) => producer.when.online({ signal: within }), late, { signal })
   const item = prng.bytes(size)
   const begun = clock.monotonic()
@@ -47,7 +48,7 @@ export async function measureStream({ streams, discovery }: Network, size: numbe
     for (; clock.monotonic() - begun < ms; items++) await producer.send(item, { signal: within })
   }
   const stalled = (): Error =>
-    new MosaikError('ERR_UNREACHABLE', `a beacon has left or stopped reading after ${items} items; run mosaik doctor`)
+    new MosaikError('ERR_UNREACHABLE', `a "mosaik beacon" node has left or stopped reading after ${items} items; run mosaik doctor`)
   await deadline(clock, ms + STALL_MS, send, stalled, { signal })
   const seconds = (clock.monotonic() - begun) / 1_000
   return { consumers: producer.consumers.length, items, bytes: items * size, seconds }

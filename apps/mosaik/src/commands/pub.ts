@@ -60,7 +60,7 @@ export const pub: ProgramCommand<PubFlags> = {
         return !isStalled
       },
       down: `a consumer of ${sanitize(options.name)} takes no more items`,
-      up: `no consumer holds back ${sanitize(options.name)} any more`,
+      up: `all consumers of ${sanitize(options.name)} take items again`,
     })
     if (items.length === 0 && process.stdin.isTTY) createScreen(output, options).note('type one item per line; Ctrl+D ends the input')
     for await (const item of items.length > 0 ? repeated(items, options.count) : typed(run)) {

@@ -44,7 +44,7 @@ export const ui: ProgramCommand<UiFlags> = {
       async open(group) {
         const found = overview.value.collections.find((collection) => collection.group === group)
         if (found?.name === undefined)
-          throw new MosaikError('ERR_NOT_FOUND', 'the collection cannot be opened, because its nodes withhold its name')
+          throw new MosaikError('ERR_NOT_FOUND', 'the collection cannot be opened, because no node reports its name')
         const kind = found.kind as CollectionKindName
         const definition = definitionOf({ name: found.name, kind, group, secret: undefined }, overview.value)
         return { kind, handle: await openCollection(client, definition as Definition<unknown, Collection<unknown>>, { signal }) }

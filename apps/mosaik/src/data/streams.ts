@@ -29,7 +29,7 @@ export function streamOf(name: string, { streams }: Overview, given: number | un
     const known = streams.flatMap((stream) => stream.name ?? [])
     throw new MosaikError(
       'ERR_NOT_FOUND',
-      `no node has a stream ${JSON.stringify(sanitize(name))}${suggestNames(name, known)} (--wait waits for it)`,
+      `no node has a stream ${JSON.stringify(sanitize(name))}${suggestNames(name, known)} (give --wait to wait for the stream)`,
     )
   }
   const [version] = versions

@@ -59,7 +59,10 @@ export function displayText(value: unknown): string {
 function exactNumbers(this: unknown, _name: string, value: unknown, context?: { readonly source?: string }): unknown {
   const source = context?.source ?? ''
   if (typeof value !== 'number' || !INTEGER.test(source) || Number.isSafeInteger(value) || String(value) === source) return value
-  throw new MosaikError('ERR_INVALID_DATUM', `${source} has more digits than a number keeps; write {"$bigint":"${source}"} or "${source}"`)
+  throw new MosaikError(
+    'ERR_INVALID_DATUM',
+    `${source} has more digits than a JavaScript number can hold; write {"$bigint":"${source}"} or "${source}"`,
+  )
 }
 
 function objectToJson(value: object): unknown {
@@ -97,7 +100,7 @@ function specialFrom(name: string, inner: unknown): { readonly value: unknown } 
   const value = new TypedArray(items)
   const fits = (item: unknown, i: number): boolean => (name.startsWith('Float') ? typeof item === 'number' : item === value[i])
   const misfit = items.findIndex((item, i) => !fits(item, i))
-  if (misfit !== -1) throw new MosaikError('ERR_INVALID_DATUM', `${JSON.stringify(inner[misfit])} does not fit into $${name}`)
+  if (misfit !== -1) throw new MosaikError('ERR_INVALID_DATUM', `${JSON.stringify(inner[misfit])} is not a valid element of a $${name}`)
   return { value }
 }
 

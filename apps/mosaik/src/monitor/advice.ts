@@ -26,7 +26,7 @@ export function groupAdvice(group: GroupState, now: number): readonly string[] {
   if (gone.length > 0) advice.push(`Start ${namesOf(gone)} again${sinceOf(gone, now)}.`)
   if (health === 'stopped' && gone.some(({ isDurable }) => isDurable !== false)) {
     advice.push(
-      'If their disks are lost for good, the others continue after: mosaik group NAME recover. Writes that only those disks had are then lost.',
+      'If their disks are lost for good, let the other members continue without them by running: mosaik group NAME recover. Writes that only those disks had are then lost.',
     )
   }
   if (health === 'at-risk' && learners.length === 0) {
@@ -37,7 +37,7 @@ export function groupAdvice(group: GroupState, now: number): readonly string[] {
     )
   }
   if (rivals.length > 0)
-    advice.push('Two leaders have separate lineages. These merge as soon as members of both can connect: check the firewalls.')
+    advice.push('Two leaders have separate lineages. The lineages merge as soon as members of both can connect: check the firewalls.')
   if (apart.length > 0)
     advice.push(`${namesOf(apart)} is in the group but has no connection to the leader: check for a firewall or an expired ticket.`)
   if (slow.length > 0) advice.push(`${namesOf(slow)} is far behind: check its disk, its CPU and its link.`)

@@ -57,7 +57,7 @@ function groupAlerts(groups: readonly GroupState[], now: number): readonly Alert
 
 function troubleOf(who: string, { health, rivals }: GroupState): string {
   if (health === 'stopped') return `${who} cannot be written to`
-  return rivals.length > 0 ? `Two leaders in ${who}` : `${who} may not lose another member`
+  return rivals.length > 0 ? `Two leaders in ${who}` : `${who} cannot afford to lose another member`
 }
 
 /** Names the consumer that drops the most items, and states whether the consumer or its connection is too slow. */
@@ -73,7 +73,7 @@ function streamAlert(stream: StreamState): Alert {
     waiting > FULL * (consumer.bufferSize ?? Number.POSITIVE_INFINITY)
       ? `${consumer.name} does not keep up: ${formatCount(waiting)} items wait there. Consume on more nodes, or filter the stream.`
       : droppedBy(worst) === 0
-        ? 'A consumer was cut off, or skips items that do not fit its schema. Its log shows which.'
+        ? 'A consumer was cut off, or skips items that are not valid for its schema. Its log shows which.'
         : `The connection to ${consumer.name} is too slow for ${formatBytes(worst.rate?.bytes ?? 0)}/s.`
   return { severity: 'critical', about, title, text }
 }

@@ -71,7 +71,7 @@ function clocks(nodes: readonly NodeState[]): Finding {
   const check = 'clocks'
   const [worst] = nodes.flatMap(({ name, drift = 0 }) => ({ name, drift })).toSorted((a, b) => Math.abs(b.drift) - Math.abs(a.drift))
   if (worst === undefined || Math.abs(worst.drift) < NOTABLE_DRIFT_MS)
-    return { check, verdict: 'ok', text: 'all agree with this machine to within seconds' }
+    return { check, verdict: 'ok', text: 'all clocks agree with this machine to within seconds' }
   const { name, drift } = worst
   return {
     check,
@@ -121,7 +121,7 @@ function options({ collections, groups: all }: Overview): readonly Finding[] {
   const plain = Map.groupBy(all.filter(({ id, name }) => name !== undefined && !held.has(id)), ({ name }) => name) // prettier-ignore
   for (const [name, those] of plain) {
     if (those.length < 2) continue
-    const help = 'if they are meant to be one: key, machine, version and consensus options must be the same'
+    const help = 'if they are meant to be one group, give them the same key, state machine, version and consensus options'
     findings.push({ check: 'options', verdict: 'warning', text: `${those.length} different groups are called ${name}`, help })
   }
   return findings.length > 0 ? findings : [{ check: 'options', verdict: 'ok', text: 'every collection is defined in one way' }]
@@ -171,7 +171,7 @@ function groups(all: readonly GroupState[], now: number): readonly Finding[] {
   return ailing.map((group): Finding => {
     const { name, id, health, voters } = group
     const [help] = groupAdvice(group, now)
-    const state = health === 'stopped' ? 'has stopped' : health === 'at-risk' ? 'may lose no voter' : 'has two lineages'
+    const state = health === 'stopped' ? 'has stopped' : health === 'at-risk' ? 'cannot afford to lose a voter' : 'has two lineages'
     return {
       check: 'groups',
       verdict: health === 'stopped' ? 'problem' : 'warning',

@@ -52,15 +52,18 @@ export function checkAccess({ method, headers, exemption }: Incoming, { token, c
   const host = headers.host?.toLowerCase() ?? ''
   if (token === undefined && !LOOPBACK_HOST.test(host))
     return { status: 421, text: `the host ${JSON.stringify(host)} is not a loopback address; open the page at localhost or 127.0.0.1` }
-  if (method !== 'GET' && method !== 'HEAD' && method !== 'POST') return { status: 405, text: 'use GET, HEAD or POST' }
+  if (method !== 'GET' && method !== 'HEAD' && method !== 'POST')
+    return { status: 405, text: 'the HTTP method is not allowed; use GET, HEAD or POST' }
   if (exemption === 'public') return undefined
   if (!OWN.has(headers['sec-fetch-site'] as string | undefined) || (origin !== undefined && URL.parse(origin)?.host !== host))
     return { status: 403, text: 'requests from other sites are not allowed' }
   if (token !== undefined && exemption !== 'login' && !matchesSecret(cookieOf(headers, cookie), token))
-    return { status: 401, text: 'give the token that mosaik ui has printed' }
+    return { status: 401, text: 'a valid token is required; give the token that mosaik ui has printed' }
   if (method !== 'POST') return undefined
-  if (headers['content-type'] !== 'application/json') return { status: 415, text: 'send application/json' }
-  if (!canWrite && exemption !== 'login') return { status: 403, text: 'this page only reads; start it with --write' }
+  if (headers['content-type'] !== 'application/json')
+    return { status: 415, text: 'the content type of the request must be application/json' }
+  if (!canWrite && exemption !== 'login')
+    return { status: 403, text: 'this page is read-only; to make changes, start mosaik ui with --write' }
   return undefined
 }
 

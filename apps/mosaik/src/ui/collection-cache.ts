@@ -50,7 +50,8 @@ export function createCollectionCache({ clock, open }: CollectionCacheOptions): 
     if (known !== undefined) return known
     if (lent.size >= MAX_OPEN) {
       const unused = [...lent].find(([, { users }]) => users === 0)
-      if (unused === undefined) throw new MosaikError('ERR_TOO_LARGE', `${MAX_OPEN} collections are open; close one first`)
+      if (unused === undefined)
+        throw new MosaikError('ERR_TOO_LARGE', `${MAX_OPEN} collections are open, which is the limit; close one first`)
       void close(...unused)
     }
     const adapter = (kind: CollectionKindName): KindAdapter<Handle> => KIND_ADAPTERS[kind] as KindAdapter<never> as KindAdapter<Handle>

@@ -98,7 +98,7 @@ const map: Changes<MapWriter<unknown, unknown>> = {
 const set: Changes<SetWriter<unknown>> = {
   typed: ['value'],
   add: (handle, { value }) => handle.insert(value),
-  replace: () => fail('ERR_INVALID_OPTION', 'a value of a set does not change; remove it and add another one'),
+  replace: () => fail('ERR_INVALID_OPTION', 'a value in a set cannot be edited; remove it and add another one'),
   remove: (handle, old) => handle.removeMany(old.map(({ value }) => value)),
 }
 
@@ -115,7 +115,7 @@ const vec: Changes<VecWriter<unknown>> = {
   },
   remove: async (handle, [old, ...others]) => {
     if (old === undefined || others.length > 0)
-      return fail('ERR_INVALID_OPTION', 'remove one at a time: each removal shifts the later items')
+      return fail('ERR_INVALID_OPTION', 'remove one list item at a time: each removal shifts the later items')
     const index = await indexOf(handle, old)
     return keptOrUndone(await handle.remove(index), old, (hit) => handle.insert(Math.min(index, handle.length), hit))
   },
@@ -131,8 +131,8 @@ const cell: Changes<CellWriter<unknown>> = {
 const once: Changes<OnceWriter<unknown>> = {
   typed: ['value'],
   add: async (handle, { value }) => checked(await handle.write(value)),
-  replace: () => fail('ERR_INVALID_OPTION', 'a once keeps its first value for ever'),
-  remove: () => fail('ERR_INVALID_OPTION', 'a once keeps its first value for ever'),
+  replace: () => fail('ERR_INVALID_OPTION', 'the value of a once collection cannot be changed or removed'),
+  remove: () => fail('ERR_INVALID_OPTION', 'the value of a once collection cannot be changed or removed'),
 }
 
 /**
@@ -222,7 +222,7 @@ function complete(entry: Fields, fields: readonly string[]): Fields {
 }
 
 function exists(key: unknown): never {
-  return fail('ERR_ALREADY_EXISTS', `${textOf(key)} is there already; change that one`)
+  return fail('ERR_ALREADY_EXISTS', `${textOf(key)} is already in the collection; edit the existing entry`)
 }
 
 function checked(written: Committed<boolean>): Committed<boolean> {

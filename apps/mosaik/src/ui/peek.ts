@@ -23,11 +23,10 @@ export async function* peek(
   { signal }: WaitOptions,
 ): AsyncGenerator<string, void, undefined> {
   const found = overview.streams.find((stream) => stream.id === id)
-  if (found?.name === undefined)
-    throw new MosaikError('ERR_NOT_FOUND', 'the stream cannot be consumed, because its nodes withhold its name')
+  if (found?.name === undefined) throw new MosaikError('ERR_NOT_FOUND', 'the stream cannot be consumed, because no node reports its name')
   const [version] = versionsOf(found.name, [found.id])
   await using consumer = streams.consume(defineStream(found.name, undefined, version === undefined ? {} : { version }))
-  const late = (): Error => new MosaikError('ERR_TIMEOUT', `no further item arrived within ${ITEM_TIMEOUT_MS / 1_000} s`)
+  const late = (): Error => new MosaikError('ERR_TIMEOUT', `no further item arrived on the stream within ${ITEM_TIMEOUT_MS / 1_000} s`)
   const options = signal === undefined ? {} : { signal }
   for (let count = 0; count < ITEMS; count++) {
     const item = await deadline(discovery.endpoint.clock, ITEM_TIMEOUT_MS, (within) => consumer.receive({ signal: within }), late, options)

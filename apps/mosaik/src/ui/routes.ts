@@ -133,7 +133,7 @@ function eventsRoute(events: ApiHandlers['events'][string], viewers: RouteContex
 function withBody(serve: (body: unknown, response: ServerResponse) => Promise<void> | void): Route['serve'] {
   return async (request, response) => {
     const body = await bodyOf(request)
-    if (body === undefined) return sendJson(response, 413, { message: `send JSON of at most ${MAX_BODY_BYTES} bytes` })
+    if (body === undefined) return sendJson(response, 413, { message: `the request body must be JSON of at most ${MAX_BODY_BYTES} bytes` })
     await serve(body.value, response)
   }
 }
@@ -142,7 +142,8 @@ function withBody(serve: (body: unknown, response: ServerResponse) => Promise<vo
 function logIn(response: ServerResponse, body: unknown, { token, cookie }: AccessRules): void {
   const given = (body as { readonly token?: unknown } | null)?.token
   if (token === undefined) return sendJson(response, 200, {})
-  if (typeof given !== 'string' || !matchesSecret(given, token)) return sendJson(response, 401, { message: 'that is not the token' })
+  if (typeof given !== 'string' || !matchesSecret(given, token))
+    return sendJson(response, 401, { message: 'the token is wrong; give the token that mosaik ui has printed' })
   response.setHeader('set-cookie', `${cookie}=${token}; HttpOnly; SameSite=Strict; Path=/`)
   sendJson(response, 200, {})
 }

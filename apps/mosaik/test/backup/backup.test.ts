@@ -103,10 +103,10 @@ it('names the collections that it cannot save, and saves the best copy of one wi
     const { collections, missing } = await save()
     expect(collections).toEqual([])
     expect(missing.map(({ title, reason }) => `${title}: ${reason}`).toSorted()).toEqual([
-      expect.stringMatching(/^cell gone: no member reports it/),
-      expect.stringMatching(/^cell unfounded: it has no majority/),
-      expect.stringMatching(/^map stock: it has no majority.*--stale/),
-      expect.stringMatching(/^set \w{10}: it has a secret/),
+      expect.stringMatching(/^cell gone: no member reports the collection/),
+      expect.stringMatching(/^cell unfounded: the collection has no majority/),
+      expect.stringMatching(/^map stock: the collection has no majority.*--stale/),
+      expect.stringMatching(/^set \w{10}: the collection has a secret/),
       expect.stringMatching(/^vec staff: .*ticket/),
     ])
     const stale = await save({ stale: true, exclude: ['vault', 'staff', 'gone'] })
@@ -131,10 +131,10 @@ it('changes nothing unless every collection can be restored', () =>
     const stock = await fill(await node('staging'), 2, 1)
     const { message } = (await restore(backup, {}, 'staging').catch((error: unknown) => error)) as Error
     expect(message.split('\n').toSorted()).toEqual([
-      expect.stringMatching(/once id: it has another value/),
-      expect.stringMatching(/queue top: it has a capacity of 1, and the file has 2/),
-      expect.stringMatching(/set \w{10}: it was saved with a secret/),
-      expect.stringMatching(/vec closed: no program has it open/),
+      expect.stringMatching(/once id: the once collection already has a different value/),
+      expect.stringMatching(/queue top: the queue has a capacity of 1, but the file has 2/),
+      expect.stringMatching(/set \w{10}: the collection was saved with a secret/),
+      expect.stringMatching(/vec closed: no program has the collection open/),
       expect.stringMatching(/^nothing was changed, since 4 of 5/),
     ])
     expect(stock.size).toBe(0)
@@ -150,7 +150,9 @@ it('continues an interrupted restore, never hides an entry that stays, and repor
     let wasHidden = false
     pages.group.position.until(() => (wasHidden ||= !pages.has('a'))).catch(() => {})
 
-    await expect(restore(backup, { replace: false })).rejects.toThrow('it has 1 entry; give --replace to write 3 and remove 0')
+    await expect(restore(backup, { replace: false })).rejects.toThrow(
+      'the collection already has 1 entry; give --replace to write 3 and remove 0',
+    )
     const stop = new AbortController()
     await expect(restore(backup, { signal: stop.signal, onProgress: () => stop.abort() })).rejects.toMatchObject({
       code: 'ERR_INTERRUPTED',
@@ -181,5 +183,5 @@ it('fails when the replicas have a codec that refuses the saved bytes', () =>
     await (await node()).collections.writer(Stock).insert('bolts', 1)
     const backup = await save()
     await (await node('staging')).collections.writer(defineMap('stock', { value: decimal }, FAST)).when.online()
-    await expect(restore(backup, {}, 'staging')).rejects.toThrow('its replicas refuse 1 entry')
+    await expect(restore(backup, {}, 'staging')).rejects.toThrow("the collection's replicas refuse 1 entry")
   }))

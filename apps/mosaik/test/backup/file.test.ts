@@ -42,8 +42,8 @@ it('refuses every truncation and every changed byte', async () => {
 it.each([
   [gzipSync(plain).subarray(0, -1), 'f is truncated or corrupt'],
   [Buffer.alloc(0), 'f is empty'],
-  [Buffer.from('{"key":1,"value":2}\n'), 'to load an export, use import'],
-  [fileOf(ITEM, { format: 2 }), 'has format 2'],
+  [Buffer.from('{"key":1,"value":2}\n'), 'to load an exported file, use the import action'],
+  [fileOf(ITEM, { format: 2 }), 'has backup format 2'],
   [fileOf(ITEM, { entries: 2 }), '1 of 2 entries'],
   [fileOf(ITEM + ITEM, { entries: 2 }), 'out of order'],
   [fileOf('00000004 00000002 74455448 01'), 'cut off'],

@@ -27,7 +27,7 @@ function transferCases(command: string, sample: Sample): Readonly<Record<string,
       writeFileSync(file, '')
       await expect(replace()).rejects.toThrow(/no entries|empty/)
       writeFileSync(file, `${JSON.stringify(sample.entry).replaceAll('"k"', '"l"').replace('"v"', '"w"')}\n`)
-      if (command === 'once') return expect(replace()).rejects.toThrow('keeps its value')
+      if (command === 'once') return expect(replace()).rejects.toThrow('already has a different value')
       await replace()
       expect(JSON.stringify(content())).toBe(JSON.stringify(sample.full).replace('"k"', '"l"').replace('"v"', '"w"'))
     },

@@ -53,7 +53,7 @@ function collectionCases(command: string, sample: Sample): Readonly<Record<strin
     async [`${command} delete`]({ node, mosaik }) {
       const { content } = await opened(sample, await node('ann'), 'full')
       const deleted = mosaik([command, 'it', 'delete', ...sample.key])
-      if (command === 'once') await expect(deleted).rejects.toThrow('keeps its value')
+      if (command === 'once') await expect(deleted).rejects.toThrow('cannot be deleted')
       else expect(await deleted).toEqual([{ deleted: 1 }])
       expect(content()).toEqual(command === 'once' ? sample.full : sample.empty)
     },

@@ -23,7 +23,7 @@ describe('what needs attention', () => {
     expect(notices(observedNode('a', { groups: [led('book', ['a', 'b', 'c'])] }), observedNode('b'), observedNode('c'))).toEqual([])
   })
 
-  it('names who is missing in a group that may not lose another member, once for all groups', () => {
+  it('names who is missing in a group that cannot afford to lose another member, once for all groups', () => {
     const groups = ['book', 'prices', 'open'].map((name) => led(name, ['a', 'b', 'c'], ['b']))
     expect(
       notices(observedNode('a', { groups }), unreachable(observedNode('b', {}, { groups: new Set(groups.map(({ id }) => id)) }), 12_000)),
@@ -31,7 +31,7 @@ describe('what needs attention', () => {
       {
         severity: 'warning',
         about: { kind: 'group', id: uniqueId('book') },
-        title: 'book and 2 other groups may not lose another member',
+        title: 'book and 2 other groups cannot afford to lose another member',
         text: expect.stringContaining('Start b again (missing for 12 s).'),
       },
     ])
@@ -60,7 +60,7 @@ describe('what needs attention', () => {
     expect(found.map(({ severity, title }) => [severity, title])).toEqual([
       ['critical', 'book cannot be written to'],
       ['critical', 'ticks loses 20 items per second'],
-      ['warning', 'fine may not lose another member'],
+      ['warning', 'fine cannot afford to lose another member'],
       ['warning', 'zoe is missing'],
     ])
     expect(found[1]?.text).toContain('desk does not keep up: 99 items wait there')
@@ -71,7 +71,9 @@ describe('what needs attention', () => {
       observedNode('a', { streams: [stream('ticks', 'producer', { rate: traffic(90), peers: [channel('desk', { rate: traffic(90) })] })] }),
       observedNode('desk', { streams: [stream('ticks', 'consumer', { rate: traffic(70, 20), peers: [channel('a')] })] }),
     )
-    expect(found).toMatchObject([{ title: 'ticks loses 20 items per second', text: expect.stringContaining('do not fit its schema') }])
+    expect(found).toMatchObject([
+      { title: 'ticks loses 20 items per second', text: expect.stringContaining('are not valid for its schema') },
+    ])
   })
 
   it('counts nodes where many are missing', () => {

@@ -50,7 +50,7 @@ export class DemoCluster {
     const page = this.#spawn('page', [MOSAIK, 'ui'], ['--peers', this.#address, '--port', '0', ...flags])
     this.#page = page
     await this.until('the page', () => page.lastEvent('listening')['url'] !== undefined || page.state === 'failed')
-    if (page.state === 'failed') throw new Error('the page could not be served')
+    if (page.state === 'failed') throw new Error('the web page could not be served: its "mosaik ui" process failed')
     return String(page.lastEvent('listening')['url'])
   }
 
@@ -103,7 +103,7 @@ export class DemoCluster {
   async leave(): Promise<void> {
     const { signal } = this.#options
     await abortable(this.#askAllToLeave(), signal).catch((error: unknown) => {
-      throw signal.aborted ? new Error('interrupted while the processes were leaving') : error
+      throw signal.aborted ? new Error("interrupted while the demo's processes were shutting down") : error
     })
   }
 

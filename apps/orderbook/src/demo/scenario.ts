@@ -132,7 +132,7 @@ async function settled(cluster: DemoCluster, traders: readonly Child[], observer
     return matchers.every((state) => have(state) && state['digest'] === matchers[0]?.['digest'])
   }
   try {
-    await cluster.until('all matchers and the observer to have everything', isWhole)
+    await cluster.until('all matchers and the observer to report the same totals', isWhole)
   } catch (error) {
     cluster.say(error instanceof Error ? error.message : String(error))
   }

@@ -68,23 +68,35 @@ export function failedChecks(outcome: FinalEvents): string[] {
     [states === 1 && isTold('digest'), `${replicas} matchers have ${states} different states`],
     [
       outcome.matchers.every(({ broken }) => Array.isArray(broken) && broken.length === 0),
-      'a matcher has sums of its book that are broken',
+      'the order book of a matcher violates an accounting invariant',
     ],
-    [acknowledged === sent, `${sent} were sent, ${acknowledged} acknowledged`],
-    [of('instructions').every((count) => count === sent), `${sent} were sent, matchers accepted ${of('instructions').join(', ')}`],
-    [told('rejected') === rejected, `the traders were told of ${told('rejected')} rejected, ${rejected} were`],
-    [accepted === orders + cancelled + rejected, `${accepted} accepted, but ${orders} orders, ${cancelled} cancels, ${rejected} rejected`],
-    [orders === open + filled + cancelled, `${orders} orders, but ${open} open, ${filled} filled, ${cancelled} cancelled`],
-    [of('fills').every((count) => count === fillsSeen), `${fillsSeen} fills on the stream, ${of('fills').join(', ')} in the machines`],
+    [acknowledged === sent, `${sent} instructions were sent, but ${acknowledged} were acknowledged`],
+    [
+      of('instructions').every((count) => count === sent),
+      `${sent} instructions were sent, but the matchers accepted ${of('instructions').join(', ')}`,
+    ],
+    [told('rejected') === rejected, `the traders counted ${told('rejected')} rejected instructions, but the market rejected ${rejected}`],
+    [
+      accepted === orders + cancelled + rejected,
+      `${accepted} accepted instructions are not the sum of ${orders} orders, ${cancelled} cancels and ${rejected} rejections`,
+    ],
+    [
+      orders === open + filled + cancelled,
+      `${orders} orders are not the sum of ${open} open, ${filled} filled and ${cancelled} cancelled ones`,
+    ],
+    [
+      of('fills').every((count) => count === fillsSeen),
+      `${fillsSeen} fills on the stream, but ${of('fills').join(', ')} in the matchers' order books`,
+    ],
     [
       texts('lotsBought').every((lots) => lots === lotsSeen),
-      `${lotsSeen} lots on the stream, ${texts('lotsBought').join(', ')} in the machines`,
+      `${lotsSeen} lots on the stream, but ${texts('lotsBought').join(', ')} in the matchers' order books`,
     ],
     [
       texts('notional').every((ticks) => ticks === notionalSeen),
-      `${notionalSeen} ticks on the stream, ${texts('notional').join(', ')} in the machines`,
+      `${notionalSeen} ticks on the stream, but ${texts('notional').join(', ')} in the matchers' order books`,
     ],
-    [fills > 0, 'nothing was filled'],
+    [fills > 0, 'no order was filled'],
     [number(outcome.observer, 'lost') === 0, `${number(outcome.observer, 'lost')} fills were lost`],
   ]
   return rules.filter(([holds]) => !holds).map(([, words]) => words)

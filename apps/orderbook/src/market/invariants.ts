@@ -62,7 +62,7 @@ function checkPair(pair: TradingPair, accounts: readonly Account[], equal: Equal
     )
   }
   const [bid, ask] = [pair.buy.best()?.price ?? 0, pair.sell.best()?.price ?? Number.POSITIVE_INFINITY]
-  if (bid >= ask) broken.push(`${pair.name}: somebody waits at ${bid} for what is offered at ${ask}`)
+  if (bid >= ask) broken.push(`${pair.name}: the best bid (${bid}) is not below the best ask (${ask}), so the orders should have matched`)
 }
 
 function openInBook({ buy, sell }: TradingPair): ReadonlyMap<Account, Open> {

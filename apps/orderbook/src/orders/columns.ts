@@ -27,7 +27,7 @@ export function columnPositions(names: readonly string[]): ReadonlyMap<OrderColu
   for (const column of COLUMNS) {
     const among = names.includes(column) ? names : lower
     const place = among.indexOf(column)
-    if (place !== among.lastIndexOf(column)) throw invalidOrder(`the column ${column} is there twice; rename or remove one`)
+    if (place !== among.lastIndexOf(column)) throw invalidOrder(`the column ${column} appears twice; rename or remove one`)
     if (place !== -1) places.set(column, place)
   }
   return places
@@ -35,7 +35,7 @@ export function columnPositions(names: readonly string[]): ReadonlyMap<OrderColu
 
 /** Picks the known columns from a record, ignoring letter case and other fields. Throws `ERR_INVALID_ORDER`. */
 export function columnValuesOf(value: unknown): Values {
-  if (typeof value !== 'object' || value === null || Array.isArray(value)) throw invalidOrder('not a JSON object')
+  if (typeof value !== 'object' || value === null || Array.isArray(value)) throw invalidOrder('the record is not a JSON object')
   const names = Object.keys(value)
   if (names.every((name) => NAMES.has(name))) return value
   const values: Partial<Record<OrderColumn, unknown>> = {}
@@ -118,7 +118,9 @@ export const TABLE: RecordRules = {
   // the `order` column.
   check: ({ type = '', order = '' }, separator) => {
     if (separator !== ',' || type.trim().toLowerCase() !== 'order' || /^\s*0?\s*$/.test(order)) return undefined
-    return invalidOrder(`order is ${JSON.stringify(order)}, but only a cancel has one; a number that contains a comma must be in quotes`)
+    return invalidOrder(
+      `order is ${JSON.stringify(order)}, but only a cancel may fill in that column; a number that contains a comma must be in quotes`,
+    )
   },
 }
 

@@ -168,5 +168,9 @@ function publishedSchema() {
     taker: z.enum(['buy', 'sell']),
   })
   const follow = (fills: readonly Fill[]): boolean => fills.every(({ number }, i) => number === (fills[0] as Fill).number + i)
-  return z.object({ fills: z.array(fill).check(z.refine(follow, 'fills must follow each other')), first: POSITIVE, next: POSITIVE })
+  return z.object({
+    fills: z.array(fill).check(z.refine(follow, 'the fills of a batch must have consecutive numbers')),
+    first: POSITIVE,
+    next: POSITIVE,
+  })
 }

@@ -126,8 +126,8 @@ export class OrderSender {
       await sleep(this.#options.clock, RESEND_AFTER_MS, { signal })
       const waits = this.#window.waiting > 0 || (this.#hasWork && this.#startedAt === undefined)
       if (!waits || this.#now - this.#progressAt <= ACK_TIMEOUT_MS) continue
-      const why = orders.consumers.length === 0 ? 'no matcher takes orders' : `${this.#window.waiting} instructions wait`
-      throw new MosaikError('ERR_TIMEOUT', `nothing was acknowledged for ${ACK_TIMEOUT_MS / 1000} s: ${why}`)
+      const why = orders.consumers.length === 0 ? 'no matcher takes orders' : `${this.#window.waiting} instructions are waiting`
+      throw new MosaikError('ERR_TIMEOUT', `the market acknowledged no instruction for ${ACK_TIMEOUT_MS / 1000} s: ${why}`)
     }
   }
 

@@ -28,7 +28,7 @@ type State = 'start' | 'plain' | 'quoted' | 'quote' | 'closed' | 'skip'
 const [LF, CR, QUOTE] = [10, 13, 34]
 const LINE_END = /\r\n?|\n/
 const UNCLOSED = 'a quote is not closed'
-const MISMATCHED = 'the quotes do not match; a cell in quotes has "" for each quote within it'
+const MISMATCHED = 'the quotes do not match; inside a quoted cell, write each quote as ""'
 
 /**
  * Parses CSV (RFC 4180) as a stream, in linear time. It differs from the csv-parse package in two ways. It returns a

@@ -59,7 +59,12 @@ export async function findHeader(text: TextStream, rules: RecordRules): Promise<
   const found = await (required.length > 0 ? namingHeader(peek, required) : firstHeader(peek, declared))
   text.unread(pieces)
   if (first !== undefined || length <= MAX_LOOKAHEAD + maxLine) return found
-  return { line: 1, text: '', value: invalidRecord(`the first ${MAX_LOOKAHEAD} characters are blank; remove them`), isFatal: true }
+  return {
+    line: 1,
+    text: '',
+    value: invalidRecord(`the first ${MAX_LOOKAHEAD} characters of the file are blank; remove them`),
+    isFatal: true,
+  }
 }
 
 function readerOf(

@@ -86,7 +86,7 @@ class Scanner {
 
   *end(): Generator<FileRecord, void, undefined> {
     if (this.#depth > 0 || this.#isInArray) {
-      const value = invalidRecord('a bracket is not closed; the file may have been cut off')
+      const value = invalidRecord('a JSON bracket is not closed; the file may have been cut off')
       yield { line: this.#first === '' ? this.#line : this.#firstLine, text: this.#text, value, isFatal: true }
     } else if (this.#first !== '') yield this.#value('')
   }
@@ -125,7 +125,7 @@ class Scanner {
 }
 
 function valueOf(text: string, max: number): unknown {
-  if (text.length > max) return invalidRecord(`the value has more than ${max} characters`)
+  if (text.length > max) return invalidRecord(`the JSON value has more than ${max} characters`)
   if (!text.isWellFormed()) return undecodable()
   try {
     return JSON.parse(text) as unknown

@@ -30,7 +30,7 @@ export async function* readRecords(file: string, rules: RecordRules = {}): Async
     yield {
       line: 1,
       text: '',
-      value: invalidRecord('this is not text; save a workbook as CSV, and unpack a compressed file'),
+      value: invalidRecord('the file is not text; if it is a workbook, save it as CSV, and if it is compressed, unpack it'),
       isFatal: true,
     }
   } else if (!ARRAY.test(first) && !OBJECT.test(first) && !JSON_NAME.test(file) && !JSON_LINES_NAME.test(file)) {

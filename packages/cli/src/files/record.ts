@@ -53,5 +53,5 @@ export function invalidRecord(message: string): MosaikError {
 
 /** Returns the error for text that contains a lone surrogate, with which the decoder marks undecodable bytes. */
 export function undecodable(): MosaikError {
-  return invalidRecord('the line has bytes that do not fit the encoding of the file; save the file as UTF-8')
+  return invalidRecord('the line has bytes that are not valid in the encoding of the file; save the file as UTF-8')
 }

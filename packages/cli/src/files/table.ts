@@ -66,7 +66,7 @@ function valuesOf(
   const problem = check?.(values, separator)
   if (problem !== undefined) return problem
   if (cells.length === width) return values
-  const counts = `the row has ${cells.length} cells and the header ${width}`
+  const counts = `the row has ${cells.length} cells, but the header has ${width}`
   if (cells.length > width) {
     const isFilled = separator === ',' || cells.slice(width).some((cell) => cell.trim() !== '')
     return isFilled ? invalidRecord(`${counts}; a cell that contains ${JSON.stringify(separator)} must be in quotes`) : values
@@ -74,5 +74,7 @@ function valuesOf(
   if (!isEnded) return invalidRecord(`${counts}, and the file ends within this line; it may have been cut off`)
   // Accept a short row, because spreadsheets omit empty cells at the end. But reject it if its last cell falls in a
   // column that the caller ignores, because an earlier cell may then be missing.
-  return [...positions.values()].includes(cells.length - 1) ? values : invalidRecord(`${counts}; add the missing cells, empty or not`)
+  return [...positions.values()].includes(cells.length - 1)
+    ? values
+    : invalidRecord(`${counts}; add the missing cells, even if they are empty`)
 }

@@ -60,8 +60,9 @@ export async function decodeBackup(stored: Buffer, file: string): Promise<Backup
     .then(decompress)
     .catch((error: Error) => Promise.reject(damaged(error.message)))
   const [line, format] = new RegExp(`^${MAGIC} (\\d+)\n`).exec(bytes.toString('latin1', 0, 32)) ?? []
-  if (line === undefined) throw refused(bytes.length === 0 ? 'is empty' : 'is not a file of mosaik backup; to load an export, use import')
-  if (Number(format) !== FORMAT) throw refused(`has format ${format}, and this program reads format ${FORMAT}; use a newer mosaik`)
+  if (line === undefined)
+    throw refused(bytes.length === 0 ? 'is empty' : 'was not written by "mosaik backup"; to load an exported file, use the import action')
+  if (Number(format) !== FORMAT) throw refused(`has backup format ${format}, but this program reads format ${FORMAT}; use a newer mosaik`)
   const body = bytes.subarray(0, -HASH_BYTES)
   if (!hashOf([body]).equals(bytes.subarray(-HASH_BYTES))) throw damaged('its checksum does not match')
   try {
@@ -75,7 +76,7 @@ function parse(body: Buffer): Backup {
   let at = body.indexOf('\n') + 1
   const { createdAt, collections: listed, missing } = JSON.parse(body.toString('utf8', 0, at)) as Manifest
   const collections = listed.map(({ bytes, ...saved }) => checked({ ...saved, items: body.subarray(at, (at += bytes)) }))
-  if (at !== body.length) throw new RangeError('the length of the data differs from the length that the manifest declares')
+  if (at !== body.length) throw new RangeError('the length of the saved data differs from the length that the manifest declares')
   return { createdAt, collections, missing: [...missing] }
 }
 

@@ -86,10 +86,16 @@ function targetOf(saved: SavedCollection, all: readonly SavedCollection[], { col
   const target = namesakes.find(({ group }) => group === saved.group) ?? (isUnique ? namesakes[0] : undefined)
   if (target === undefined) {
     const how = namesakes.length === 0 ? '' : ` with the options ${JSON.stringify(saved.definition.options)}`
-    throw new MosaikError('ERR_NOT_FOUND', `no program has it open${how}, so no node would keep its entries; start the program first`)
+    throw new MosaikError(
+      'ERR_NOT_FOUND',
+      `no program has the collection open${how}, so no node would keep its entries; start the program first`,
+    )
   }
   if (saved.definition.hasSecret && !target.definition.hasSecret)
-    throw new MosaikError('ERR_NOT_ALLOWED', 'it was saved with a secret, and the open collection has none; give its definition a secret')
+    throw new MosaikError(
+      'ERR_NOT_ALLOWED',
+      'the collection was saved with a secret, but the running collection has none; give its definition a secret',
+    )
   return target
 }
 
@@ -109,7 +115,7 @@ async function compare(
     const has = plural(copy.count, 'entry', 'entries')
     throw new MosaikError(
       'ERR_NOT_ALLOWED',
-      `it has ${has}; give --replace to write ${formatCount(written)} and remove ${formatCount(removed)}`,
+      `the collection already has ${has}; give --replace to write ${formatCount(written)} and remove ${formatCount(removed)}`,
     )
   }
   return { ...replacement, written, removed, secret: copy.secret }
@@ -139,7 +145,7 @@ async function restoreOne(
   if (differing > 0 && (await isRefused(handle, copy, replacement, signal)))
     throw new MosaikError(
       'ERR_INVALID_DATUM',
-      `its replicas refuse ${plural(left.written, 'entry', 'entries')}; define the collection with the codecs that it had when the backup was made`,
+      `the collection's replicas refuse ${plural(left.written, 'entry', 'entries')}; define the collection with the codecs that it had when the backup was made`,
     )
   return { ...result, differing }
 }

@@ -23,7 +23,7 @@ export async function saveCollections(client: NetworkClient, options: SaveOption
     if (!('replicas' in candidate)) {
       missing.push({
         title,
-        reason: 'no member reports it: its nodes are unreachable, have inspect turned off, or have too many collections',
+        reason: 'no member reports the collection: its nodes are unreachable, have inspect turned off, or have too many collections',
       })
       continue
     }

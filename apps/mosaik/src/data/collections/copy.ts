@@ -44,7 +44,7 @@ export async function copyCollection(client: NetworkClient, collection: Collecti
     }
   }
   const which = options.secrets.length === 0 ? 'a' : 'another'
-  throw new MosaikError('ERR_NOT_ALLOWED', `it has ${which} secret; give it with --collection-secret`)
+  throw new MosaikError('ERR_NOT_ALLOWED', `the collection has ${which} secret; give it with --collection-secret`)
 }
 
 async function copyWith(
@@ -71,12 +71,13 @@ async function copyWith(
     }
   }
   if (!options.stale) {
-    const why = isSplit ? 'it has several leaders that have not merged' : 'it has no majority'
+    const why = isSplit ? 'the collection has several leaders whose lineages have not merged' : 'the collection has no majority'
     throw new MosaikError('ERR_OFFLINE', `${why}; see mosaik group, or save the best remaining copy with --stale`)
   }
   return firstOf(replicas, signal, async (replica) => {
     const copy = await read(replica, true)
-    if (copy.index === 0) throw new MosaikError('ERR_OFFLINE', 'it has no majority, and no replica that can be reached has a copy')
+    if (copy.index === 0)
+      throw new MosaikError('ERR_OFFLINE', 'the collection has no majority, and no replica that can be reached has a copy')
     return { ...copy, staleFrom: replica.name, secret }
   })
 }

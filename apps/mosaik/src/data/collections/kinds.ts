@@ -61,7 +61,7 @@ const map: KindAdapter<MapWriter<unknown, unknown>> = {
 
 const vec: KindAdapter<VecWriter<unknown>> = {
   fields: ['index', 'value'],
-  usage: { set: 'INDEX VALUE (the length appends)', get: 'INDEX', delete: 'INDEX' },
+  usage: { set: 'INDEX VALUE (to append, give the length as INDEX)', get: 'INDEX', delete: 'INDEX' },
   *entries(handle) {
     let index = 0
     for (const value of handle) yield { index: index++, value }
@@ -72,7 +72,7 @@ const vec: KindAdapter<VecWriter<unknown>> = {
     const value = valueOf(text, handle)
     if (index === handle.length) return handle.pushBack(value)
     if (handle.at(index) === undefined)
-      throw refused(`there is no index ${index}: the list has ${handle.length} items; ${handle.length} appends one`)
+      throw refused(`there is no index ${index}: the list has ${handle.length} items; use index ${handle.length} to append`)
     return handle.set(index < 0 ? handle.length + index : index, value)
   },
   delete: async (handle, [word = '', ...others]) => {
@@ -120,7 +120,7 @@ const once: KindAdapter<OnceWriter<unknown>> = {
   },
   get: (handle) => found(handle.get()),
   set: async (handle, [word = '']) => writeOnce(handle, valueOf(word)),
-  delete: () => Promise.reject(refused('a once keeps its value for ever')),
+  delete: () => Promise.reject(refused('the value of a once collection cannot be deleted')),
   add: async (handle, entries) => writeOnce(handle, onlyOne(entries)),
 }
 
@@ -184,7 +184,7 @@ function numberOf({ result }: Committed<unknown>): number {
 }
 
 function indexOf(word: string): number {
-  if (!/^-?\d+$/.test(word)) throw refused(`${JSON.stringify(word)} is not an index; give a whole number, -1 for the last`)
+  if (!/^-?\d+$/.test(word)) throw refused(`${JSON.stringify(word)} is not an index; give a whole number, -1 for the last item`)
   return Number(word)
 }
 

@@ -34,9 +34,9 @@ export function countDifferences(replacement: Replacement): Differences {
  * can.
  */
 export function whyNotReplaceable({ kind, current, wanted }: Replacement, count: number, capacity: number | undefined): string | undefined {
-  if (capacity !== undefined && count > capacity) return `it has a capacity of ${capacity}, and the file has ${count} entries`
+  if (capacity !== undefined && count > capacity) return `the queue has a capacity of ${capacity}, but the file has ${count} entries`
   if (kind !== 'once' || current.length === 0 || Buffer.compare(current, wanted) === 0) return undefined
-  return 'it has another value already, and a once keeps its value for ever'
+  return 'the once collection already has a different value, which cannot change'
 }
 
 /**

@@ -25,8 +25,9 @@ export function checkTypes(
     const other = entries.findIndex((entry) => typeof entry[field] !== type)
     if (other === -1) continue
     const found = entries[other]?.[field]
-    const help = type === 'string' ? '--text reads all cells as text' : 'correct the column, or import JSON, which is not compared'
-    const message = `${field} is ${quotedValue(found)}, ${nameOf(typeof found)}, and each stored ${field} is ${nameOf(type)}; ${help}`
+    const help =
+      type === 'string' ? 'give --text to read all cells as text' : 'correct the column, or import a JSON file, whose types are not checked'
+    const message = `${field} is ${quotedValue(found)}, ${nameOf(typeof found)}, but each stored ${field} is ${nameOf(type)}; ${help}`
     throw new LineError({ line: lines[other] as number }, message).in(file)
   }
 }

@@ -54,12 +54,12 @@ export function checkEntries(found: Iterable<LocatedEntry>, kind: CollectionKind
     checkImportLimits(place, entries.length)
     const size = sizeOf(place, entry, fields, METHODS[kind])
     if ((kind === 'cell' || kind === 'once') && entries.length > 0)
-      throw new LineError(place, `a ${kind} holds one value, but the file has a second one`)
+      throw new LineError(place, `a ${kind} collection holds one value, but the file has a second one`)
     if ('priority' in entry) checkPriority(place, entry['priority'])
     if ('index' in entry) lastIndex = checkIndex(place, entry['index'], lastIndex)
     const first = identity === undefined ? undefined : firstLineOf(place, entry[identity], client)
     if (first !== undefined && kind !== 'set')
-      throw new LineError(place, `the key ${quotedValue(entry['key'])} is there twice, first in line ${first}; remove one`)
+      throw new LineError(place, `the key ${quotedValue(entry['key'])} appears twice, first in line ${first}; remove one`)
     if (first !== undefined) repeated++
     else {
       entries.push(entry)
@@ -123,7 +123,7 @@ function whyNotStorable(entry: CollectionEntry, fields: readonly string[]): stri
  * undefined.
  */
 function firstLineOf(place: FilePosition, key: unknown, client: Map<unknown, number>): number | undefined {
-  if (Number.isNaN(key)) throw new LineError(place, 'NaN cannot be a key: it equals nothing')
+  if (Number.isNaN(key)) throw new LineError(place, 'NaN cannot be a key, because it is not equal to any value')
   // An object key is identified by its encoding. The prefix is a lone surrogate, which stored text never contains, so
   // the result cannot collide with a text key.
   const identity = typeof key === 'object' ? `\udc00${Buffer.from(canonicalPooled(key as CanonicalValue)).toString('latin1')}` : key

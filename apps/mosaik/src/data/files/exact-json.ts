@@ -31,7 +31,7 @@ export function checkJson(text: string, firstLine: number): ReadonlyMap<string, 
         const name = nameOf(text.slice(i, end + 1))
         const fields = open.at(-1) as Map<string, number>
         if (fields.has(name))
-          throw refusal(`${excerpt(JSON.stringify(name))} is there twice, first in line ${fields.get(name)}; remove one`)
+          throw refusal(`the field ${excerpt(JSON.stringify(name))} appears twice, first in line ${fields.get(name)}; remove one`)
         fields.set(name, line)
       }
       isName = false
@@ -75,7 +75,7 @@ function nameOf(quoted: string): string {
 
 function inexact(number: string): string {
   const bigint = /^-?\d+$/.test(number) ? `{"$bigint":"${number}"} or ` : ''
-  return `${number} has more digits than a number keeps; write ${bigint}"${number}"`
+  return `${number} has more digits than a JavaScript number can hold; write ${bigint}"${number}"`
 }
 
 const DECIMAL = /^-?(\d+)(?:\.(\d+))?(?:e[+-]?\d+)?$/i

@@ -49,12 +49,15 @@ function* keyed(records: readonly FileRecord[], shape: EntryShape): Generator<Lo
     else if (rest.length === 1) bare ??= record
   }
   if (bare !== undefined && valueless !== undefined)
-    throw new LineError(valueless, `value is missing here, but line ${bare.line} has that field; give all entries the same fields`)
+    throw new LineError(
+      valueless,
+      `the field value is missing here, but line ${bare.line} has that field; give all entries the same fields`,
+    )
   for (const record of records) {
     const { key, priority, rest } = split(record, shape)
     const read = (name: string): unknown => valueAt(record, (record.value as Fields)[name])
     const [only] = rest
-    if (only === undefined && names.size < 2) throw new LineError(record, 'value is missing')
+    if (only === undefined && names.size < 2) throw new LineError(record, 'the field value is missing')
     const value = names.size < 2 ? read(only as string) : Object.fromEntries(rest.map((name) => [name, read(name)]))
     yield { place: record, entry: { ...(priority !== undefined && { priority: read(priority) }), key: read(key), value } }
   }
@@ -68,10 +71,10 @@ function split(
   if (!isObject(record.value)) throw new LineError(record, `an entry must be an object with ${shape.fields.join(', ')}`)
   const names = Object.keys(record.value)
   const key = findName(names, shape.key)
-  if (key === undefined) throw new LineError(record, `${shape.key} is missing; --key names the field that has the keys`)
+  if (key === undefined) throw new LineError(record, `the field ${shape.key} is missing; use --key to name the field that has the keys`)
   const isOrdered = shape.fields.includes('priority')
   const priority = isOrdered ? findName(names, 'priority') : undefined
-  if (isOrdered && priority === undefined) throw new LineError(record, 'priority is missing')
+  if (isOrdered && priority === undefined) throw new LineError(record, 'the field priority is missing')
   return { key, priority, rest: names.filter((name) => name !== key && name !== priority) }
 }
 

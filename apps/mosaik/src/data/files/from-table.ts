@@ -13,10 +13,10 @@ export interface CsvTable {
 /** Throws if the first row does not look like a header, or if it repeats a name. */
 export function checkHeader(names: readonly string[]): void {
   if (names.every((name) => name === '' || NUMBER.test(name)))
-    throw new Error('the first row must name the columns, and has only numbers; add a header such as value')
+    throw new Error('the first row must name the columns, but has only numbers; add a header row, such as "value"')
   const client = new Set<string>()
   for (const name of names) {
-    if (name !== '' && client.has(name)) throw new Error(`the column ${excerpt(name)} is there twice; rename or remove one`)
+    if (name !== '' && client.has(name)) throw new Error(`the column ${excerpt(name)} appears twice; rename or remove one`)
     client.add(name)
   }
 }
@@ -50,7 +50,7 @@ export function fromTable(
       // A row may omit its trailing cells. But a row with no separator at all is rejected, because it is probably a
       // footer or a comment, or uses a different separator.
       if (names.length > 1 && row.text?.includes(separator) === false)
-        throw new LineError(row, `the row has 1 cell and the header ${table.names.length}; add the missing cells, or remove the row`)
+        throw new LineError(row, `the row has 1 cell, but the header has ${table.names.length}; add the missing cells, or remove the row`)
       const entry: Record<string, unknown> = {}
       for (const { field, column } of own) {
         const isEmpty = column === undefined || (row.cells[column.place] === '' && !(isText && field === 'value'))
@@ -90,6 +90,6 @@ function checkUnnamed({ names, rows }: CsvTable): void {
     const row = name === '' ? rows.find(({ cells }) => cells[place] !== '') : undefined
     const first = row?.cells[place] === '0' ? 0 : 1
     if (row === undefined || (place === 0 && rows.every(({ cells }, i) => cells[0] === String(first + i)))) continue
-    throw new LineError(row, `cell ${place + 1} is filled, and its column has no name; name the column in the header, or remove it`)
+    throw new LineError(row, `cell ${place + 1} is filled, but its column has no name; name the column in the header, or remove it`)
   }
 }

@@ -50,7 +50,7 @@ export async function importEntries<Handle extends Collection<unknown>>(
 function interrupted(written: number, under: number, isList: boolean, cause: unknown): MosaikError {
   const why = cause instanceof Error ? cause.message : String(cause)
   const isUnknown = MosaikError.is(cause, 'ERR_UNKNOWN')
-  const state = `${written} entries are written${isUnknown ? `, those up to ${under} may be` : ''}, the others are not`
+  const state = `the import stopped: ${written} entries are written${isUnknown ? `, those up to entry ${under} may be written` : ''}, the others are not`
   const next = isUnknown && isList ? 'see how long the list is, then continue with --skip' : `continue with --skip ${written}`
   return new MosaikError('ERR_INTERRUPTED', `${state}; ${next}. ${why}`, { cause })
 }
