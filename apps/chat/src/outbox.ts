@@ -5,8 +5,8 @@ import { mayFail } from './presence.ts'
 
 const IN_FLIGHT = 32
 /**
- * Maximum number of old messages removed from the chat history at once. Each sender has up to `IN_FLIGHT` (32) writes
- * pending, so removal keeps up with 16 senders at full speed.
+ * Maximum number of old messages that one write removes from the chat history. Each sender has up to `IN_FLIGHT` (32)
+ * new messages pending, so this limit lets removal keep up with 16 senders at full speed.
  */
 const REMOVED_AT_A_TIME = 512
 

@@ -7,8 +7,8 @@ export const GONE_AFTER_MS = 3_000
 const TRY_AGAIN_MS = 500
 
 /**
- * Keeps this node in the member list until `signal` aborts. It adds itself again if it was removed as absent, or if a
- * merge discarded its entry.
+ * Keeps this node in the room's member list until `signal` aborts. The node adds itself again if the leader removed it
+ * as absent, or if a merge discarded its entry.
  */
 export async function stayListed(people: People, me: PeerId, name: string, clock: Clock, signal: AbortSignal): Promise<void> {
   for (;;) {
@@ -54,7 +54,10 @@ export async function mayFail(write: Promise<unknown>): Promise<boolean> {
 export class AbsenceTracker {
   readonly #since = new Map<string, number>()
 
-  /** Returns the listed peers that were absent at every call for at least `graceMs`. `now` must never decrease. */
+  /**
+   * Returns the listed peers that have been absent in every call of this method for at least `graceMs`. `now` must
+   * never decrease.
+   */
   gone<Peer extends string>(listed: Iterable<Peer>, isThere: (peer: Peer) => boolean, now: number, graceMs: number): readonly Peer[] {
     const away = [...listed].filter((peer) => !isThere(peer))
     const known = new Set<string>(away)

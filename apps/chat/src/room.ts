@@ -13,7 +13,7 @@ export type RoomEvent =
   | { readonly type: 'message'; readonly message: ChatMessage; readonly isHistory: boolean }
   /** A message of this node that may not have been delivered. */
   | { readonly type: 'undelivered'; readonly text: string; readonly error: Error }
-  /** All earlier messages have been reported, and this node is in the member list. */
+  /** Emitted when all messages from before this node joined have been reported, and this node is in the member list. */
   | { readonly type: 'ready' }
 
 /** This node's membership in a chat room. */
@@ -43,8 +43,8 @@ export function enterRoom(network: Network, room: string, name: string, notify: 
   const left = new AbortController()
   const { signal } = left
 
-  // Each task runs in its own loop, so that absent members are still removed while the collection of messages is
-  // stalled.
+  // Each periodic task runs in its own loop. That way, absent members are still removed from the member list while a
+  // write to the chat history is stalled.
   const again = async (task: () => unknown): Promise<void> => {
     for (;;) {
       await sleep(clock, LOOK_EVERY_MS, { signal })

@@ -68,8 +68,8 @@ const warnings = new WeakMap<Network, readonly string[]>()
 const MAX_KEPT_WARNINGS = 3
 
 /**
- * Returns a logger that demotes warnings to info level (visible with `-v`), and saves the first few in `heard`. A
- * node's warnings matter for a long-running service, but rarely for a short-lived command.
+ * Returns a logger that demotes warnings to info level (visible with `-v`), and saves the first few warnings in the
+ * array `heard`. A node's warnings matter for a long-running service, but rarely for a short-lived command.
  */
 function demoteWarnings(logger: Logger, heard: string[]): Logger {
   return {

@@ -8,7 +8,10 @@ import { suggestNames } from './terminal/suggestions.ts'
 export type Context = Readonly<Record<string, string>>
 
 export interface Contexts {
-  /** Name of the context that applies when the command line and the environment name no network. */
+  /**
+   * Name of the default context (a saved set of connection flags). It applies when neither the command line nor the
+   * environment names a network.
+   */
   readonly current: string | undefined
   readonly contexts: Readonly<Record<string, Context>>
 }
@@ -76,7 +79,7 @@ export function writeContexts(contexts: Contexts, file: string | undefined = con
 
 type Environment = Readonly<Record<string, string | undefined>>
 
-/** The flags that a context saves, each with its environment variable. */
+/** The connection flags that are saved in a context, each mapped to its environment variable. */
 const KEPT = {
   networkId: 'MOSAIK_NETWORK_ID',
   peers: 'MOSAIK_PEERS',
@@ -126,7 +129,7 @@ export function withoutSecrets(context: Context): Context {
   return Object.fromEntries(Object.entries(context).filter(([variable]) => PRINTABLE.has(variable)))
 }
 
-/** Builds a context from the connection flags of a parsed command line. */
+/** Builds a context (a set of connection flags to save) from a parsed command line. */
 export function contextOf(options: Readonly<Record<string, unknown>>): Context {
   const given = Object.entries(KEPT).flatMap(([name, variable]) => {
     const value = options[name]

@@ -4,7 +4,10 @@ import { nearest } from './nearest.ts'
 
 export type EnvironmentVariables = Readonly<Record<string, string | undefined>>
 
-/** Flags that all programs also read from `MOSAIK_<NAME>`. A program's own variable takes precedence. */
+/**
+ * Flags that every program also reads from the shared variable `MOSAIK_<NAME>`. The program-specific variable
+ * `MOSAIK_<PROGRAM>_<NAME>` takes precedence.
+ */
 const SHARED: ReadonlySet<string> = new Set([
   'network-id',
   'secret',
@@ -29,8 +32,8 @@ export const LIBRARY_VARIABLES: readonly string[] = ['MOSAIK_QUORUM', 'MOSAIK_MA
  */
 const CLI_PREFIX = 'MOSAIK_CLI_'
 /**
- * The prefix that `CLI_PREFIX` has replaced. Variables with it are still read, but are not listed in `--help` or
- * suggested in warnings.
+ * The deprecated prefix that `CLI_PREFIX` has replaced. Environment variables with the old prefix are still read, but
+ * are not listed in `--help` or suggested in warnings.
  */
 const DEPRECATED_PREFIX = 'MOSAIK_MOSAIK_'
 

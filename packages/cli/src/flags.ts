@@ -50,7 +50,8 @@ export interface ConnectionDefaults {
   /** Default of `--zero-config`. If omitted, `'machine'`. */
   readonly zeroConfig?: ZeroConfigScope
   /**
-   * Description of the default of `--listen`, shown by `--help`. The program must supply the actual addresses itself.
+   * Text that `--help` shows as the default of `--listen`. It is only a description: the program must supply the actual
+   * addresses itself.
    */
   readonly listen?: string
 }

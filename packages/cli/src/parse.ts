@@ -166,6 +166,6 @@ function programVersion(): string | undefined {
     const manifest = findPackageJSON(pathToFileURL(realpathSync(process.argv[1] ?? '')))
     return manifest === undefined ? undefined : (JSON.parse(readFileSync(manifest, 'utf8')) as { version?: string }).version
   } catch {
-    return undefined // the program is not a file
+    return undefined // the program was not started from a file
   }
 }

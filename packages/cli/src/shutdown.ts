@@ -11,7 +11,7 @@ export type EndingReason = 'SIGHUP' | 'SIGINT' | 'SIGTERM' | 'output-closed' | '
 export interface Shutdown {
   /** Aborts with an `AbortError` when the program is asked to stop. */
   readonly signal: AbortSignal
-  /** The reason of the first request. Undefined until there is one. */
+  /** The reason for the first request to stop. Undefined until a stop has been requested. */
   readonly reason: EndingReason | undefined
   /** Writes to stdout, and requests a stop if too much output is unread. */
   write(text: string): void
@@ -52,8 +52,8 @@ export function watchForShutdown(): Shutdown {
     first ??= request
     requestStop(signal)
   }
-  // A closing terminal sends SIGHUP more than once, through the shell and the kernel, so a repeat does not force an
-  // exit.
+  // A closing terminal sends SIGHUP more than once, through the shell and the kernel. A repeated SIGHUP therefore does
+  // not force an exit.
   const hangUp = (): void => {
     if (isFinished) process.exit()
     requestStop('SIGHUP')

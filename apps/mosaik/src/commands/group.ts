@@ -16,8 +16,8 @@ import { HEALTH_COLOURS, nameIn, nameOrId } from './tables.ts'
 
 const ACTIONS = ['show', 'transfer', 'recover'] as const
 /**
- * Delay before polling again after a transfer or recovery, ms. Nodes cache their report for a little over 100 ms, so an
- * earlier poll would show the old leader.
+ * Delay before polling the nodes again after a leadership transfer or a recovery, ms. Nodes cache their status report
+ * for a little over 100 ms, so an earlier poll would show the old leader.
  */
 const SAME_REPORT_MS = 400
 
@@ -74,8 +74,8 @@ export const group: ProgramCommand<GroupFlags> = {
  * Finds a group by its name or by a prefix of its id. Throws `ERR_NOT_FOUND`, or `ERR_INVALID_OPTION` if several match.
  */
 export function groupCalled(name: string, { groups, collections }: Overview): GroupState {
-  // A collection that has a secret leaves its name out of reports. Its id is derived from the name, so `isCalled` can
-  // still match it by id.
+  // Nodes do not report the name of a collection that has a secret. But the collection's id is derived from its name,
+  // so `isCalled` can still match the collection by id.
   const held = new Set(collections.filter((each) => isCalled(each, name)).map(({ group: id }) => id))
   const named = groups.filter((each) => each.name === name || held.has(each.id))
   const found = named.length > 0 ? named : groups.filter(({ id }) => name.length >= 4 && id.startsWith(name))

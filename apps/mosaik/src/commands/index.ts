@@ -30,7 +30,9 @@ const networkCommands: readonly ProgramCommand<never>[] = [
   beacon,
 ]
 
-/** Adds `--context` to a command. `withContext` reads that flag before all others are parsed. */
+/**
+ * Adds the `--context` flag to a command. The flag's value is read by `withContext`, before the other flags are parsed.
+ */
 const withContextFlag = (command: ProgramCommand<never>): ProgramCommand => ({
   ...(command as ProgramCommand),
   flags: [...(command.flags ?? []), new Option('--context <name>', 'saved network to use, see `mosaik context`')],

@@ -105,9 +105,9 @@ async function* typed({ signal }: Run): AsyncGenerator<unknown> {
  */
 const KNOWN_MS = 5_000
 /**
- * Maximum time to wait for further subscriptions that may or may not arrive, ms. Their number cannot be known in
- * advance: `mosaik sub` does not report its consumer, and several consumers on one node share a subscription only if
- * their `where` filters are equal.
+ * Maximum time to wait for subscriptions from consumers that no node has reported, ms. The number of subscriptions
+ * cannot be known in advance: `mosaik sub` does not report its consumer, and several consumers on one node share a
+ * subscription only if their `where` filters are equal.
  */
 const UNKNOWN_MS = 1_000
 const POLL_MS = 10

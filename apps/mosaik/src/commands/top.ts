@@ -14,7 +14,7 @@ const SECTIONS = [
   [NODE_COLUMNS, nodeRows],
 ] as const
 const WARNINGS = 5
-/** The width and height to use when the output is not a terminal. */
+/** The unlimited width and height that are used when the output is not a terminal. */
 const ENDLESS = Number.POSITIVE_INFINITY
 const MEASURE_MS = 1_000
 

@@ -12,9 +12,9 @@ import { sanitize } from '../terminal/text.ts'
 const MAX_VERSION = 10_000
 
 /**
- * Returns the definition of the named stream. Its version is `given`, or else the version in use in the network. Throws
- * `ERR_INVALID_OPTION` if several versions are in use. Throws `ERR_NOT_FOUND` if none is, unless `isFresh` allows a
- * stream that does not exist yet.
+ * Returns the definition of the named stream. The version is `given`, or else the one in use in the network. Throws
+ * `ERR_INVALID_OPTION` if several versions are in use. Throws `ERR_NOT_FOUND` if no node has the stream, unless
+ * `isFresh` is true.
  */
 export function streamOf(name: string, { streams }: Overview, given: number | undefined, isFresh: boolean): StreamDef<unknown> {
   const versions = given === undefined ? versionsOf(name, streams.map(({ id }) => id)) : [given] // prettier-ignore

@@ -123,14 +123,15 @@ function numberFrom(text: string): number {
 function bytesFrom(text: string): Uint8Array {
   const bytes = Buffer.from(text, 'base64')
   const digits = text.replaceAll(/[\s=]/g, '').length
-  // Node.js skips characters that are not base64 and stops at the first padding, so the length must be checked.
+  // When decoding, Node.js silently skips characters that are not base64 and stops at the first padding. Checking the
+  // decoded length detects that.
   if (!/[^\w\s+/=-]/.test(text) && digits === Math.ceil((bytes.length * 4) / 3)) return new Uint8Array(bytes)
   throw new MosaikError('ERR_INVALID_DATUM', `$bytes is ${JSON.stringify(text.slice(0, 40))}; it must be base64, such as "aGk="`)
 }
 
 function dateFrom(text: string | null): Date {
   const date = new Date(text ?? Number.NaN)
-  // The day is checked, because `Date` accepts 30 February and guesses the month of 01/02/2026.
+  // Check the day separately, because `Date` accepts 30 February and guesses which part of 01/02/2026 is the month.
   const [day = '', dayOfMonth] = ISO_DAY.exec(text ?? '') ?? []
   if (text !== null && (Number.isNaN(date.getTime()) || new Date(day).getUTCDate() !== Number(dayOfMonth)))
     throw new MosaikError('ERR_INVALID_DATUM', `${JSON.stringify(text)} is not a time like 2026-01-31T12:00:00Z`)

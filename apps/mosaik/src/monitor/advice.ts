@@ -45,8 +45,8 @@ export function groupAdvice(group: GroupState, now: number): readonly string[] {
 }
 
 /**
- * Returns the members that the operator should restart. These are all unreachable voters and, if the group has too few
- * voters, lost members that the group has already removed. Among removed members the most recently lost are chosen,
+ * Returns the members that the operator should restart: all unreachable voters. If the group has too few voters, the
+ * result also includes lost members that the group has already removed. Of those, the most recently lost are chosen,
  * because earlier ones have been replaced.
  */
 function missingVoters({ health, members, voters }: GroupState): readonly MemberState[] {

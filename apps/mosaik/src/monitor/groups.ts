@@ -109,7 +109,7 @@ function membersOf(
   const others = claimed.filter(({ peerId, isVisitor }) => isWhole && !isVisitor && !listed.has(peerId))
   for (const { peerId, unreachableSince, problem } of others) {
     // The catalog can take seconds to mark a node as unreachable. So a node also counts as `gone`, rather than `apart`,
-    // if it has neither contact with the group nor responded to our poll.
+    // if it has no contact with the group and has not responded to the monitor's poll.
     const isGone = unreachableSince !== undefined || (authority !== undefined && NO_ANSWER.has(problem?.code))
     members.push({
       peerId,

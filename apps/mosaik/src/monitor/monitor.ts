@@ -23,7 +23,7 @@ export type FetchReport = (network: Inspectable, peer: PeerId, options: InspectO
 
 export interface MonitorOptions {
   readonly ask: FetchReport
-  /** Returns the later of two reports of a node, with rates calculated from their difference. */
+  /** Takes two consecutive reports of a node, and returns the later one with rates calculated from their difference. */
   readonly compare: (before: NodeReport, after: NodeReport) => NodeReport
 }
 
@@ -163,8 +163,8 @@ export function createMonitor(network: Inspectable, { ask, compare }: MonitorOpt
 }
 
 /**
- * Stores the latest event log of each run of each node. Logs outlive their nodes, so that the web page keeps showing
- * events reported by nodes that have since been replaced.
+ * Stores the latest event log of each node, separately for each time that the node was started. A log is kept after its
+ * node is gone, so that the web page still shows events reported by nodes that have since been replaced.
  */
 function keepEventLogs(eventLogs: Map<string, NodeEventLog>, found: ReadonlyMap<PeerId, PollResult>): void {
   for (const [peerId, { report, drift = 0 }] of found) {

@@ -89,9 +89,9 @@ function startOf({ startedAt, drift = 0 }: ObservedNode): number {
 }
 
 /**
- * Returns whether `other` started after `lost` became unreachable, allowing for the time it takes to detect that.
- * `other` must also have started after the midpoint of `lost`'s uptime. Otherwise a node that started together with a
- * short-lived node would count as its replacement.
+ * Returns whether the node `other` started after the node `lost` became unreachable, allowing for the time it takes to
+ * detect a loss. `other` must also have started after the midpoint of `lost`'s uptime. Without that rule, a node that
+ * started together with a short-lived node would count as the short-lived node's replacement.
  */
 function startedAfterLoss(lost: ObservedNode, other: ObservedNode): boolean {
   const { startedAt, unreachableSince = 0 } = lost

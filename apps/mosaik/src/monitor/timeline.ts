@@ -80,8 +80,8 @@ function nodeFacts(reported: readonly Fact<NodeEventReport>[]): readonly Fact[] 
       const last = facts.at(-1)
       const isSame = last?.event.type === type && report.at - last.at <= SAME_EVENT_MS
       if (isSame) for (const witness of report.witnesses) last.witnesses.add(witness)
-      // Ignore a repeated `joined` event for the same run of a peer. Also ignore events after the peer's `left`, such
-      // as a loss reported by a node that missed the peer's graceful departure.
+      // Ignore a repeated `joined` event unless the peer has restarted. Also ignore events that follow the peer's
+      // `left` event, such as a loss reported by a node that missed the peer's graceful departure.
       else if (last === undefined || (type !== 'joined' && last.event.type !== 'left')) facts.push(report)
     }
     return facts
@@ -93,8 +93,8 @@ function groupFacts(reported: readonly Fact<GroupEventReport>[]): readonly Fact[
   const begun = new Set<GroupId>()
   for (const report of reported) {
     const { type, group, name, lineage, term } = report.event
-    // A `founded` event is shown as a fork. Skip it if it is the group's first event, because then it is the normal
-    // bootstrap.
+    // A `founded` event (a new lineage was bootstrapped) is shown as a fork. Skip it if it is the group's first event,
+    // because then it is the group's normal bootstrap.
     const isFirst = type === 'founded' && !begun.has(group)
     begun.add(group)
     if (isFirst) continue

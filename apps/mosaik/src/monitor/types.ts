@@ -32,9 +32,12 @@ export interface Overview {
 export interface TimelineEvent {
   /** Time at which the first node noticed the event, in ms since the epoch on this machine's clock. */
   readonly at: number
-  /** The kind of event. Both `founded` and `recovered` mean that the group forked. */
+  /**
+   * The kind of event. Both `founded` (a separate lineage was bootstrapped) and `recovered` (members continued without
+   * a majority) mean that the group forked.
+   */
   readonly type: HistoryEvent['type']
-  /** One sentence, with the names of nodes and groups. */
+  /** A one-sentence description of the event, with the names of nodes and groups. */
   readonly text: string
   /** The nodes that the event happened to. */
   readonly nodes: readonly { readonly peerId: PeerId; readonly name: string }[]

@@ -17,7 +17,7 @@ export interface Screen {
   table(columns: readonly TableColumn[], rows: readonly (readonly (Cell | string)[])[]): void
 }
 
-/** The width to use when the output is not a terminal: nothing is truncated. */
+/** The unlimited width that is used when the output is not a terminal, so that nothing is truncated. */
 const ENDLESS = Number.POSITIVE_INFINITY
 
 export function createScreen(output: Output, { quiet }: { readonly quiet: boolean }, out: NodeJS.WriteStream = process.stdout): Screen {

@@ -2,8 +2,8 @@ import { createHash, timingSafeEqual } from 'node:crypto'
 import type { IncomingHttpHeaders } from 'node:http'
 
 /**
- * Exempts a route from access checks. A `public` route has the same content for every network. The `login` route checks
- * the token itself.
+ * The reason why an HTTP route is exempt from access checks. A `public` route reveals nothing about the network: its
+ * content is always the same. The `login` route checks the token itself.
  */
 export type Exemption = 'public' | 'login'
 
@@ -19,8 +19,8 @@ export interface Incoming {
 
 export interface AccessRules {
   /**
-   * The token that requests must present. If undefined, none is needed, but the `Host` header must name a loopback
-   * address.
+   * The token that HTTP requests must present. If undefined, no token is needed, but the `Host` header must name a
+   * loopback address.
    */
   readonly token: string | undefined
   /**
@@ -37,7 +37,8 @@ export interface AccessDenial {
 }
 
 /**
- * The values of `Sec-Fetch-Site` that come from the page itself, the address bar, and clients that are not browsers.
+ * The allowed values of the `Sec-Fetch-Site` header: those of requests from the page itself, from the address bar, and
+ * from clients that are not browsers.
  */
 const OWN: ReadonlySet<string | undefined> = new Set(['same-origin', 'none', undefined])
 /**

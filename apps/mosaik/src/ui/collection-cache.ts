@@ -34,7 +34,7 @@ const LINGER_MS = 20_000
 interface CacheEntry {
   readonly opening: Promise<OpenCollection>
   users: number
-  /** Cancels the timer that would close the collection. */
+  /** Cancels the timer that would close the collection for being unused. */
   keep: () => void
 }
 

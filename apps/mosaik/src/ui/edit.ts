@@ -103,8 +103,8 @@ const set: Changes<SetWriter<unknown>> = {
 }
 
 /**
- * Edits of a vec, which has no conditional write. The entry is compared with the displayed value before the write. If a
- * concurrent change makes the write overwrite or remove a different value, the write is undone.
+ * Implements the page's edits for a vec, which has no conditional write. The entry is compared with the displayed value
+ * before the write. If a concurrent change makes the write overwrite or remove a different value, the write is undone.
  */
 const vec: Changes<VecWriter<unknown>> = {
   typed: ['value'],
@@ -136,8 +136,9 @@ const once: Changes<OnceWriter<unknown>> = {
 }
 
 /**
- * Edits of a priority queue. Its conditional write can compare only values. Priorities, and the absence of a key, are
- * therefore checked on this node, after a no-op write has brought the local replica up to date.
+ * Implements the page's edits for a priority queue. The queue's conditional write can compare only values. Priorities,
+ * and the absence of a key, are therefore checked on this node, after a no-op write has brought the local replica up to
+ * date.
  */
 const queue: Changes<Queue> = {
   typed: ['priority', 'key', 'value'],

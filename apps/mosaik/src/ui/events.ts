@@ -47,7 +47,7 @@ export async function* watchValues<T>(watch: Watch<T>, { signal }: WaitOptions):
   }
 }
 
-/** Resolves when the first of the waits does, and then aborts the others. */
+/** Runs several asynchronous waits at once. Resolves when the first one resolves, and then aborts the others. */
 export async function raceWaits(
   signal: AbortSignal | undefined,
   waits: (within: AbortSignal) => readonly Promise<unknown>[],

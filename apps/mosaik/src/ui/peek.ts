@@ -8,7 +8,7 @@ import { toJson } from '../data/values.ts'
 import { truncated } from './rows.ts'
 
 const ITEMS = 10
-/** Timeout for each item, ms. */
+/** Maximum time to wait for each item of the stream, ms. */
 const ITEM_TIMEOUT_MS = 60_000
 
 /**

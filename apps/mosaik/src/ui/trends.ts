@@ -2,7 +2,7 @@ import type { StreamId } from '@mosaik/core'
 import type { Overview } from '../monitor/index.ts'
 import type { Sample } from './types.ts'
 
-/** The rates of the last ten minutes, for each stream and for all streams together. */
+/** Samples of the item rates of the last ten minutes, for each stream and for all streams together. */
 export interface Trends {
   add(overview: Overview): void
   /** Returns a stream's samples, the oldest first. Without an id, returns the sums over all streams. */

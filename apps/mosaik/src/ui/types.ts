@@ -53,7 +53,7 @@ export interface Rows {
    * One row per entry, with each field as JSON. A field longer than `MAX_TEXT` is truncated and ends with an ellipsis.
    */
   readonly rows: readonly (readonly string[])[]
-  /** Number of matching entries, including those beyond the limit. */
+  /** Number of entries that match the search, including those left out of `rows` because of the row limit. */
   readonly found: number
   readonly version: number
   /** Whether the collection is online. If not, the rows are the last known state. */

@@ -22,8 +22,8 @@ export interface Child {
   pause(): void
   resume(): void
   /**
-   * Closes the process's standard input. A trader started with `--hold-after` pauses until then, and now sends its
-   * remaining orders.
+   * Closes the process's standard input. This makes a trader that was paused by `--hold-after` send its remaining
+   * orders.
    */
   release(): void
   /** Sends SIGTERM unless the process has already exited, and waits for it to exit. */

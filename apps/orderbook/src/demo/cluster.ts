@@ -8,7 +8,7 @@ export interface DemoClusterOptions {
   readonly view: DemoView
   /** Name of the network. */
   readonly network: string
-  /** Deadline for all waits, in ms since the start of this process. */
+  /** Deadline for every call of `until`, in ms since the start of this process. */
   readonly within: number
   readonly signal: AbortSignal
 }

@@ -48,5 +48,5 @@ export async function openMarket(cluster: DemoCluster, { rate, seed, signal }: O
 /** Returns whether the group has all its voters and no stale members. */
 function isWhole({ lastEvent }: Child): boolean {
   const { voters, members } = lastEvent('status')
-  return voters === MATCHERS && members === MATCHERS + 1 // the extra member is the observer
+  return voters === MATCHERS && members === MATCHERS + 1 // the one member that is not a matcher is the observer
 }

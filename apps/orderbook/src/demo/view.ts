@@ -15,7 +15,7 @@ export interface DemoView {
 
 const PLAIN_EVERY_MS = 2_000
 const REDRAW_MS = 100
-/** The size to assume if the terminal does not report one. */
+/** The terminal size to assume if the terminal does not report its size. */
 const USUAL = { columns: 80, rows: 24 }
 const COLOURS = { running: 'green', stopped: 'yellow', killed: 'red', done: 'gray', failed: 'red' } as const satisfies Record<
   ChildState,

@@ -4,7 +4,7 @@ import type { Side } from './types.ts'
 /** The priority of an order: the better price first, then the earlier arrival. */
 export interface PriceTime {
   readonly price: number
-  /** Position in the order of arrival. It is unique within a book. */
+  /** The order's position in the sequence in which orders arrived. It is unique within an order book. */
   readonly arrival: number
 }
 

@@ -2,7 +2,7 @@
 export interface MarketLimits {
   /** Maximum number of traders. A trader is never forgotten once it has sent an order or cancel. */
   readonly traders: number
-  /** Maximum number of trading pairs. A pair counts forever once it has had an order. */
+  /** Maximum number of trading pairs. Once a pair has had an order, it counts towards this limit permanently. */
   readonly pairs: number
   /** Maximum number of accounts. A trader has one account for each pair in which it has ever had an order. */
   readonly accounts: number

@@ -151,8 +151,8 @@ function emptyTally(): AccountTotals {
 export class OpenOrders {
   #bySequence = new Map<number, Resting>()
   /**
-   * One more than the highest sequence number ever added. It detects an order that is added out of sequence, after
-   * which the Map must be sorted.
+   * One more than the highest sequence number ever added. It is used to detect that an order was added out of sequence,
+   * in which case the map of orders must be sorted again.
    */
   #next = 0
   #isInOrder = true
@@ -178,7 +178,7 @@ export class OpenOrders {
 
   /** Returns up to `limit` orders in sequence order, starting at `sequence`. */
   from(sequence: number, limit: number): Resting[] {
-    if (!this.#isInOrder) this.#sort() // restoring a snapshot adds orders sorted by price
+    if (!this.#isInOrder) this.#sort() // a snapshot restores orders by price, so they may be out of sequence
     return this.#bySequence
       .values()
       .filter(({ id }) => id.sequence >= sequence)
@@ -192,7 +192,7 @@ export class OpenOrders {
   }
 }
 
-/** A ring buffer of the newest fills. */
+/** A ring buffer of the most recent trades (fills). */
 export class FillRing {
   /** Number of fills ever made, which is also the number of the latest fill. */
   count = 0

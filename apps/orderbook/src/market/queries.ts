@@ -19,9 +19,9 @@ export type MarketQuery =
   | { readonly type: 'totals' }
   /** The totals of one trader. */
   | { readonly type: 'trader'; readonly trader: string }
-  /** A trader's next expected sequence and number of rejected instructions. */
+  /** A trader's next expected sequence number, and how many of the trader's instructions were rejected. */
   | { readonly type: 'standing'; readonly trader: string }
-  /** Fills starting at the number `from`, or at the oldest one that is kept. */
+  /** Trades (fills), starting at the fill number `from`, or at the oldest fill that is still kept. */
   | { readonly type: 'fills'; readonly from: number; readonly limit?: number }
 
 /** The best price levels of a pair, the best first. */

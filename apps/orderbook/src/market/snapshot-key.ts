@@ -55,8 +55,8 @@ export function placeOfKey(key: Uint8Array): OrderPlace {
 }
 
 /**
- * Converts a seek position to the longest key length, by padding it with zeros or truncating it. Seeking to the result
- * still finds every key at or after the original position.
+ * Pads a snapshot key with zeros, or truncates it, to the length of the longest kind of key. An iteration that starts
+ * at the result still finds every key at or after the original one.
  */
 export function padKey(key: Uint8Array): Uint8Array {
   const full = new Uint8Array(LONGEST)

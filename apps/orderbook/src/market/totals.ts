@@ -6,8 +6,9 @@ export interface TradingTotals {
   readonly instructions: number
   readonly orders: number
   /**
-   * Number of open orders. The next two fields count completely filled and cancelled orders. Each successful cancel
-   * removes one order, so the cancelled orders also count the cancels.
+   * Number of open orders. The next two fields count the orders that were completely filled and those that were
+   * cancelled. Each successful cancel instruction removes one order, so the number of cancelled orders is also the
+   * number of successful cancels.
    */
   readonly ordersOpen: number
   readonly ordersFilled: number
@@ -47,7 +48,7 @@ export interface Position {
   readonly quote: bigint
 }
 
-/** Adds up the whole market in O(accounts). */
+/** Computes the totals of the whole market, in O(accounts). */
 export function marketTotals({ traders, accounts, pairs, fills, openOrders, duplicates, gaps }: Market): MarketTotals {
   const sums = totalsOf(traders, accounts)
   const both = { ordersOpen: openOrders, fills: fills.count, notional: sums.notional / 2n }

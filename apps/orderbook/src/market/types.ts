@@ -49,7 +49,7 @@ export interface Fill {
   readonly taker: Side
 }
 
-/** An invalid command that a member sent, with the reason. No part of it is executed. */
+/** Stands in for an invalid command that a member sent, and gives the reason. No part of that command is executed. */
 export interface Refused {
   readonly refused: string
 }

@@ -20,13 +20,13 @@ const CANCELS = 0.16
 /** Number of a trader's newest orders that are candidates for a cancel. */
 const REMEMBERED = 64
 /**
- * Parameter of the geometric distribution that decides how many ticks less aggressive than its starting price an order
- * is. The mean is 5 ticks.
+ * Parameter of the geometric distribution of a generated order's price offset. The offset lowers a buy price and raises
+ * a sell price, so that the order is less likely to trade at once. The mean offset is 5 ticks.
  */
 const NEARER = 1 / 6
 /**
- * Distance of an order's starting price from the mid price, in ticks: above it for a buy, below it for a sell. A random
- * offset then makes the price less aggressive.
+ * Distance of a generated order's starting price from the mid price, in ticks: above the mid price for a buy, below it
+ * for a sell. A random offset (see `NEARER`) then moves the price in the opposite direction.
  */
 const EAGER = 2
 /**

@@ -81,8 +81,8 @@ export class Numbering {
   readonly #traders = new Map<string, { taken: number; readonly runs: Run[] }>()
 
   /**
-   * Returns the instruction with its new numbers. Throws `ERR_INVALID_ORDER` if its sequence does not increase, or if
-   * it cancels an order that is not in the file.
+   * Returns the instruction with its sequence numbers renumbered. Throws `ERR_INVALID_ORDER` if its sequence number
+   * does not increase, or if it cancels an order that is not in the file.
    */
   take(instruction: TraderInstruction): TraderInstruction {
     const trader = this.#traders.get(instruction.trader) ?? { taken: 0, runs: [] }

@@ -133,7 +133,7 @@ export class FillLog {
   next = 1
   seen = 0
   lost = 0
-  /** Sums over all fills seen: lots, and price times quantity in ticks. */
+  /** Running totals of all trades (fills) seen: the quantity in lots, and the value (price times quantity) in ticks. */
   lots = 0n
   notional = 0n
   /** Number of duplicate fills received. */

@@ -6,8 +6,8 @@ export class SendWindow {
   #waiting: TraderInstruction[] = []
   readonly #size: number
   /**
-   * Numbers of unacknowledged instructions that have been sent. `#sent` is reset by `rewind()`, so that they are sent
-   * again. `#sentOnce` counts those that were ever sent, and is not reset.
+   * Two counts of the unacknowledged instructions that have been sent. `rewind()` resets `#sent`, so that the
+   * instructions are sent again. `#sentOnce` counts those that were sent at least once, and is not reset.
    */
   #sent = 0
   #sentOnce = 0
@@ -83,7 +83,10 @@ export class SendWindow {
     return batch
   }
 
-  /** Removes all instructions below each trader's expected sequence, and returns their number. */
+  /**
+   * Removes the acknowledged instructions: those below their trader's next expected sequence number. Returns how many
+   * were removed.
+   */
   acknowledge(standings: Iterable<TraderStanding>): number {
     for (const { trader, expected, rejected } of standings) this.#learn(trader, expected, rejected)
     const isTaken = ({ trader, sequence }: TraderInstruction): boolean => sequence < (this.#traders.get(trader)?.expected ?? 0)

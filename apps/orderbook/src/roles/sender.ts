@@ -32,7 +32,7 @@ export interface SenderOptions {
   readonly clock: Clock
   readonly client: string
   readonly source: AsyncSource<TraderInstruction>
-  /** Instructions per second. */
+  /** Maximum number of instructions to send per second. */
   readonly rate: number
   readonly onSend: (instructions: readonly TraderInstruction[]) => void
 }

@@ -26,8 +26,8 @@ const MAX_IN_FLIGHT = 8
 const FULL_COMMAND = LIMITS.instructions / 4 - MAX_BATCH_ITEMS
 
 /**
- * Combines incoming batches into commands, in order, and reports the results to their senders. Runs until the signal
- * aborts.
+ * Combines the batches of orders that arrive from traders into Raft commands, in order, and reports the results to the
+ * traders. Runs until the signal aborts.
  */
 export async function takeOrders({ group, book, orders, reports, emit }: TakeOrders, signal: AbortSignal): Promise<void> {
   const underWay = createWatch(0)
@@ -35,7 +35,7 @@ export async function takeOrders({ group, book, orders, reports, emit }: TakeOrd
     underWay.set(underWay.value + 1)
     try {
       const { reply } = await group.execute(commandOf(batch), { signal })
-      for (const report of reportsOn(batch, reply, book)) reports.trySend(report) // if dropped, the trader resends
+      for (const report of reportsOn(batch, reply, book)) reports.trySend(report) // if a report is dropped, the trader resends its orders
     } catch (error) {
       // The traders get no acknowledgement for this command, so they will resend its instructions.
       if (error !== signal.reason) emit('unanswered', { reason: error instanceof Error ? error.message : String(error) })
@@ -65,8 +65,8 @@ function commandOf(batch: readonly OrderBatch[]): readonly TraderInstruction[] {
 }
 
 /**
- * Builds one report per sender. It reads the traders' progress after the command was applied, so it reports only
- * committed state.
+ * Builds one acknowledgement (`Report`) for each trader process in the batch. The traders' progress is read after the
+ * command was applied, so the reports contain only committed state.
  */
 export function reportsOn(batch: readonly OrderBatch[], reply: MarketReply, book: OrderBook): readonly Report[] {
   const exceptions = new Map('refused' in reply ? [] : reply.exceptions.map((exception) => [exception.at, exception]))

@@ -45,8 +45,8 @@ export function openViews({ collections }: Network): Views {
 
 /**
  * Keeps the views (collections derived from the order book) up to date until the signal aborts, checking 256 traders
- * per round. Wherever a view differs from the book, it writes the correct value rather than a delta. This also repairs
- * a late write from a previous leader.
+ * per round. Wherever a view differs from the book, the full correct value is written rather than a delta. This also
+ * repairs a late write from a previous leader.
  */
 export async function updateViews({ clock, book, views, emit }: UpdateViewsOptions, signal: AbortSignal): Promise<void> {
   const prices = new PricesSoFar(book)

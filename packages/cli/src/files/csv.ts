@@ -84,8 +84,9 @@ export class CsvParser {
       if (this.#state === 'skip') continue
       const offset = this.#text.length + i
       const isMismatched = !this.#step(code, offset)
-      // A row that spans lines fails once it has twice as many separators as the header has cells. After an unclosed
-      // quote the following lines are parsed again, and this limit bounds how often that can happen to one line.
+      // Fail a multi-line row once it has twice as many separators as the header has cells, because a quote is then
+      // probably unclosed. The lines after an unclosed quote are parsed again, and this limit bounds how often one line
+      // can be reparsed.
       if (!isMismatched && offset < maxLine && (this.#breaks === 0 || this.#cuts.length < 2 * width)) continue
       return this.#fail(piece, i, isMismatched ? MISMATCHED : `the row has more than ${maxLine} characters`)
     }

@@ -7,9 +7,9 @@ import type { TextStream } from './text.ts'
 const SEPARATORS = [',', ';', '\t', '|']
 const DECLARATION = /^\s*"?sep=(.)"?[\s,;]*$/i
 /**
- * Threshold, in cells, at which the search for a header stops with an error. A row that names this many required
- * columns, but not all, is reported as an incomplete header. A row with this many non-empty cells cannot be a title
- * above the table, so the header must be missing.
+ * Number of cells that makes the search for a header stop with an error, in two cases. If a row names this many
+ * required columns but not all of them, it is reported as an incomplete header. If a row has this many non-empty cells,
+ * it cannot be a title above the table, so the header is reported as missing.
  */
 const ENOUGH = 4
 const MAX_TITLES = 20
@@ -28,7 +28,10 @@ interface Reading extends Header {
   readonly error?: Error
 }
 
-/** Returns the row with this index as parsed with each candidate separator. Blank rows are not counted. */
+/**
+ * A function that looks ahead to the row with this index, and returns one parse of it for each candidate separator.
+ * Blank rows are not counted.
+ */
 type Peek = (index: number) => Promise<readonly Reading[]>
 
 /**

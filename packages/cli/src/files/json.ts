@@ -52,8 +52,8 @@ class Scanner {
   #firstLine = 1
   #text = ''
   /**
-   * Nesting depth, counting only the kind of bracket (`{}` or `[]`) that the current value starts with. A mismatched
-   * bracket of the other kind therefore cannot affect later values.
+   * Nesting depth, counting only the kind of bracket (`{}` or `[]`) that the current JSON value starts with. A
+   * mismatched bracket of the other kind therefore cannot affect later values.
    */
   #depth = 0
   #isQuoted = false

@@ -72,8 +72,9 @@ function valuesOf(
     return isFilled ? invalidRecord(`${counts}; a cell that contains ${JSON.stringify(separator)} must be in quotes`) : values
   }
   if (!isEnded) return invalidRecord(`${counts}, and the file ends within this line; it may have been cut off`)
-  // Accept a short row, because spreadsheets omit empty cells at the end. But reject it if its last cell falls in a
-  // column that the caller ignores, because an earlier cell may then be missing.
+  // Accept a row with too few cells, because spreadsheets omit empty cells at the end. The exception is a row whose
+  // last cell falls in a column that the caller ignores. Such a row is rejected, because an earlier cell may be
+  // missing.
   return [...positions.values()].includes(cells.length - 1)
     ? values
     : invalidRecord(`${counts}; add the missing cells, even if they are empty`)

@@ -99,7 +99,10 @@ function targetOf(saved: SavedCollection, all: readonly SavedCollection[], { col
   return target
 }
 
-/** Copies the target and compares it with the saved collection. Rejects if the target cannot or may not be replaced. */
+/**
+ * Copies the running collection that is the target of the restore, and compares the copy with the backup. Rejects if
+ * the target's contents cannot be replaced, or if that needs `--replace` and the flag is missing.
+ */
 async function compare(
   client: NetworkClient,
   { kind, items: wanted, entries }: SavedCollection,
@@ -152,8 +155,8 @@ async function restoreOne(
 
 /**
  * Returns whether the application's replicas rejected some of the restored entries. This node's replica has no codecs,
- * so it accepts every write. If it equals the backup while an application's replica at the same version does not, then
- * that replica must have rejected writes.
+ * so it accepts every write. If this node's replica equals the backup, but an application's replica at the same version
+ * differs, the application's replica must have rejected writes.
  */
 async function isRefused(
   handle: Collection<unknown>,

@@ -7,7 +7,10 @@ import { type Candidate, type CollectionFilter, collectionTitle, refreshGroups, 
 
 export interface SaveOptions extends CollectionFilter, Omit<CopyOptions, 'onProgress'> {
   readonly onProgress: (title: string, done: number, total: number) => void
-  /** Called after each collection. If the copy is stale, `staleFrom` is the name of the replica that it came from. */
+  /**
+   * Called after each collection has been copied. If no majority confirmed the copy, `staleFrom` is the name of the
+   * replica that the copy came from.
+   */
   readonly onCopied: (saved: SavedCollection, staleFrom: string | undefined) => void
 }
 
@@ -54,7 +57,8 @@ export async function saveCollections(client: NetworkClient, options: SaveOption
 }
 
 /**
- * Returns the groups that hold or may hold a collection, but for which no node has reported a collection definition.
+ * Returns the groups that may hold a collection, but whose collection definition no node has reported. Such collections
+ * cannot be saved.
  */
 function unreported({ groups, collections, nodes }: Overview): readonly Candidate[] {
   const described = new Set(collections.map(({ group }) => group))

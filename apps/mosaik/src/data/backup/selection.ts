@@ -7,8 +7,8 @@ import { sanitize } from '../../terminal/text.ts'
 import type { NetworkClient } from '../../connect.ts'
 
 /**
- * Delay before the nodes are polled a second and last time, ms. It gives an election time to finish and a busy node
- * time to respond.
+ * Delay before the single retry of polling the nodes for their reports, ms. The delay gives an election time to finish
+ * and a busy node time to respond.
  */
 const RETRY_DELAY_MS = 5_000
 /** Minimum length of a group id prefix that selects a collection. */
@@ -20,7 +20,7 @@ export interface CollectionFilter {
   readonly exclude: readonly string[]
 }
 
-/** A collection, or a group that may hold one. */
+/** A candidate for a backup or restore: a collection, or a group that may hold a collection. */
 export type Candidate = Pick<CollectionState, 'name' | 'kind' | 'group'> & Partial<Pick<CollectionState, 'id' | 'definition'>>
 
 /** Returns the candidates that pass the filter. Throws `ERR_NOT_FOUND` if a value of `only` matches nothing. */

@@ -15,7 +15,7 @@ import { openCollection } from './open.ts'
 const TRIES = 3
 
 export interface CopyOptions {
-  /** Secrets to try, if the collection has one. */
+  /** The secrets to try in turn, if the collection is defined with a secret. */
   readonly secrets: readonly string[]
   /** Whether to copy from the most advanced replica if no majority confirms a version. */
   readonly stale: boolean

@@ -39,7 +39,7 @@ export interface KindAdapter<Handle> {
   delete(handle: Handle, words: readonly string[]): Promise<number>
   /**
    * Adds the entries in one write. A single entry has the same limits on size and nesting depth as with `set`. Several
-   * entries are sent as a list, which uses up two of the allowed nesting levels.
+   * entries are wrapped in a list, so their maximum nesting depth is two levels lower.
    */
   add(handle: Handle, entries: readonly CollectionEntry[]): Written
 }
@@ -157,8 +157,8 @@ interface Keyed {
 }
 
 /**
- * Converts an argument to a key: an existing key if one matches, otherwise a new key of the same type as the existing
- * ones.
+ * Converts a command-line argument to a key of the collection. Returns an existing key if one matches, and otherwise a
+ * new key of the same type as the existing keys.
  */
 function keyIn(handle: Keyed, word: string): unknown {
   const value = valueOf(word)

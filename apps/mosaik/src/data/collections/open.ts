@@ -6,7 +6,10 @@ import type { NetworkClient } from '../../connect.ts'
 
 /** Timeout for a collection to come online, ms. */
 const ONLINE_MS = 15_000
-/** Additional timeout if a leader is known, so that a large state has time to arrive, ms. */
+/**
+ * Additional time to wait for the collection if its leader is known, ms, so that a large state can be transferred to
+ * this node.
+ */
 const FETCH_MS = 600_000
 
 /**

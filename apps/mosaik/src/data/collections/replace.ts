@@ -17,7 +17,7 @@ export interface Replacement {
   readonly wanted: PackedItems
 }
 
-/** Numbers of entries that a replacement writes and removes. */
+/** Numbers of entries that must be written and removed to replace a collection's contents. */
 export interface Differences {
   readonly written: number
   readonly removed: number
@@ -70,7 +70,10 @@ export async function replaceEntries(
   for (const step of isBounded ? [remove, write] : [write, remove]) await step()
 }
 
-/** Yields the items to write and to remove, in key order. A vec is rewritten from its first difference to its end. */
+/**
+ * Compares the current and the wanted contents, and yields the stored entries to write and to remove, in key order. A
+ * vec is rewritten from its first difference to its end.
+ */
 function* differences({ kind, current, wanted }: Replacement): Generator<readonly [keyof Differences, StoredItem], undefined> {
   const [olds, news] = [unpack(current), unpack(wanted)]
   let [old, next] = [olds.next().value, news.next().value]
@@ -108,8 +111,8 @@ function* inBatches(items: Iterable<StoredItem>, change: keyof Differences): Gen
 }
 
 /**
- * Sends the items as one batch. If the batch is rejected as invalid, splits it in half and retries. A batch uses up two
- * nesting levels, so a very deeply nested value is accepted only when sent alone.
+ * Writes the items as one batch. If the batch is rejected as invalid, splits it in half and retries. Splitting helps
+ * because a batch adds two levels of nesting, so a very deeply nested value is accepted only when it is sent alone.
  */
 async function sendOrSplit(items: readonly StoredItem[], send: (items: readonly StoredItem[]) => Promise<unknown>): Promise<void> {
   try {

@@ -4,7 +4,10 @@ import { quotedValue } from './check.ts'
 import type { ReadEntries } from './read.ts'
 import { LineError } from './line-error.ts'
 
-/** Number of stored entries whose types are compared with those of the file. */
+/**
+ * Number of the collection's existing entries that are sampled, to compare their types with the types in the imported
+ * file.
+ */
 const SAMPLE = 100
 
 /**

@@ -17,7 +17,9 @@ export interface Checked {
    * written alone.
    */
   readonly sizes: readonly number[]
-  /** Number of duplicate values that were left out. Only a set allows duplicates in its file. */
+  /**
+   * Number of duplicate values in the file that were left out. Duplicates are tolerated only when importing into a set.
+   */
   readonly repeated: number
 }
 
@@ -137,7 +139,10 @@ function checkPriority(place: FilePosition, priority: unknown): void {
   throw new LineError(place, `priority is ${quotedValue(priority)}; it must be a number, a bigint or text`)
 }
 
-/** Checks that indexes increase, because entries are appended in file order. Returns the index. */
+/**
+ * Checks that the `index` fields of a vec's entries increase through the file, because entries are appended in file
+ * order. Returns this entry's index.
+ */
 function checkIndex(place: FilePosition, index: unknown, last: number): number {
   if (Number.isSafeInteger(index) && (index as number) > last) return index as number
   const wanted = last < 0 ? 'from 0' : `above ${last}`

@@ -27,8 +27,8 @@ export interface CsvColumn {
 }
 
 /**
- * Infers a column's type. A type is chosen only if every non-empty cell has it; otherwise the column is text, as it is
- * with cells such as 007 or 1E5. Throws a `LineError` for an ambiguous number such as 1,234.
+ * Infers the type of a CSV column. A type is chosen only if every non-empty cell has that type; otherwise the column is
+ * text. Cells such as 007 or 1E5 count as text. Throws a `LineError` for an ambiguous number such as 1,234.
  */
 export function typeOf(column: CsvColumn, rows: readonly TableRow[]): ColumnType {
   const textOf = ({ cells }: TableRow): string => (cells[column.place] as string).trim()
@@ -74,8 +74,9 @@ export function cellValue(row: TableRow, column: CsvColumn, type: ColumnType): u
 function isNumber(text: string, { isKey, isExport }: CsvColumn): boolean {
   if (!NUMBER.test(text) || !isExact(text)) return false
   const number = Number(text)
-  // An integer beyond 2^53 is assumed to be an id and stays text, even if a double could hold it exactly. The exception
-  // is a 16-digit value in an exported file: release 0.1 put such ids in quotes, so an unquoted one is a number.
+  // An integer beyond 2^53 is assumed to be an id and stays text, even if a double could hold it exactly.
+  // There is one exception: in an exported file, an unquoted 16-digit value is a number, because the export of release
+  // 0.1 put 16-digit ids in quotes.
   if (/^-?\d+$/.test(text) && !Number.isSafeInteger(number)) return isExport && !isKey && Math.abs(number) < 1e16
   return !isKey || text === String(number) || text === number.toExponential()
 }

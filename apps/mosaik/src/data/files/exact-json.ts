@@ -2,16 +2,16 @@ import { fromJson } from '../values.ts'
 import { excerpt, type FilePosition, LineError } from './line-error.ts'
 
 /**
- * Maximum nesting depth: far above that of any stored value, and below the depth at which recursion overflows the
- * stack.
+ * Maximum nesting depth of imported JSON. It is far above the depth of any stored value, and below the depth at which
+ * recursion overflows the stack.
  */
 const MAX_DEPTH = 200
 const NUMBER = /[\d.eE+-]+/y
 
 /**
- * Checks that `JSON.parse` would lose no information from this valid JSON text. It would if a number has too many
- * digits, or if an object repeats a field name; both throw a `LineError`. If the text is an object, returns the line
- * number of each of its fields.
+ * Checks that `JSON.parse` would lose no information from this valid JSON text. Throws a `LineError` if a number has
+ * too many digits, or if an object repeats a field name. If the text is an object, returns the line number of each of
+ * its fields.
  */
 export function checkJson(text: string, firstLine: number): ReadonlyMap<string, number> {
   let line = firstLine
@@ -80,8 +80,8 @@ function inexact(number: string): string {
 
 const DECIMAL = /^-?(\d+)(?:\.(\d+))?(?:e[+-]?\d+)?$/i
 /**
- * Numbers of significant decimal digits: any 15 survive conversion to a double, and 17 identify a double uniquely (as
- * in C's `%.17g`).
+ * Two counts of significant decimal digits. A number with up to 15 digits always survives conversion to a double. 17
+ * digits are enough to identify any double uniquely (as in C's `%.17g`).
  */
 const [ALWAYS_KEPT, IDENTIFYING] = [15, 17]
 const SMALLEST_NORMAL = 2 ** -1022

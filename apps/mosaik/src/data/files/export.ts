@@ -6,7 +6,7 @@ import { writeOutput } from './output.ts'
 export const FORMATS = ['csv', 'jsonl'] as const
 export type Format = (typeof FORMATS)[number]
 
-/** Number of characters that are buffered before a write. */
+/** Number of characters of the export that are buffered before they are written out. */
 const CHUNK = 65_536
 
 /** Yields the lines of an export file. Importing that file with `readEntries` gives the same entries back. */
@@ -47,8 +47,8 @@ function isLiteral(value: unknown): boolean {
 
 function cellText(value: unknown, hasLiterals: boolean): string {
   if (typeof value === 'string' && !hasLiterals && isPlainText(value)) return value
-  // Use exponent notation for an integer beyond 2^53. An import would take its plain digits for an id, and read it as
-  // text.
+  // Use exponent notation for an integer beyond 2^53. If it were written as plain digits, an import would mistake it
+  // for an id and read it as text.
   if (typeof value === 'number' && Number.isInteger(value) && !Number.isSafeInteger(value)) return value.toExponential()
   return safeJsonCell(JSON.stringify(toJson(value)))
 }

@@ -22,8 +22,8 @@ export function checkHeader(names: readonly string[]): void {
 }
 
 /**
- * Converts a table to entries. The header alone determines their shape, and each column has one type. Throws a
- * `LineError`, either at once or while `found` is iterated.
+ * Converts the rows of a CSV table to collection entries. The header alone determines the entries' shape, and each
+ * column has one type. Throws a `LineError`, either at once or while the returned `found` is iterated.
  */
 export function fromTable(
   table: CsvTable,

@@ -9,9 +9,9 @@ import type { EntryShape } from './shape.ts'
 
 export interface ReadEntries extends Checked {
   readonly file: string
-  /** The types of a table's columns. Empty for JSON. */
+  /** The inferred type of each column of a CSV file. Empty for a JSON file. */
   readonly types: ReadonlyMap<string, ColumnType>
-  /** True if the file is not Unicode, so that its encoding is a guess. */
+  /** True if the file is not Unicode and was decoded as Windows-1252, which is only a guess. */
   readonly isWindows1252: boolean
 }
 

@@ -15,7 +15,7 @@ export interface LocatedEntry {
   readonly entry: CollectionEntry
 }
 
-/** Finds a name regardless of letter case, but prefers an exact match. */
+/** Finds `wanted` among column or field names regardless of letter case, but prefers an exact match. */
 export function findName(names: readonly string[], wanted: string): string | undefined {
   return names.includes(wanted) ? wanted : names.find((name) => name.toLowerCase() === wanted.toLowerCase())
 }
