@@ -41,8 +41,9 @@ export function callSite(entry: (...args: never[]) => unknown): CallSite | undef
 }
 
 /**
- * Appends the application's call site to the stack of a `MosaikError`, and returns the error. Does nothing if the stack
- * already has a call site (one error may reject many calls), or if the error was created within the call itself.
+ * Appends the stack trace of the application's call (`site`) to the stack of a `MosaikError`, and returns the error.
+ * Does nothing if the error's stack already has a call site (one error may reject many calls), or if the error was
+ * created within the call itself.
  *
  * Internal: shared by Mosaik's packages; programs should not need it.
  *

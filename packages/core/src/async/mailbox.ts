@@ -62,8 +62,8 @@ interface Taker<T> {
 class RingMailbox<T> implements Mailbox<T> {
   readonly #capacity: number
   readonly #dropOldest: boolean
-  // The ring buffer doubles until it reaches the capacity, so an idle mailbox stays small and a busy one never shifts
-  // items.
+  // The items are kept in a ring buffer, so taking one never moves the others. The buffer doubles in size until it
+  // reaches the capacity, so an idle mailbox uses little memory.
   #ring: (T | undefined)[] = new Array<T | undefined>(4)
   #head = 0
   #size = 0

@@ -86,7 +86,7 @@ class ValueWatch<T> implements WatchSource<T> {
     this.#value = value
     const version = ++this.#version
     for (const subscriber of [...this.#subscribers]) {
-      if (this.#version !== version) return // stop if a subscriber has set a newer value: all subscribers have already been notified of it
+      if (this.#version !== version) return // Stop if a subscriber has set a newer value during this loop. That nested `set` has already notified all subscribers.
       if (this.#subscribers.has(subscriber)) subscriber.next(value)
     }
   }

@@ -72,7 +72,7 @@ class Reader {
     const argument = this.#argument(initial & 31)
     if (major <= 1) return integer(major, argument)
     if (typeof argument === 'bigint') return refuse('a length beyond the end')
-    if (major === 2) return new Uint8Array(this.#take(argument)) // copies; `slice` would return a view of a Buffer
+    if (major === 2) return new Uint8Array(this.#take(argument)) // `new Uint8Array` copies the bytes; `slice` would only return a view if they are a Buffer
     if (major === 3) return this.#text(argument)
     if (depth >= this.#depth) return refuse(`nested deeper than ${this.#depth}`)
     if (major === 4) return this.#array(argument, depth + 1)
@@ -257,7 +257,8 @@ class Reader {
 
 function integer(major: number, argument: number | bigint): number | bigint {
   if (typeof argument === 'bigint') return major === 0 ? argument : -1n - argument
-  // CBOR stores -2⁵³ as the safe integer 2⁵³ − 1, but -2⁵³ itself is not a safe integer, so it is returned as a bigint.
+  // CBOR encodes a negative integer n as -1 - n, so -2⁵³ has the argument 2⁵³ − 1. That argument is a safe integer but
+  // -2⁵³ is not, so the result is a bigint.
   if (argument === Number.MAX_SAFE_INTEGER && major === 1) return -1n - BigInt(argument)
   return major === 0 ? argument : -1 - argument
 }

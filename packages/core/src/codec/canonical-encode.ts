@@ -151,7 +151,7 @@ function writeRecord(out: ByteWriter, value: Record<string, unknown>, depth: num
     if (key === '__proto__') return refuse('has a property __proto__')
     const property = value[key]
     if (property === undefined) {
-      out.rewind(start) // the property count just written includes an undefined property, so write the object again without it
+      out.rewind(start) // The header already written counts this undefined property, which must be omitted. Rewind and write the object again without it.
       return writeRecord(out, definedOf(value), depth)
     }
     out.text(key)

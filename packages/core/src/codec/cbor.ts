@@ -92,7 +92,8 @@ function encodeAsFirst(value: unknown): Uint8Array {
     const bytes = encodeCbor(value)
     if (scanCbor(bytes, LIMITS) === undefined) return bytes
   } catch {
-    // Ignore this error: `portable` below throws one that gives the reason.
+    // Ignore the error from cbor-x. The call to `portable` below throws a clearer one, which says why the value cannot
+    // be encoded.
   }
   portable(value, (each) => each)
   throw new NotData('is not plain data')

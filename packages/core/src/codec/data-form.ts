@@ -36,7 +36,7 @@ export function checkPropertyName(name: string): void {
  * `NotData` for objects whose content would be lost, and for keyed collections other than Maps, such as `Headers`.
  */
 export function dataForm(value: object): object {
-  if (isPlain(value)) return { ...value } // the most common case
+  if (isPlain(value)) return { ...value } // plain objects are the most common case, so they are checked early
   if (Array.isArray(value)) return Array.from(value)
   if (types.isDate(value)) return copyOfDate(value)
   if (types.isMap(value)) return new Map(value)

@@ -6,7 +6,10 @@ import type { Codec, Datum, StandardIssue, StandardSchemaV1 } from './codec.ts'
 import { createSlabAllocator } from './slab.ts'
 
 const SHOWN_ISSUES = 5
-/** The codecs whose bytes `datumCodec` does not copy. `withoutCopies` adds them. */
+/**
+ * The codecs that `withoutCopies` has marked. `datumCodec` does not make defensive copies of their input and output
+ * bytes.
+ */
 const uncopied = new WeakSet<object>()
 
 /**

@@ -1,5 +1,5 @@
 /**
- * Smallest number for which CBOR needs 64 bits. If a smaller integer was written with 64 bits, the writer meant a
+ * Smallest integer that needs CBOR's 64-bit form. If a smaller integer was written in that form, the writer meant a
  * bigint.
  */
 const LEAST = 2n ** 32n

@@ -46,7 +46,7 @@ function isPlainTag(tag: number, major: number): boolean {
  */
 export function scanCbor(bytes: Uint8Array, limits: ScanLimits, int64?: number[]): string | undefined {
   const length = bytes.length
-  const open: number[] = [] // number of items that each open container still needs
+  const open: number[] = [] // for each array, map or tag that is still being read, the number of items that remain in it
   let position = 0
   let needed = 1
 

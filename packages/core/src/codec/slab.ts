@@ -21,9 +21,13 @@ export interface SlabAllocator {
   /** Returns a copy, which later changes to `bytes` do not affect. */
   copy(bytes: Uint8Array): Uint8Array
   /**
-   * Like `copy`, but for bytes that are never modified, so it may return `bytes` itself if that wastes little memory.
-   * It does so for a large byte string that fills its whole buffer. It also does so for small ones if their buffer is
-   * no larger than a slab, and the byte strings adopted from the previous buffer add up to at least half that size.
+   * Like `copy`, for bytes that are never modified. Returns `bytes` itself instead of a copy if that wastes little
+   * memory, which is so in two cases:
+   *
+   * A large byte string fills its whole underlying buffer.
+   *
+   * A small byte string lies in a buffer that is no larger than a slab and is probably well used: the byte strings
+   * adopted from the previous buffer would fill at least half of it.
    */
   adopt(bytes: Uint8Array): Uint8Array
 }
@@ -47,8 +51,8 @@ class Slabs implements SlabAllocator {
   #slab = NO_BYTES
   #used = 0
   /**
-   * The buffer that the latest small byte strings passed to `adopt` came from. The next two fields hold their total
-   * size, and whether they are kept without copying.
+   * The underlying buffer of the small byte strings most recently passed to `adopt`. `#runBytes` is the total size of
+   * those byte strings, and `#isDense` is true if they are kept without copying.
    */
   #source: ArrayBufferLike = NO_BUFFER
   #runBytes = 0
@@ -74,8 +78,9 @@ class Slabs implements SlabAllocator {
     if (buffer !== this.#source) {
       const { byteLength } = buffer
       if (byteLength > MAX_SLAB_BYTES) return this.copy(bytes)
-      // Skip copying only if the bytes adopted from the previous buffer would fill at least half of this one. The
-      // buffers kept in memory then total at most twice the adopted bytes.
+      // Keeping a view keeps its whole buffer in memory. So skip copying only if the bytes adopted from the previous
+      // buffer would fill at least half of this buffer. The buffers kept in memory then total at most twice the adopted
+      // bytes.
       this.#isDense = 2 * this.#runBytes >= byteLength
       this.#source = buffer
       this.#runBytes = 0

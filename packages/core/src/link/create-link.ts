@@ -184,7 +184,7 @@ class StreamLink implements Link {
       if (violation !== undefined) this.#violation(violation)
       else this.#returnCredit()
     } catch (error) {
-      this.#onThrow(error) // thrown by the message handler
+      this.#onThrow(error) // the handler passed to `onMessage` threw this error
     }
   }
 
@@ -214,7 +214,8 @@ class StreamLink implements Link {
   }
 
   #onCloseFrame(reason: CloseReason): void {
-    // If both sides sent a close frame, both use the reason of the side that opened the stream.
+    // If both sides sent a close frame at the same time, both report the close reason of the side that opened the
+    // stream.
     const crossed = this.#outbox.finished
     this.#end(crossed && this.#stream.direction === 'outbound' && this.#closing !== undefined ? this.#closing : reason)
     this.#linger()

@@ -31,8 +31,8 @@ export interface LinkFrameHandler {
  */
 export class LinkFrameReader {
   /**
-   * True if the handler does not keep a message after it returns. The buffer for frames that span chunks can then be
-   * reused.
+   * True if the message handler uses each message only until the handler returns. The buffer that assembles frames from
+   * several chunks can then be reused.
    */
   lends = false
   readonly #handler: LinkFrameHandler

@@ -10,19 +10,25 @@ const SMALLEST_SLAB_BYTES = 1024
  */
 const FULL_SLAB_BYTES = BATCH_BYTES + 256
 /**
- * Decides what happens to an unfinished batch when its buffer runs out of room. A batch below this size moves to the
- * new buffer and keeps growing; a larger one is finished as it is.
+ * Size threshold in bytes for an unfinished batch of frames whose buffer runs out of room. A smaller batch moves to the
+ * new buffer and keeps growing; a larger batch is finished as it is.
  */
 const SMALL_BATCH_BYTES = BATCH_BYTES / 4
-/** If a buffer (slab) filled up after fewer batches than this, the next one is allocated larger. */
+/** If a write buffer (slab) fills up after fewer than this many batches of frames, the next buffer is made larger. */
 const FEW_BATCHES = 8
-/** If a buffer (slab) lasted for more batches than this, the next one is allocated smaller. */
+/**
+ * If a write buffer (slab) holds more than this many batches of frames before it fills up, the next buffer is made
+ * smaller.
+ */
 const MANY_BATCHES = 64
 
 /** Maximum number of full-sized buffers (slabs) kept for reuse. Further ones are left to the garbage collector. */
 const MAX_SPARE_SLABS = 8
 
-/** A buffer for frames. It counts the batches that still refer to it. */
+/**
+ * A buffer into which outgoing frames are written. It counts the batches of frames that still use its memory, to know
+ * when it can be reused.
+ */
 class Slab {
   readonly memory: Uint8Array
   readonly #onFree: (slab: Slab) => void

@@ -2,8 +2,8 @@ import type { MosaikError } from '../check/error.ts'
 import { createFifo } from '../async/fifo.ts'
 
 /**
- * A queued message is copied if its underlying buffer is more than this many times its size, so that it does not retain
- * a large chunk.
+ * A queued message is copied if its underlying buffer is more than this many times larger than the message. Otherwise a
+ * small message would keep a large network chunk in memory.
  */
 const MAX_WASTE = 8
 

@@ -152,7 +152,7 @@ export class LinkOutbox {
       this.#encode()
       const batch = all ? this.#writer.take() : this.#writer.takeFull()
       if (batch === undefined) break
-      this.#blocked = true // set before the call, because `send` may report a drain synchronously
+      this.#blocked = true // mark the stream as blocked before calling its `send`, which may report a drain synchronously and clear the flag
       if (this.#stream.send(batch.bytes, batch.done)) this.#blocked = false
     }
     if (this.#dropped || this.#finished || !this.#closeWritten || this.#writer.bytes > 0) return

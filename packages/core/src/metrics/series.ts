@@ -15,7 +15,8 @@ export interface Series {
   readonly family: Family
   readonly labels: string
   /**
-   * Number of scopes that use this series. Infinity if it was requested outside a scope, so that it is never removed.
+   * Number of metrics scopes that use this series; the series is removed when the last one closes. Infinity if the
+   * series was requested outside any scope, so that it is never removed.
    */
   holders: number
   value: number

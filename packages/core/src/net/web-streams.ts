@@ -50,7 +50,7 @@ function attachStreams(stream: ByteStreamCalls): WebFaces {
       start: (controller) => void (writer = controller),
       write: (chunk) => {
         if (!isBytes(chunk)) throw new MosaikError('ERR_INVALID_OPTION', 'a byte stream accepts only Uint8Array chunks')
-        const { promise } = drained // take the promise before calling `send`, which may report a drain synchronously
+        const { promise } = drained // get the promise for the next drain before calling `send`, which may report a drain synchronously
         return stream.send(chunk) ? undefined : promise
       },
       close: () => {

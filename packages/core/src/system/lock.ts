@@ -9,7 +9,10 @@ import { FileGuard } from './file-guard.ts'
 import { systemHostName } from './program.ts'
 
 const SQLITE_BUSY = 5
-/** Interval at which the record lock is re-acquired, in milliseconds. */
+/**
+ * Interval at which the POSIX record lock on the file is re-acquired, in milliseconds. POSIX drops that lock whenever
+ * this process closes any descriptor of the file.
+ */
 const RENEW_MS = 1_000
 
 /**
@@ -83,7 +86,7 @@ async function takeRecordLock(path: string): Promise<Disposable | undefined> {
     return {
       [Symbol.dispose]: () => {
         clearInterval(renewal)
-        query.return?.() // ends the query that holds the lock; until then, this reference keeps it from being garbage-collected
+        query.return?.() // Ends the SQLite query that holds the lock. Until now, this reference has kept the query from being garbage-collected.
         opened.close()
       },
     }

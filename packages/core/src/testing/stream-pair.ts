@@ -211,7 +211,10 @@ class StreamEnd implements ByteStream {
     this.#other.#drain(this.#inFlightBytes)
   }
 
-  /** Called after the other end has read. Reports a drain if at most half of the window is still in flight. */
+  /**
+   * Called after the other end has read data. Tells this end's writer that it may send again (`onDrain`) if at most
+   * half of the flow-control window is still in flight.
+   */
   #drain(inFlightBytes: number): void {
     if (!this.#blocked || this.#closed || inFlightBytes > this.#windowBytes / 2) return
     this.#blocked = false

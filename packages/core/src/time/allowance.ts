@@ -9,7 +9,8 @@ export interface Allowance {
   /** Takes one token. */
   spend(now: number): void
   /**
-   * Returns the time at which a token is available. A time that is not in the future means that one is available now.
+   * Returns the time at which the next token becomes available. If that time is now or in the past, a token is already
+   * available.
    */
   nextAt(): number
 }

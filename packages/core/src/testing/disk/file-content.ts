@@ -30,7 +30,7 @@ export class FileContent {
   }
 
   write(offset: number, bytes: Uint8Array): void {
-    const change = { offset, bytes: new Uint8Array(bytes) } // copies; `slice` would return a view of a Buffer
+    const change = { offset, bytes: new Uint8Array(bytes) } // `new Uint8Array` copies the bytes; `slice` would only return a view if they are a Buffer
     this.#unsynced.push(change)
     this.#change(change)
   }
@@ -112,7 +112,7 @@ function survivors(change: Change, prng: Prng): Change[] {
   if (fate < 0.5 || 'size' in change) return [change]
   const { offset, bytes } = change
   if (fate < 0.75) return [{ offset, bytes: bytes.subarray(0, Math.floor(prng.float() * (bytes.length + 1))) }]
-  const grown: Change = { offset: offset + bytes.length, bytes: new Uint8Array() } // the new file size may reach the disk before the data
+  const grown: Change = { offset: offset + bytes.length, bytes: new Uint8Array() } // in a power cut, the file's new size may have reached the disk although the written data has not
   const kept: Change[] = []
   for (let at = 0; at < bytes.length;) {
     const end = Math.min(bytes.length, SECTOR_BYTES - ((offset + at) % SECTOR_BYTES) + at)

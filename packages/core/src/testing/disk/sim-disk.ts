@@ -168,7 +168,8 @@ class MemoryDisk implements SimDisk {
       size: () => call(() => content.size),
       read: (offset, length) => call(() => content.read(offset, length)),
       write,
-      // Uses two calls, so that an error or power cut can also occur between the write and the sync.
+      // Simulated as two disk calls, a write and a sync, so that an injected error or power cut can also occur between
+      // them.
       writeDurably: async (offset, bytes) => {
         await write(offset, bytes)
         await datasync()

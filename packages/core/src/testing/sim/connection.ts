@@ -158,8 +158,8 @@ export class ConnectionEnd implements StreamConnection {
     if (this.state !== 'alive' || host.state === 'dead' || (other.state === 'alive' && !isSilent) || other.#sentGoodbye) {
       return this.#cancelLossTimer()
     }
-    // If the other end has closed the connection and its process is running and reachable, it rejects the next
-    // keep-alive. In all other cases, only the idle timeout detects the loss.
+    // If the peer has closed the connection but is still running and reachable, it rejects the next keep-alive packet,
+    // which reveals the loss. In all other cases, only the idle timeout detects the loss.
     const answered = other.state === 'dead' && !isSilent && !this.#isCut()
     if (this.#lossTimer !== undefined && (this.#lossTimer.answered || !answered)) return
     this.#cancelLossTimer()

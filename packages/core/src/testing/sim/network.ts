@@ -91,8 +91,8 @@ export class SimNetwork {
   }
 
   /**
-   * Returns the initial shape of a path. Its latency depends only on the seed and the two addresses, and is the same in
-   * both directions.
+   * Returns the initial properties (latency, jitter, bandwidth and loss) of the path between two machines. The latency
+   * depends only on the seed and the two addresses, and is the same in both directions.
    */
   #draw(from: string, to: string): PathShape {
     const { seed, latency, jitter, bandwidth, loss } = this.#options

@@ -20,7 +20,9 @@ const MAX_IN_FLIGHT_BYTES = 4 * 1024 * 1024
 interface Subscription {
   readonly receive: (data: Uint8Array, from: PeerId) => GossipVerdict
   readonly neighbours: WatchSource<ReadonlySet<PeerId>>
-  /** Keys of the messages seen, with the time at which each was seen, oldest first. */
+  /**
+   * Deduplication keys of the gossip messages already received, each with the time at which it was seen, oldest first.
+   */
   readonly seen: Map<string, number>
   /** Time at which expired keys were last removed from `seen`. */
   prunedAt: number

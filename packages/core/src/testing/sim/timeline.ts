@@ -1,7 +1,8 @@
 import { MosaikError } from '../../check/error.ts'
 import { EventQueue, type EventOwner, type SimEvent } from './event-queue.ts'
 
-// Captured at load time, so that a test runner's fake timers do not stop the simulation.
+// The real `setImmediate`, saved when this module loads, so that a test runner's fake timers do not stop the
+// simulation.
 const nextTurn: (task: () => void) => unknown = setImmediate
 
 /**
@@ -73,7 +74,7 @@ export class Timeline {
   release(owner: EventOwner): void {
     for (const event of owner.backlog.splice(0)) {
       if (event.task === undefined) continue
-      event.at = this.now // the event keeps its sequence number, so it runs before later events
+      event.at = this.now // the event keeps its original sequence number, so it runs before events that were scheduled later for the same time
       this.#queue.push(event)
     }
   }

@@ -7,7 +7,7 @@ import type { EndpointCase, Rig } from './types.ts'
 
 const TOPIC = '/mosaik/suite/topic/1.0'
 
-/** Cases for gossip. */
+/** The test cases of the endpoint suite that cover gossip. */
 export const gossipCases: readonly EndpointCase[] = [
   {
     name: 'gossip from a leaf reaches all five on a hub, once, and not itself',

@@ -136,7 +136,7 @@ export const openCases: readonly EndpointCase[] = [
       )
       const controller = new AbortController()
       const opening = a.open(dead, ECHO, { signal: controller.signal })
-      controller.abort(reason) // abort synchronously, before a transport can reject the dead address
+      controller.abort(reason) // abort synchronously, before a transport can fail the call because nothing listens at the address
       await assert.rejects(rig.wait(opening, 'the aborted open() to reject', 1000), (error) => error === reason)
     },
   },
