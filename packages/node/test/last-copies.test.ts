@@ -191,5 +191,7 @@ it('close() warns if it takes the last copy from beside another lineage that has
   await world.run('27s')
 
   await world.run(() => leaver.close())
-  expect(warnings).toContainEqual(expect.stringMatching(/closed with work remaining: .*another lineage, which lacks its state/))
+  expect(warnings).toContainEqual(
+    expect.stringMatching(/closed with work remaining: .*another lineage, which has not received the state of this member/),
+  )
 })

@@ -35,7 +35,7 @@ it('a second handle takes the quorum of the first, not that of the node, and may
   collections.writer(defineMap('m'), { quorum: 1 })
   const second = collections.writer(defineMap('m'))
   await world.run(second.insert('k', 1))
-  expect(() => collections.writer(defineMap('m'), { quorum: 3 })).toThrow("quorum differs from that of this node's first handle")
+  expect(() => collections.writer(defineMap('m'), { quorum: 3 })).toThrow('quorum differs from the value with which this node first joined')
 })
 
 it.each([

@@ -102,8 +102,9 @@ export function groupIdOf(parts: GroupIdParts): GroupId {
 }
 
 /**
- * Returns a short hash that is the same for all groups with this key, whatever their options, and does not reveal the
- * key. A node that shows the same hint with another group id is probably misconfigured.
+ * Returns a short public hash of the group key (the *hint*). It is the same for all groups with this key, whatever
+ * their options, and does not reveal the key. A node that advertises the same hint with another group id is probably
+ * misconfigured.
  */
 export function groupHint(key: GroupKey): Uint8Array {
   return blake3(utf8.encode('hint'), { key: secretOf(key), dkLen: HINT_BYTES })

@@ -62,7 +62,8 @@ function checkSecret(secret: string): string {
   try {
     return check.text<string>('secret', secret)
   } catch {
-    throw new MosaikError('ERR_INVALID_OPTION', 'the secret of a group key must be a non-empty string or bytes') // unlike the original error, this one does not show the secret
+    // The original error is dropped, because its message would show the secret.
+    throw new MosaikError('ERR_INVALID_OPTION', 'the secret of a group key must be a non-empty string or bytes')
   }
 }
 

@@ -104,8 +104,8 @@ export interface StateMerging<Command, Reply> {
    */
   records(): Iterable<Uint8Array>
   /**
-   * Shortens a record that was encoded from another state. It omits each value that the current state already holds
-   * with the same stamp (write id).
+   * Shortens a record that another state's `records()` returned, by omitting each value that the current state already
+   * holds with the same stamp (write id).
    */
   abridge(record: Uint8Array): Uint8Array
   /**

@@ -55,7 +55,8 @@ export async function readGroupState(endpoint: Endpoint, options: ReadStateOptio
   checkGroupId(group)
   const instruction = { group, action: stale === true ? 'read-stale' : 'read', to: undefined } as const
   const proof = steerProof(secretOf(key), instruction, { networkId: endpoint.networkId, caller: endpoint.id, member })
-  const silent = (): Error => new MosaikError('ERR_TIMEOUT', `${member} has sent nothing for ${SILENCE_MS} ms`)
+  const silent = (): Error =>
+    new MosaikError('ERR_TIMEOUT', `copying the group's state timed out: ${member} has sent nothing for ${SILENCE_MS} ms`)
   const inTime = <T>(work: (signal: AbortSignal) => Promise<T>): Promise<T> =>
     deadline(endpoint.clock, SILENCE_MS, work, silent, signal === undefined ? {} : { signal })
   const link = await inTime((within) => openSteering(endpoint, member, MAX_PIECE_BYTES, within))

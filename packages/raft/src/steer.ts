@@ -57,7 +57,8 @@ export async function steerGroup(endpoint: Endpoint, options: SteerOptions): Pro
     link.send(encodeSteerRequest({ group, action, to, proof }))
     return abortable(link.closed, within).finally(() => link.abort(CloseReasons.Cancelled))
   }
-  const late = (): Error => new MosaikError('ERR_TIMEOUT', `${member} has not answered within ${ANSWER_MS} ms; it may still ${action}`)
+  const late = (): Error =>
+    new MosaikError('ERR_TIMEOUT', `${member} has not answered within ${ANSWER_MS} ms; it may still carry out the ${action} request`)
   const answer = await deadline(endpoint.clock, ANSWER_MS, ask, late, signal === undefined ? {} : { signal })
   if (answer.code !== CloseReasons.Success.code) throw errorOf(member, answer)
 }
@@ -84,7 +85,10 @@ export async function openSteering(endpoint: Endpoint, member: PeerId, maxMessag
 export function errorOf(member: PeerId, { code, name, detail = name }: CloseReason): MosaikError {
   switch (code) {
     case GroupCloseReasons.InvalidProof.code:
-      return new MosaikError('ERR_NOT_ALLOWED', 'the group has another key; give the secret that its members pass to groupKey()')
+      return new MosaikError(
+        'ERR_NOT_ALLOWED',
+        'the given key is not the key of this group; give the secret that its members pass to groupKey()',
+      )
     case GroupCloseReasons.NotAllowed.code:
       return new MosaikError('ERR_NOT_ALLOWED', `the group requires a ticket that this node lacks: ${detail}`)
     case GroupCloseReasons.GroupNotFound.code:
@@ -94,7 +98,7 @@ export function errorOf(member: PeerId, { code, name, detail = name }: CloseReas
     case CloseReasons.Timeout.code:
       return new MosaikError('ERR_TIMEOUT', detail)
     case CloseReasons.TooManyRequests.code:
-      return new MosaikError('ERR_BUSY', `${member} is serving too many such requests; try again in a moment`)
+      return new MosaikError('ERR_BUSY', `${member} is serving too many administrative requests; try again in a moment`)
     default:
       return new MosaikError(
         'ERR_UNREACHABLE',

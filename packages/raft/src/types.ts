@@ -160,9 +160,10 @@ export interface JoinOptions {
   resubmit?: boolean
   /**
    * Number of members that must confirm the group's start and every recovery, commit and strong read. A majority of the
-   * voters is required as well. Learners count towards this number, observers do not. Set it to more than half of the
-   * largest number of members that ever run at once to ensure that only one lineage accepts writes. 1 to 255; default:
-   * the node's `quorum`, or 1. Not part of the group's id.
+   * voters is required as well. Learners count towards this number, observers do not.
+   *
+   * To ensure that only one lineage accepts writes, set it to more than half of the largest number of members that ever
+   * run at once. 1 to 255; default: the node's `quorum`, or 1. Not part of the group's id.
    */
   quorum?: number
   /**
@@ -244,7 +245,7 @@ export interface GroupTransition {
   readonly group: GroupId
   /** The group's name in `JoinOptions`. */
   readonly name: string | undefined
-  /** The member's lineage; for `merged`, the one that it has left. */
+  /** The id of the member's lineage. For a `merged` transition, this is the lineage that the member has left. */
   readonly lineage: LineageId
   /** The new leader. Like `term`, it is set only for `elected`. */
   readonly leader?: PeerId
@@ -255,9 +256,9 @@ export type GroupEvent =
   | { readonly type: 'leader'; readonly leader: PeerId | undefined; readonly term: Term }
   | { readonly type: 'membership'; readonly members: readonly Member[] }
   /**
-   * This member has started or joined a lineage. With `parent`, the lineage continues that parent after its majority
-   * was lost, and writes that only the lost members held may be missing. A member that restarts from its store reports
-   * the ancestors that the store still records, and then its own lineage.
+   * This member has started or joined a lineage. If `parent` is set, the new lineage continues the parent lineage,
+   * which lost its majority; writes that only the lost members held may be missing. A member that restarts from its
+   * store first reports the ancestor lineages that the store still records, and then its own lineage.
    */
   | { readonly type: 'lineage'; readonly lineage: LineageId; readonly parent?: LineageId; readonly fork?: Index }
   /**

@@ -28,7 +28,7 @@ class NodeBonds implements Bonds {
   }
 
   join(options: BondingOptions): GroupTransport {
-    if (this.#closing.hasBegun) throw new MosaikError('ERR_CLOSED', 'join: the bonds of this node are closed')
+    if (this.#closing.hasBegun) throw new MosaikError('ERR_CLOSED', 'cannot join a group, because the bonds of this node are closed')
     if (!isUniqueId(options.groupId)) throw new MosaikError('ERR_INVALID_OPTION', 'groupId must be 64 lower-case hex digits')
     const { logger, labelOf } = this.#node.context
     const group = new LocalGroup(options, logger, labelOf(options.groupId))
@@ -114,7 +114,7 @@ class BondedGroupTransport implements GroupTransport {
 
   setStatus(status: Uint8Array): void {
     if (status.length > MAX_STATUS_BYTES) {
-      throw new MosaikError('ERR_TOO_LARGE', `the status has ${status.length} bytes; the limit is ${MAX_STATUS_BYTES}`)
+      throw new MosaikError('ERR_TOO_LARGE', `the group's heartbeat status has ${status.length} bytes; the limit is ${MAX_STATUS_BYTES}`)
     }
     this.#group.status = new Uint8Array(status)
     for (const { peerId } of this.#group.bonds.value) this.#node.findPeer(peerId)?.bond?.status(this.#group)

@@ -106,8 +106,8 @@ export interface GroupTransport {
   want(peers: Iterable<PeerId>): void
   setObserver(observer: boolean): void
   /**
-   * Returns true if this node has been in the network for at least `ms` milliseconds, and is bonded with every known
-   * node that advertises the group.
+   * Returns true if this node is bonded with every known node that advertises the group. Returns false until this node
+   * has been in the network for `ms` milliseconds, since it may not know all nodes yet.
    */
   isBondedWithAll(ms: number): boolean
   /** Returns the catalog entries of the nodes that advertise the group but are not bonded with this node. */

@@ -21,7 +21,8 @@ import { CannotLead, decodeSteerRequest, MAX_STEER_BYTES, STEER_PROTOCOL, steerP
 import type { GroupMember } from './member.ts'
 
 /**
- * Maximum number of concurrent requests, in total and per peer. Further requests are refused with `TooManyRequests`.
+ * Maximum number of concurrent administrative requests, in total and per peer. Further requests are refused with
+ * `TooManyRequests`.
  */
 const OPEN = { total: 16, perPeer: 4 }
 /** Timeout for fetching a caller's catalog entry, which holds its tickets, ms. */
@@ -73,7 +74,7 @@ export class AdminServer {
     if (member === undefined) return GroupCloseReasons.GroupNotFound
     const refusal = await this.#refusal(link.peerId, request, member)
     if (refusal !== undefined) return refusal
-    member.env.logger.info('%s requests %s', link.peerId, request.action)
+    member.env.logger.info('peer %s requests the administrative action %s', link.peerId, request.action)
     try {
       if (request.action === 'recover') await member.recover()
       else if (request.action === 'transfer') await member.transfer(request.to)
@@ -91,7 +92,7 @@ export class AdminServer {
     const expected = steerProof(secretOf(key), request, { networkId, caller, member: me })
     if (!isSameProof(request.proof, expected)) return GroupCloseReasons.InvalidProof
     if (settings.validators.length === 0) return undefined
-    await this.#context.sync(caller) // the caller may have new tickets
+    await this.#context.sync(caller) // Fetch the caller's latest catalog entry, since it may hold new tickets.
     const entry = this.#context.entryOf(caller)
     if (entry === undefined)
       return { ...GroupCloseReasons.NotAllowed, detail: 'the caller is not in the catalog, so its tickets are unknown' }
@@ -125,7 +126,8 @@ async function sendState(link: Link, member: GroupMember, isStale: boolean): Pro
     return [{ lineage, index: position.value.index, count: source.count }, source]
   }
   const [head, source] = isStale ? take() : await member.reads.read(take, { timeout: READ_MS })
-  const stalled = (): Error => new MosaikError('ERR_TIMEOUT', `the caller has read nothing for ${STALL_MS} ms`)
+  const stalled = (): Error =>
+    new MosaikError('ERR_TIMEOUT', `the peer that requested the group's state has read nothing for ${STALL_MS} ms`)
   link.send(encodeStateHead(head))
   for (const piece of encodePieces(source.items())) {
     if (link.ended !== undefined) return

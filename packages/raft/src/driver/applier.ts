@@ -22,7 +22,7 @@ import type { StateReceiver } from './snapshot/installer.ts'
 
 const NO_SESSIONS: readonly undefined[] = []
 
-/** Receives the outcome of applied entries, on behalf of the components that wait for their commands. */
+/** Listener for the outcomes of applied log entries. It passes them to the components that wait for their commands. */
 export interface ApplyListener {
   opened(session: string): void
   /**
@@ -143,7 +143,7 @@ export class Applier {
       add: (section, items) => {
         if (section === SESSIONS) sessions.add(items)
         else if (section === MACHINE) machine.add(items)
-        else throw new UnsupportedError(`section ${section} of the state`)
+        else throw new UnsupportedError(`section ${section} of the snapshot`)
       },
       commit: () => {
         machine.commit()
@@ -189,7 +189,7 @@ export class Applier {
 
   /**
    * Runs the commands of a batch and returns their replies. A command is skipped if a merge has already added its write
-   * to the state; the result is then empty.
+   * to the state. In that case the returned list is empty.
    */
   #run(index: Index, term: number, data: CommandsData): readonly unknown[] {
     const { host, groupId, networkId } = this.#env
@@ -268,7 +268,7 @@ export class SessionReceiver {
       } else {
         const last = this.#sessions.at(-1)
         if (last === undefined || key.length !== nameEnd + NUMBER_BYTES)
-          throw malformed('snapshot: a command result does not follow its client session')
+          throw malformed('snapshot: a command result is not preceded by the client session that it belongs to')
         const number = Number(Buffer.from(key.buffer, key.byteOffset + nameEnd, NUMBER_BYTES).readBigUInt64BE())
         last.outcomes.push({ number, outcome: decodeOutcome(value, this.#replies) })
       }

@@ -3,9 +3,9 @@ import type { Clock } from '@mosaik/core'
 type Task = () => void
 
 /**
- * The node counts as busy when this many groups have events to process in one event-loop iteration. New calls then wait
- * for one more iteration. Those events usually complete earlier calls, whose callers then make new ones, so the wait
- * lets each group replicate both sets of calls in one Raft round instead of two.
+ * The node counts as busy when this many groups have events to process in one event-loop iteration. A busy node delays
+ * new calls by one iteration. Processing the events usually completes earlier calls, whose callers then make further
+ * calls. The delay lets a group replicate the delayed calls and those further calls in one Raft round instead of two.
  */
 const BUSY_GROUPS = 16
 

@@ -41,7 +41,7 @@ export interface MemberEnvironment {
   readonly bonds: Bonds
   /** Detects that the process of a member on the same machine has exited. Undefined if the endpoint cannot do that. */
   readonly processes: LocalProcesses | undefined
-  /** Whether the node's first contact with a bootstrap address is pending. */
+  /** Returns true while the node is still making its first attempt to reach a bootstrap node. */
   readonly isBootstrapping: () => boolean
   readonly ticker: Ticker
   /** Queue for long-running work, shared by all groups of the node. */
@@ -49,7 +49,10 @@ export interface MemberEnvironment {
   readonly store: LogStore
   readonly host: MachineHost
   readonly metrics: GroupMetrics
-  /** Resolves when this node's previous member of the same group has stopped. Undefined if there is none. */
+  /**
+   * If this node has left the group and joined it again, resolves when the earlier member has stopped. Otherwise
+   * undefined.
+   */
   readonly after: Promise<void> | undefined
   readonly onTransition: (transition: GroupTransition) => void
   /** Called once, when the member is closed or fails. */
@@ -66,7 +69,7 @@ export interface Incarnation {
   readonly runner: Runner
   readonly writer: LogWriter
   readonly membership: GroupTransport
-  /** Bonded peers that have announced that they are still bringing writes from another lineage into this one. */
+  /** Bonded peers that have announced that they still have writes from another lineage to merge into this lineage. */
   readonly handingOver: ReadonlySet<PeerId>
   /**
    * Advances the Raft core's clock. The member calls this twice per heartbeat interval; an idle core skips most ticks.
@@ -78,8 +81,8 @@ export interface Incarnation {
   /** Whether the group is idle and its bonds are healthy, so that this member can tick rarely. */
   canQuiesce(heard: ReadonlyMap<PeerId, number>): boolean
   /**
-   * Reports what this member could contribute to a merge (`holdings`), and whether it is still bringing in writes from
-   * another lineage. The Raft core and the peers are notified only of changes.
+   * Reports which state from other lineages this member could contribute to a merge (`holdings`), and whether it still
+   * has such writes to add to this lineage (`isHandingOver`). The Raft core and the peers are notified only of changes.
    */
   report(holdings: Holdings, isHandingOver: boolean): void
   /** Raises this member's preference for voting and leading. */
@@ -109,13 +112,16 @@ export interface DriverContext {
   readonly incarnation: Incarnation | undefined
   /** The Raft state of the current incarnation, if there is one. */
   readonly state: Readonly<State> | undefined
-  /** How willing this member is to vote and lead. If its handles differ, the most willing preference applies. */
+  /**
+   * How willing this member is to vote and lead. If the group was joined several times with different preferences, the
+   * most willing one applies.
+   */
   readonly preference: Preference
   /** The error with which this member was closed or failed. Undefined while it runs. */
   readonly ended: Error | undefined
   /**
    * Whether this member holds writes from another lineage that its current lineage may lack. New commands and strong
-   * reads wait for those writes, which preserves their order.
+   * reads wait until those writes have been added, so that they cannot overtake the older writes.
    */
   readonly isHandingOver: boolean
   /** Describes, for error messages, why this member cannot complete calls now. */

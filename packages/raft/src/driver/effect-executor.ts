@@ -29,7 +29,7 @@ interface ExecutorContext extends DriverContext {
 }
 
 const STALLED =
-  'the store has not completed a write for %d ms; check the disk. If this member leads, it gives up leadership provided that the other voters can continue'
+  'the store has not completed a write for %d ms; check the disk. If this member is the leader, it steps down, unless the other voters cannot continue without it'
 const POSTPONED =
   'lineages %s and %s are not merged, since some voters run an earlier release that would lose writes in the merge; upgrade all members'
 

@@ -36,13 +36,13 @@ const IDLE_TICK_INTERVALS = 0.9
  */
 const ON_TIME_INTERVALS = 2.5
 /**
- * Minimum time that a node waits before it bootstraps a lineage ahead of `bootstrapDelay`, ms. The wait lets it
- * discover other nodes that are starting at the same time.
+ * Minimum time that a node waits before it bootstraps a lineage early, that is, before `bootstrapDelay` has passed, ms.
+ * The wait lets the node discover other nodes that are starting at the same time.
  */
 const GATHER_MS = 200
 /**
- * Interval at which a member checks whether it may bootstrap a lineage ahead of `bootstrapDelay`, ms. Regular ticks are
- * too far apart for this.
+ * Interval at which a member checks whether it may bootstrap a lineage before `bootstrapDelay` has passed, ms. Regular
+ * ticks are too far apart for this check.
  */
 const BOOTSTRAP_POLL_MS = 10
 /** Frames larger than this many bytes are sent as bulk traffic, which smaller frames may overtake. */
@@ -214,22 +214,25 @@ class RunningIncarnation implements Incarnation {
   }
 
   /**
-   * Lets the Raft core bootstrap a lineage before `bootstrapDelay` has passed. This requires that the node is bonded
-   * with every member that it knows of, and has been in contact with the network for at least `bootstrapDelay`. If
-   * `minMembers` is above 1, it states how many members start together, and contact for `GATHER_MS` is enough.
+   * Lets the Raft core bootstrap a lineage before `bootstrapDelay` has passed. The node must be bonded with every
+   * member that it knows of, and must have been in the network for at least `bootstrapDelay`.
+   *
+   * If `minMembers` is above 1, the user has stated how many members start together. In that case it is enough to have
+   * been in the network for `GATHER_MS`.
    */
   #bootstrapEarly(now: number): void {
     const { lineage, options, bootstrap } = this.core.state
     if (lineage !== undefined || options.preference === 'observer' || now < this.#gatherUntil || this.#context.env.isBootstrapping()) return
     if (!this.membership.isBondedWithAll(options.minMembers > 1 ? GATHER_MS : options.timing.bootstrapDelay)) return
-    if (bootstrap.isContactPending) this.#passNow() // only a tick lets the core see that the contact was made
+    // Tick now: the Raft core learns only from a tick that this node no longer waits to reach a peer.
+    if (bootstrap.isContactPending) this.#passNow()
     this.runner.submit({ type: 'all-met' })
   }
 
   /**
-   * Calls `#bootstrapEarly` repeatedly for the next `left` ms. Polling starts after each new bond, because that bond
-   * may have brought the group to `minMembers`. A duration of `GATHER_MS` is enough, since the wait of that length
-   * already began when the first peer appeared.
+   * Checks repeatedly, for the next `left` ms, whether this member may bootstrap a lineage early. Polling starts after
+   * each new bond, because that bond may have brought the group to `minMembers`. Polling for `GATHER_MS` is enough,
+   * since the minimum wait has that length and began when the first peer appeared.
    */
   #pollBootstrap(left: number): void {
     const { clock } = this.#context.env

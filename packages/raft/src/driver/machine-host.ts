@@ -11,7 +11,10 @@ const LISTING_ITEMS = 'listing the items of a snapshot'
  * reads old logs as they were written.
  */
 const KEPT = cbor({ compatible: true })
-/** Default codec for commands and queries. It checks a caller's input more strictly than `KEPT` does. */
+/**
+ * Default codec for commands and queries. When encoding, it checks the caller's input more strictly than the codec for
+ * replies and snapshots (`KEPT`).
+ */
 const GIVEN: Codec<unknown> = { encode: cbor().encode, decode: KEPT.decode }
 
 /** A user's state machine of any type. Its codecs check the values that it takes and returns. */
@@ -50,7 +53,7 @@ export function electionMachine(): AnyMachine {
  * that command.
  */
 export class MachineHost {
-  /** Undefined unless the machine merges states. */
+  /** The state machine's methods for merging the states of two lineages. Undefined if it does not support merging. */
   readonly merging: StateMerging<unknown, unknown> | undefined
   readonly #machine: AnyMachine
   readonly #commands: Codec<unknown>
@@ -69,7 +72,8 @@ export class MachineHost {
     this.merging = mergingOf(machine)
     this.#commands = datumCodec(command, GIVEN)
     this.#singleCommand = datumCodec(withoutCopies(command), GIVEN)
-    this.#queries = datumCodec(withoutCopies(query), GIVEN) // queries are encoded only to check them
+    // Queries are never sent. They are encoded only to validate them.
+    this.#queries = datumCodec(withoutCopies(query), GIVEN)
     this.#replies = datumCodec(reply, KEPT)
     this.#snapshots = datumCodec(snapshot, KEPT)
   }
@@ -84,7 +88,7 @@ export class MachineHost {
    */
   encodeCommands(commands: readonly unknown[]): Uint8Array[] {
     const { length } = commands
-    if (length > MAX_COMMANDS) throw tooLarge(`${length} commands in a batch; ${MAX_COMMANDS} are allowed`, commands)
+    if (length > MAX_COMMANDS) throw tooLarge(`the batch has ${length} commands, but at most ${MAX_COMMANDS} are allowed`, commands)
     const header = length === 1 ? 0 : COMMAND_HEADER_BYTES // in a batch, each command has a header
     const payloads = new Array<Uint8Array>(length)
     const codec = length === 1 ? this.#singleCommand : this.#commands
@@ -93,7 +97,7 @@ export class MachineHost {
       const payload = codec.encode(commands[i])
       bytes += header + payload.byteLength
       if (bytes > MAX_COMMAND_BYTES) {
-        const what = length === 1 ? 'the command has' : `the commands, counting a header of ${header} bytes each, together have`
+        const what = length === 1 ? 'the command has' : `the batch of commands (including a ${header}-byte header for each) has`
         throw tooLarge(`${what} more than ${MAX_COMMAND_BYTES} encoded bytes`, commands)
       }
       payloads[i] = payload
@@ -237,7 +241,7 @@ function applying({ index, offset }: ApplyContext): string {
 }
 
 function tooLarge(what: string, commands: readonly unknown[]): MosaikError {
-  return new MosaikError('ERR_TOO_LARGE', `${what}; split them`, { commands })
+  return new MosaikError('ERR_TOO_LARGE', `${what}; split the data over several calls`, { commands })
 }
 
 function singleItem(value: Uint8Array): SnapshotSource {

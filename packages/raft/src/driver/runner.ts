@@ -27,8 +27,9 @@ const MAX_POSTPONED = 256
  */
 const LONG_APPLY = 32
 /**
- * Number of event-loop iterations for which a leader delays a heartbeat that only announces a new commit index. The
- * delay must cover the caller's next call, which a busy node proposes in the second iteration.
+ * Number of event-loop iterations for which a leader delays a heartbeat that only announces a new commit index. If the
+ * application makes another call in that time, the resulting append replaces the heartbeat. A busy node proposes such a
+ * call in the second iteration.
  */
 const NOTIFY_ITERATIONS = 3
 
@@ -46,8 +47,8 @@ export interface RunnerInit {
   /** Executes any effect other than a send. */
   readonly perform: (effect: Exclude<Effect, SendEffect>) => void
   /**
-   * Called when the core first becomes active after a call to `takeActivity`. Every event counts as activity, except a
-   * tick that has no effects.
+   * Called at the Raft core's first activity since the last call to `takeActivity`. Every event counts as activity,
+   * except a tick that has no effects.
    */
   readonly onActivity?: () => void
   /** Called when a step or an effect throws, which fails the group on this node. */
@@ -68,11 +69,14 @@ export class Runner {
   #scheduled = false
   #running = false
   #stopped = false
-  /** Whether the member is closing. It may then be stopped after any iteration, so no event is postponed. */
+  /**
+   * Whether the member is closing. A closing member may be stopped after any event-loop iteration, so its events are
+   * never postponed to the next iteration.
+   */
   #isClosing = false
   #hasActivity = true
   #durable = 0
-  /** Bytes and entries in the newest `propose` event. */
+  /** Number of bytes, and of entries, in the most recently queued `propose` event. */
   #proposedBytes = 0
   #proposedEntries = 0
   /** Messages that wait for a write to become durable, in the order of their writes. */
@@ -114,9 +118,9 @@ export class Runner {
   }
 
   /**
-   * Discards all proposals that the core has not processed yet. Called when the leader changes: the proposers then send
-   * everything again in order, and newer proposals must not reach the new leader before the ones that the old leader
-   * may have lost.
+   * Discards all proposals that the Raft core has not processed yet. Called when the leader changes, after which all
+   * pending proposals are submitted again in order. This keeps newer proposals from reaching the new leader before
+   * older ones that the old leader may have lost.
    */
   withdraw(): void {
     for (const event of this.#stepping) if (event.type === 'propose') this.#withdrawn.add(event)
@@ -164,8 +168,9 @@ export class Runner {
   }
 
   /**
-   * Processes the queued events. If a run reaches an `apply` effect, it pauses until the pending messages are sent, and
-   * a second run continues with the remaining effects in `deferred`. The second run never pauses in this way.
+   * Processes the queued events. At the first `apply` effect, processing pauses until the pending messages have been
+   * sent. This method is then called again with the remaining effects in `deferred`, and that second call does not
+   * pause.
    */
   #run(deferred?: readonly Effect[]): void {
     let firstAppendAt: number | undefined

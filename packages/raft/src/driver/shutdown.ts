@@ -8,8 +8,8 @@ import type { LineageMigration } from './lineage/migration.ts'
 /** Default timeout of `close()`, ms. */
 const DEFAULT_TIMEOUT_MS = 5_000
 /**
- * Maximum time at the end of the close timeout that is reserved for handing over leadership and state, ms. A short
- * timeout reserves half of its length instead. The member stops waiting for merges when the reserved time begins.
+ * Length of the last part of the close timeout, which is reserved for handing over leadership and state, ms. At most
+ * half of the timeout is reserved. When the reserved time begins, the member stops waiting for merges.
  */
 const HANDOVER_MS = 2_000
 
@@ -64,7 +64,8 @@ export class GracefulShutdown {
       clock.after(ms, () => {
         this.#isLate = true
         this.#context.incarnation?.close(true)
-        clock.turn(() => this.end()) // lets the core announce its departure first
+        // Wait one event-loop iteration, so that the Raft core can announce the member's departure first.
+        clock.turn(() => this.end())
       }),
     ]
   }
@@ -73,7 +74,8 @@ export class GracefulShutdown {
     if (this.#isOver) return
     const { signal } = this.#merging
     const aborted = new Promise<void>((resolve) => signal.addEventListener('abort', () => resolve(), { once: true }))
-    await Promise.race([aborted, this.#finishMerges(signal).catch(() => {})]) // `#warn` reports unfinished merges
+    // Errors are ignored here, because `#warn` reports any unfinished merge later.
+    await Promise.race([aborted, this.#finishMerges(signal).catch(() => {})])
     const { incarnation, calls } = this.#context
     if (incarnation !== undefined && !this.#isOver) {
       calls.flush()
@@ -104,9 +106,11 @@ export class GracefulShutdown {
 
 function remainingWork(s: State): string[] {
   const lagging = [...laggingPeers(s), ...peersBehind(s)].map(({ id }) => shortId(id.peerId))
-  const remaining = lagging.length === 0 ? [] : [`the state has not fully reached ${lagging.join(', ')}`]
+  const remaining = lagging.length === 0 ? [] : [`the state has not been fully replicated to ${lagging.join(', ')}`]
   if (leavesLastCopy(s))
-    remaining.push('its lineage has no leader, and the remaining members are in another lineage, which lacks its state')
+    remaining.push(
+      'its lineage has no leader, and the remaining members are in another lineage, which has not received the state of this member',
+    )
   if (!leavesVoteBehind(s)) return remaining
   const effect = s.options.durable ? ', so the other members may wait for it to return until group.recover() is called' : ''
   return [...remaining, `${s.leading === undefined ? 'this member is still a voter' : 'no member has taken over as leader'}${effect}`]

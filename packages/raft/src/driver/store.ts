@@ -96,7 +96,7 @@ export function decodeStored<T>(bytes: Uint8Array, what: string, shape: Shape<T>
   try {
     const value = decodeCanonical(bytes)
     const known = shape(value, what)
-    if (Buffer.compare(canonical(toCanonical(known)), bytes) !== 0) throw new UnsupportedError(`the ${what} has a field that`)
+    if (Buffer.compare(canonical(toCanonical(known)), bytes) !== 0) throw new UnsupportedError(`a field of the stored ${what}`)
     return known
   } catch (cause) {
     throw unreadable(what, cause)
@@ -111,7 +111,7 @@ export function unreadable(what: string, cause: unknown): MosaikError {
     cause instanceof UnsupportedError
       ? `a later version has written the ${what} in this store (${detail}). Run that version or a later one; the data is intact`
       : `the ${what} in this store cannot be read (${detail}): another program has written it, or the store has corrupted it. ` +
-        'Check that this is the right store. To join without its data, keep it and give this node another store'
+        'Check that this is the right store. To join without the stored data, set this store aside and give this node another store'
   return new MosaikError('ERR_STORAGE', message, { cause })
 }
 
@@ -152,7 +152,7 @@ export async function restoreFrom(
   const held =
     store.snapshot === undefined || isEmptySnapshot
       ? undefined
-      : decodeStored(store.snapshot.meta, 'head of the snapshot', storedSnapshotShape)
+      : decodeStored(store.snapshot.meta, 'snapshot metadata', storedSnapshotShape)
   const snapshot = held?.incarnation === incarnation ? held.snapshot : undefined
   // The core does not need the entries that the snapshot covers.
   const entries = await store.entries(Math.max(store.first, (snapshot?.index ?? 0) + 1), store.last.index)

@@ -8,8 +8,8 @@ const QUIESCENT_BEATS = 32
  */
 const LATE_BEATS = 5
 /**
- * Number of active callbacks from which a timer firing counts as crowded. Together, that many callbacks take a
- * noticeable share of the node's time, so each is asked to do less.
+ * If at least this many callbacks are active, they receive `isCrowded`, which asks them to do less work. Together, that
+ * many callbacks take a noticeable share of the node's time.
  */
 const CROWDED = 32
 
@@ -56,7 +56,10 @@ interface Interval {
 export class Ticker {
   readonly #init: TickerInit
   readonly #intervals = new Map<number, Interval>()
-  /** Counter that spreads idle callbacks evenly over the timer's firings. */
+  /**
+   * Round-robin counter that picks the timer firing on which an idle callback runs, so that idle callbacks do not all
+   * run together.
+   */
   #spread = 0
 
   constructor(init: TickerInit) {
@@ -111,8 +114,8 @@ export class Ticker {
     const isAnyLate = heard.values().some((ago) => ago >= LATE_BEATS * ms)
     const isCrowded = awake.size >= CROWDED
     for (const entry of awake) {
-      // Choose the set that this callback joins if it becomes idle. Avoid the current beat's set, which the loop below
-      // is about to run.
+      // Choose the timer firing on which this callback runs if it becomes idle. Avoid the current firing, whose idle
+      // callbacks the loop below is about to run.
       const next = (beat + 1 + (this.#spread++ % (QUIESCENT_BEATS - 1))) % QUIESCENT_BEATS
       if (this.#call(entry, now, heard, isCrowded) && entry.set === awake) move(entry, quiescent[next])
     }

@@ -38,12 +38,17 @@ function standingOf(peer: PeerId, { view }: DriverContext): Member['standing'] |
 
 function tooLate(to: PeerId | undefined, context: DriverContext): MosaikError {
   const standing = to === undefined ? 'voter' : standingOf(to, context)
-  const why = standing === 'voter' ? context.missing() : standing === undefined ? 'it is not a connected member' : 'it is not a voter'
+  const why =
+    standing === 'voter' ? context.missing() : standing === undefined ? 'that peer is not a connected member' : 'that peer is not a voter'
   return new MosaikError('ERR_TIMEOUT', `leadership was not handed to ${to ?? 'another member'} within ${TRANSFER_TIMEOUT_MS} ms: ${why}`)
 }
 
 function observes(peer: PeerId): MosaikError {
-  return new MosaikError('ERR_INVALID_OPTION', `peer is ${peer}, which is an observer of this group and cannot lead; name a voter`, {
-    value: peer,
-  })
+  return new MosaikError(
+    'ERR_INVALID_OPTION',
+    `cannot transfer leadership to ${peer}, which is an observer of this group and cannot lead; name a voter`,
+    {
+      value: peer,
+    },
+  )
 }

@@ -26,14 +26,14 @@ export function stateOf(machine: AnyMachine): SnapshotItem[] {
 export function differenceOf(one: readonly SnapshotItem[], other: readonly SnapshotItem[]): string | undefined {
   for (const [i, [key, value]] of one.entries()) {
     const [otherKey, otherValue] = other[i] ?? []
-    if (otherKey === undefined || otherValue === undefined) return `${one.length} items instead of ${other.length}`
+    if (otherKey === undefined || otherValue === undefined) return `the state has ${one.length} items instead of ${other.length}`
     if (!haveSameBytes(key, otherKey)) return `item ${i} has the key ${hex(key)} instead of ${hex(otherKey)}`
     const where = one.length === 1 ? 'the state' : `item ${i} (key ${hex(key)})`
     if (value.length !== otherValue.length) return `${where} has ${value.length} bytes instead of ${otherValue.length}`
     if (haveSameBytes(value, otherValue)) continue
-    return `${where}, of ${value.length} bytes, differs from byte ${value.findIndex((byte, j) => byte !== otherValue[j])} on`
+    return `${where} first differs at byte ${value.findIndex((byte, j) => byte !== otherValue[j])} of ${value.length}`
   }
-  return one.length === other.length ? undefined : `${one.length} items instead of ${other.length}`
+  return one.length === other.length ? undefined : `the state has ${one.length} items instead of ${other.length}`
 }
 
 export function haveSameBytes(one: Uint8Array, other: Uint8Array): boolean {

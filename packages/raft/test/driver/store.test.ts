@@ -43,5 +43,5 @@ it('other unreadable data is not blamed on a later version', async () => {
   const other = /cannot be read.*another program/
   expect(await refusalOf({ hardState: new Uint8Array([1, 2, 3]) })).toMatch(other)
   expect(await refusalOf(entry(new Uint8Array([1, 2, 3])))).toMatch(/the entry 1 .*another program/)
-  expect(await refusalOf(entry(noOp), { at: { term: 4, index: 1 }, meta: new Uint8Array([7]), chunks: [] })).toMatch(/head of the snapshot/)
+  expect(await refusalOf(entry(noOp), { at: { term: 4, index: 1 }, meta: new Uint8Array([7]), chunks: [] })).toMatch(/snapshot metadata/)
 })

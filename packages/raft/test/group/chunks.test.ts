@@ -205,7 +205,7 @@ describe('sessions as items', () => {
   it('refuse malformed items', () => {
     const receiver = new SessionReceiver(replies)
     expect(() => receiver.add([[Buffer.of(1, 97, 0, 0, 0, 0, 0, 0, 0, 1), Buffer.of(0x82, 0, 0x80)]])).toThrowError(
-      /a command result does not follow its client session/,
+      /a command result is not preceded by the client session/,
     )
     expect(() => receiver.add([[Buffer.of(1, 97), Buffer.of(0x80)]])).toThrowError(/malformed session/)
   })

@@ -72,7 +72,7 @@ describe('a further handle', () => {
       expect(join(node, same).id).toBe(node.group.id)
     }
     const other: readonly (readonly [Partial<JoinOptions>, RegExp])[] = [
-      [{ storage: memoryLog() }, /^storage differs from that of this node's first handle/],
+      [{ storage: memoryLog() }, /^storage differs from the value with which this node first joined/],
       [{ retention: { entries: 101 } }, /^retention\.entries/],
       [{ retention: { bytes: 1_000 } }, /^retention\.bytes/],
       [{ resubmit: false }, /^resubmit/],
@@ -130,9 +130,9 @@ describe('handing over leadership', () => {
       )
     const texts = await world.run(Promise.all([fails(a, learner.id), fails(observer, learner.id), fails(a, stranger)]))
     expect(texts.map((text) => /: (.*)$/.exec(text)?.[1])).toEqual([
-      'it is not a voter',
-      'it is not a voter',
-      'it is not a connected member',
+      'that peer is not a voter',
+      'that peer is not a voter',
+      'that peer is not a connected member',
     ])
   })
 })

@@ -46,7 +46,9 @@ describe('the explanation of an unavailable group', () => {
     await world.run(world.pass(2_000))
     expect(missing(first)).toBe('waiting for 1 more member (minMembers: 3); do all members use the same group key?')
     const error = await world.run(second.group.execute('x', { timeout: 500 }).catch((cause: Error) => cause.message))
-    expect(error).toBe('nothing was sent: waiting for 1 more member (minMembers: 3); do all members use the same group key?')
+    expect(error).toBe(
+      'the group is unavailable, so nothing was sent: waiting for 1 more member (minMembers: 3); do all members use the same group key?',
+    )
   })
 
   it('of a lone observer says that it waits for a member that can bootstrap', async () => {
@@ -78,11 +80,13 @@ describe('the explanation of an unavailable group', () => {
 
   it('says when there is no recovery: disabled, a missing durable voter, or an observer', async () => {
     await using world = new GroupWorld('never')
-    expect(missing(await cutOff(world, () => NEVER))).toContain('; no recovery (recoveryTimeout is never) (lineage ')
+    expect(missing(await cutOff(world, () => NEVER))).toContain('; no recovery, since recoveryTimeout is set to never (lineage ')
     await using mixed = new GroupWorld('durable')
     const disk = (i: number): Partial<JoinOptions> =>
       i === 0 ? { storage: fileLog('/log', { disk: mixed.sim.disk('d').mount({ clock: mixed.sim.clock }) }) } : {}
-    expect(missing(await cutOff(mixed, disk))).toContain('; no recovery while a missing voter has its log on disk (lineage ')
+    expect(missing(await cutOff(mixed, disk))).toContain(
+      '; no recovery, since a missing voter has its log on disk and may return (lineage ',
+    )
     await using watched = new GroupWorld('watched')
     await watched.voters(2)
     const observer = await watched.node({ preference: 'observer' })
@@ -107,7 +111,7 @@ describe('the explanation of an unavailable group', () => {
     const leader = cluster.leader()?.name as string
     const follower = ['a', 'b', 'c'].find((name) => name !== leader) as string
     expect(say(follower)).toBe(`the leader ${leader} has not answered`)
-    expect(say(leader)).toBe('this node leads, but has not heard from a majority: 3 of 3 voters reachable (2 needed)')
+    expect(say(leader)).toBe('this node is the leader, but has not heard from a majority: 3 of 3 voters reachable (2 needed)')
     expect(explainUnavailable(undefined, 0)).toBe('the group has not started on this node')
   })
 })

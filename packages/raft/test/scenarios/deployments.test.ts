@@ -135,7 +135,11 @@ describe('close()', () => {
 
   it.each([
     ['30s', 200, []],
-    ['1s', 0, [expect.stringMatching(/work remaining: the state has not fully reached .*; no member has taken over.*longer timeout/)]],
+    [
+      '1s',
+      0,
+      [expect.stringMatching(/work remaining: the state has not been fully replicated to .*; no member has taken over.*longer timeout/)],
+    ],
   ] as const)('with a timeout of %s hands over %i lines of a state whose transfer takes 8 s', async (timeout, lines, warnings) => {
     await using world = new Deployment('transfer', { bandwidth: 250_000, retention: { entries: 4 } })
     const [old] = await world.found(1)

@@ -148,7 +148,7 @@ describe('the error message', () => {
     await cluster.settled()
     other.machine.lines = ['some']
     await expect(cluster.converged()).rejects.toThrow(
-      new RegExp(`${other.name} differs from that of its leader ${leader.name}.*differs from byte 3`),
+      new RegExp(`${other.name} differs from that of its leader ${leader.name}.*first differs at byte 3`),
     )
   })
 

@@ -91,10 +91,10 @@ const PLANTED: readonly (readonly [what: string, rule: string, says: RegExp, cre
       return super.apply(command)
     }
   })()], // prettier-ignore
-  ['loses bigints of commands', 'come out of their codecs', /a command went in as/, () => new (class extends Register {
+  ['loses bigints of commands', 'come out of their codecs', /changed a command from/, () => new (class extends Register {
     override readonly codecs = { command: lossy as Codec<Command> }
   })()], // prettier-ignore
-  ['loses bigints of snapshots', 'come out of their codecs', /a snapshot went in as \[ \[ 'a', \d+n \].* and came out as \[ \[ '\d+', 0n \] \]/, () => new (class extends Register {
+  ['loses bigints of snapshots', 'come out of their codecs', /changed a snapshot from \[ \[ 'a', \d+n \].* to \[ \[ '\d+', 0n \] \]/, () => new (class extends Register {
     override readonly codecs = {
       snapshot: {
         encode: (state: State) => canonical(state.map(([key, value]) => [key, Number(value) % 2 ** 40])),
@@ -107,14 +107,14 @@ const PLANTED: readonly (readonly [what: string, rule: string, says: RegExp, cre
       return { ...super.apply(command), undo: () => {} } as Reply
     }
   })()], // prettier-ignore
-  ['replies with an instance of a class', 'come out of their codecs', /a reply went in as Answer/, () => new (class extends Register {
+  ['replies with an instance of a class', 'come out of their codecs', /changed a reply from Answer/, () => new (class extends Register {
     override apply(command: Command): Reply {
       class Answer { was = 1n } // prettier-ignore
       super.apply(command)
       return new Answer()
     }
   })()], // prettier-ignore
-  ['looks at its place in the batch', 'in one batch, in many, and alone', /in another term/, () => new (class extends Register {
+  ['looks at its place in the batch', 'in one batch, in many, and alone', /at another index and term/, () => new (class extends Register {
     override apply(command: Command, context?: ApplyContext): Reply {
       return context?.offset === 3 ? { was: -1n } : super.apply(command)
     }
@@ -131,7 +131,7 @@ const PLANTED: readonly (readonly [what: string, rule: string, says: RegExp, cre
       return super.query(key)
     }
   })()], // prettier-ignore
-  ['answers another thing each time', 'queries change nothing', /asked again/, () => new (class extends Register {
+  ['answers another thing each time', 'queries change nothing', /the repeated query/, () => new (class extends Register {
     #asked = 0n
     override query(): bigint | null {
       return this.#asked++
@@ -176,14 +176,14 @@ const PLANTED: readonly (readonly [what: string, rule: string, says: RegExp, cre
       super.install(state.toSorted(([a], [b]) => (a < b ? -1 : 1)))
     }
   })()], // prettier-ignore
-  ['forgets something', 'installing a snapshot reproduces the machine', /has the reply|no longer the same/, () => new (class extends Register {
+  ['forgets something', 'installing a snapshot reproduces the machine', /has the reply|its state differs from the snapshot/, () => new (class extends Register {
     #count = 0n
     override apply(command: Command): Reply {
       super.apply(command)
       return { was: ++this.#count }
     }
   })()], // prettier-ignore
-  ['merges what is installed', 'installing replaces everything', /installed in a used machine is no longer the same/, () => new (class extends Register {
+  ['merges what is installed', 'installing replaces everything', /installed in a used machine, its state differs from the snapshot/, () => new (class extends Register {
     override install(state: State): void {
       for (const [key, value] of state) this.values.set(key, value)
     }
@@ -204,12 +204,12 @@ const PLANTED: readonly (readonly [what: string, rule: string, says: RegExp, cre
       this.apply = (command: Command): Reply => super.apply(command)
     }
   })()], // prettier-ignore
-  ['counts wrong', 'items come in the order of their keys', /count says/, () => new (class extends Items {
+  ['counts wrong', 'items come in the order of their keys', /but its count is/, () => new (class extends Items {
     override source(): SnapshotSource {
       return { ...super.source(), count: this.values.size + 1 }
     }
   })()], // prettier-ignore
-  ['gives items as they came', 'items come in the order of their keys', /is not above that/, () => new (class extends Items {
+  ['gives items as they came', 'items come in the order of their keys', /does not sort after the key/, () => new (class extends Items {
     override source(): SnapshotSource {
       const all = [...super.source().items()].toReversed()
       return { count: all.length, items: () => all }
@@ -220,7 +220,7 @@ const PLANTED: readonly (readonly [what: string, rule: string, says: RegExp, cre
       return { ...super.source(), packItems: () => ({ length: 0, next: undefined }) }
     }
   })()], // prettier-ignore
-  ['finds only keys that are there', 'items are found from any key on', /from the key/, () => new (class extends Items {
+  ['finds only keys that are there', 'items are found from any key on', /wrong items when it starts at key/, () => new (class extends Items {
     override source(): SnapshotSource {
       const all = [...super.source().items()]
       const find = (from: Uint8Array): number => all.findIndex(([key]) => Buffer.compare(key, from) === 0)

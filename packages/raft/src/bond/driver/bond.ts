@@ -38,7 +38,9 @@ export class PeerBond implements HeartbeatHost, ChannelOpenerHost {
   readonly link: Link
   /** Time at which the bond was created, by the monotonic clock. */
   readonly since: number
-  /** True if this node has the lower peer id, and therefore opens channels and sends heartbeats on a timer. */
+  /**
+   * True if this node has the lower of the two peer ids. That side opens the channels and sends heartbeats on a timer.
+   */
   readonly isPacer: boolean
   /**
    * Send time of the newest heartbeat that the peer has acknowledged, by the monotonic clock. The peer was alive at
@@ -188,7 +190,7 @@ export class PeerBond implements HeartbeatHost, ChannelOpenerHost {
     switch (frame.type) {
       case 'start':
       case 'welcome':
-        throw bondViolation(`received a ${frame.type} frame on an established bond`)
+        throw bondViolation(`received a ${frame.type} frame on an established bond; it is valid only as the first frame`)
       case 'ask':
       case 'deny':
       case 'open':
@@ -241,7 +243,8 @@ export class PeerBond implements HeartbeatHost, ChannelOpenerHost {
     this.#heartbeat.join(channel)
     logger.debug('bonded with %s in %s', this.peerId, group.title)
     const thrown = group.up({ peerId: this.peerId, since: clock.now() }, new Uint8Array(hello))
-    if (!this.#channels.has(channel)) return // The callback above may have made this node leave the group.
+    // The group's `onUp` callback may have made this node leave the group, which closes the channel.
+    if (!this.#channels.has(channel)) return
     if (thrown !== undefined) return this.#fail(channel, thrown)
     this.#host.onGroupUp(group)
   }

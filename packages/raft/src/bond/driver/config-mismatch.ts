@@ -3,9 +3,7 @@ import type { PeerEntry } from '@mosaik/discovery'
 import type { BondContext } from './context.ts'
 import type { LocalGroup } from './local-group.ts'
 
-/**
- * Maximum number of peers that a group remembers having warned about. They are remembered to avoid repeated warnings.
- */
+/** Maximum number of misconfigured peers that each group remembers, so that it warns about each of them only once. */
 const MAX_WARNED_PEERS = 4096
 
 /**
@@ -40,7 +38,7 @@ export class ConfigMismatchDetector {
     this.#warned.set(group, warned.add(peerId))
     this.#context.metrics.configMismatches.add()
     this.#context.logger.warn(
-      '%s has the key of %s but different settings, so the two nodes form separate groups; give both the same machine (name and version; of a collection, its kind), consensus, sync and requireTicket',
+      '%s has the key of %s but different settings, so the two nodes form separate groups; give both the same machine (its name and version, or the kind of collection) and the same consensus, sync and requireTicket options',
       peerId,
       group.title,
     )

@@ -66,7 +66,7 @@ export class BondDial {
 
   #linkOf(stream: ByteStream): Link {
     const { linkClock: clock, endpoint, handshakeMs } = this.#context
-    // The peer may sync its catalog with this node before it responds, so the timeout is doubled.
+    // The peer may have to sync its catalog with this node before it responds, so wait twice the handshake timeout.
     const firstMessageMs = 2 * handshakeMs
     const options = { clock, metrics: endpoint.metrics, maxMessageBytes: MAX_FRAME_BYTES, highWaterBytes: LINK_BYTES }
     this.#link = createLink(stream, { ...options, firstMessageMs })
@@ -94,10 +94,7 @@ function isReason(value: unknown): value is CloseReason {
  */
 const PENDING = { total: 256, perPeer: 4 }
 
-/**
- * Accepts incoming bonds, up to the `PENDING` limits. Only bonds from peers that are in the catalog are passed on to
- * the node.
- */
+/** Accepts incoming bonds, up to the `PENDING` limits. A bond is refused if the dialling peer is not in the catalog. */
 export class BondAcceptor {
   readonly #context: BondContext
   readonly #take: (link: Link, start: StartFrame) => void
@@ -128,7 +125,10 @@ export class BondAcceptor {
     if (start.proof !== networkProof(endpoint.networkId, link.peerId, endpoint.id)) return this.#refuse(link, CloseReasons.DifferentNetwork)
     if (this.#context.entryOf(link.peerId) === undefined) await this.#context.sync(link.peerId)
     if (this.#context.entryOf(link.peerId) === undefined) {
-      return this.#refuse(link, { ...CloseReasons.UnknownPeer, detail: 'the caller is not in the catalog, not even after a sync' })
+      return this.#refuse(link, {
+        ...CloseReasons.UnknownPeer,
+        detail: 'the dialling peer is not in the catalog, even after a catalog sync',
+      })
     }
     if (link.ended === undefined) this.#take(link, start)
   }

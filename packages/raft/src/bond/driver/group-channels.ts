@@ -161,7 +161,8 @@ export class ChannelOpener {
   }
 
   #onAsk({ groupId }: Of<'ask'>): void {
-    if (!this.#host.isPacer) throw bondViolation('received an ask frame from the peer with the lower id, which opens channels itself')
+    if (!this.#host.isPacer)
+      throw bondViolation('received an ask frame from the peer with the lower id; only the peer with the higher id may ask for a channel')
     if (this.#channels.ofGroup(groupId) !== undefined) return
     const group = this.#host.admit(groupId)
     if ('code' in group) this.#host.sendFrame({ type: 'deny', groupId, reason: group })
@@ -169,16 +170,25 @@ export class ChannelOpener {
   }
 
   #onDeny({ groupId, reason }: Of<'deny'>): void {
-    if (this.#host.isPacer) throw bondViolation('received a deny frame from the peer with the higher id, which does not open channels')
-    // The refusal needs no action here, because a timer repeats this node's request after a backoff anyway.
+    if (this.#host.isPacer)
+      throw bondViolation('received a deny frame from the peer with the higher id; only the peer with the lower id may deny a channel')
+    // A denied request is only counted. A timer repeats the request after a backoff anyway.
     this.#context.metrics.groupEnded(reason.name)
-    this.#context.logger.debug('%s will not open group %s: %s %s', this.#host.peerId, groupId, reason.name, reason.detail ?? '')
+    this.#context.logger.debug(
+      'peer %s refused to open a channel for group %s: %s %s',
+      this.#host.peerId,
+      groupId,
+      reason.name,
+      reason.detail ?? '',
+    )
   }
 
   #onOpen({ n, groupId, nonce: theirs, observer }: Of<'open'>): void {
-    if (this.#host.isPacer) throw bondViolation('received an open frame from the peer with the higher id, which does not open channels')
+    if (this.#host.isPacer)
+      throw bondViolation('received an open frame from the peer with the higher id; only the peer with the lower id may open a channel')
     if (n <= this.#channels.newest) throw bondViolation(`channel numbers must increase, but ${n} follows ${this.#channels.newest}`)
-    if (this.#channels.ofGroup(groupId) !== undefined) throw bondViolation('the peer opened a group that is already open')
+    if (this.#channels.ofGroup(groupId) !== undefined)
+      throw bondViolation('the peer opened a second channel for a group that is already open on this bond')
     this.#channels.newest = n
     const group = this.#host.admit(groupId)
     if ('code' in group) return this.#host.sendFrame({ type: 'close', n, reason: group })

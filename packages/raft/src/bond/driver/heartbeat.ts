@@ -16,8 +16,8 @@ export interface HeartbeatHost {
   channelAt(n: number): GroupChannel | undefined
   onStatus(channel: GroupChannel, status: Uint8Array): void
   /**
-   * Called when the peer has been silent for `ms` milliseconds, and that is at least the timeout of this channel's
-   * group.
+   * Called when the peer has been silent for longer than this channel's group allows. `ms` is the length of the
+   * silence.
    */
   onSilence(channel: GroupChannel, ms: number): void
   /** Called when a heartbeat is ready to be sent. */
@@ -75,11 +75,12 @@ export class Heartbeat {
    */
   received(beat: Beat): number | undefined {
     const sentAt = this.#timer.detector.received(beat)
-    if (sentAt === 'impossible') throw bondViolation('received a heartbeat out of order')
+    if (sentAt === 'impossible')
+      throw bondViolation('received a heartbeat out of order, or one that acknowledges a heartbeat that was never sent')
     for (const { n, status } of beat.statuses) {
       const channel = this.#host.channelAt(n)
       if (channel === undefined) continue
-      if (!channel.isUp) throw bondViolation('received a heartbeat with the status of a group before its handshake was complete')
+      if (!channel.isUp) throw bondViolation('received a heartbeat with the status of a group whose handshake is not complete')
       this.#host.onStatus(channel, status)
     }
     if (!this.#host.isPacer) this.#due()

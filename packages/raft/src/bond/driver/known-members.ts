@@ -12,8 +12,8 @@ export class KnownMembers {
    */
   readonly #advertisers = new Map<GroupId, Set<PeerId>>()
   /**
-   * Monotonic time at which this node started or, if it started alone, discovered its first peer. Its view of the
-   * network is unreliable before that.
+   * Monotonic time since which this node has been in the network: its start time or, if it started alone, the time at
+   * which it discovered its first peer.
    */
   #since: number
   #isAlone: boolean

@@ -143,7 +143,10 @@ export class BondNode implements PeerStateHost, PeerFollower {
     }
   }
 
-  /** Retries all groups after this node's tickets have changed, because peers that refused it may now accept it. */
+  /**
+   * Called when this node's own catalog entry changes. If its tickets have changed, retries all groups, because peers
+   * that refused the old tickets may accept the new ones.
+   */
   onOwnEntry(entry: PeerEntry, before: PeerEntry): void {
     if (hasSameTickets(before, entry)) return
     for (const peerState of this.peerStates) peerState.considerAll(true)
@@ -168,7 +171,10 @@ export class BondNode implements PeerStateHost, PeerFollower {
     if (this.isClosed) return void link.close(CloseReasons.GracefulShutdown)
     const unproved = this.peerStates.filter(({ bond }) => bond?.up.length === 0).length
     if (unproved >= MAX_UNPROVED) {
-      return void link.close({ ...CloseReasons.TooManyRequests, detail: `${unproved} bonds have not completed a group handshake yet` })
+      return void link.close({
+        ...CloseReasons.TooManyRequests,
+        detail: `too many bonds (${unproved}) have not completed a group handshake yet`,
+      })
     }
     this.ensurePeer(link.peerId).accept(link, start)
   }

@@ -21,8 +21,8 @@ class Retry {
   }
 
   /**
-   * Records a failed attempt, and returns the delay before the next one, in ms. If the attempt had succeeded and the
-   * bond or channel ended later, `since` is the time at which it came up.
+   * Records a failure, and returns the delay before the next attempt, in ms. Pass `since` if the failure ended a
+   * working bond or channel: it is the time at which that bond or channel came up.
    */
   failed(now: number, since?: number): number {
     if (since !== undefined && now - since >= STABLE_MS) this.reset()
@@ -107,8 +107,8 @@ class DesiredGroups {
   }
 
   /**
-   * Schedules another attempt after a backoff, unless `up` or `add` cancels it first. `upAt` is the time at which the
-   * channel had come up, if it ever did.
+   * Schedules another attempt to open the group's channel after a backoff. A call to `up` or `add` can cancel the
+   * attempt. `upAt` is the time at which the previous channel came up, if it ever did.
    */
   later(group: LocalGroup, reason: CloseReason | undefined, upAt: number | undefined): void {
     const desired = this.#desiredGroups.get(group)
@@ -164,7 +164,8 @@ export class PeerState implements BondHost {
   #seen = 0n
   #cancelRedial: (() => void) | undefined
   /**
-   * True once this node has tried a catalog sync after the peer refused it as unknown. Reset when a channel comes up.
+   * True once this node has synced catalogs with the peer, in response to being refused as an unknown peer. Reset when
+   * a channel comes up.
    */
   #hasSynced = false
   #isClosed = false
@@ -206,7 +207,10 @@ export class PeerState implements BondHost {
     for (const group of new Set([...this.#desiredGroups.all, ...(this.#bond?.groups ?? [])])) this.consider(group, hasChanged)
   }
 
-  /** Redials immediately, because a new connection shows that the peer is alive. */
+  /**
+   * Called when a new connection to the peer opens. The peer is evidently alive, so a pending redial starts
+   * immediately.
+   */
   connected(): void {
     if (this.#bond !== undefined || this.#desiredGroups.due.length === 0) return
     this.#resetRedial()
@@ -266,7 +270,7 @@ export class PeerState implements BondHost {
     const detail = admission.allowed ? undefined : admission.reason.detail
     if (!group.recordRefusal(this.peerId, detail) || detail === undefined) return admission
     this.#context.metrics.refusedTickets.add()
-    this.#context.logger.info('%s is kept out of %s: %s', this.peerId, group.title, detail)
+    this.#context.logger.info('peer %s is not admitted to %s: %s', this.peerId, group.title, detail)
     return admission
   }
 
@@ -311,8 +315,8 @@ export class PeerState implements BondHost {
       return this.#releaseIfUnused()
     }
     if (this.#bond === undefined) this.#ensureDial()
-    // Only the peer with the lower id opens channels. It may never respond to this node's request, so schedule a retry
-    // now.
+    // The channel is not open yet: this node could only ask the peer to open it. The peer may never respond, so
+    // schedule a retry now.
     else if (!this.#bond.request(group)) this.#desiredGroups.later(group, undefined, undefined)
   }
 

@@ -5,8 +5,8 @@ interface Sent {
 }
 
 /**
- * Maximum number of unacknowledged heartbeats whose send time is stored. If the peer acknowledges a heartbeat beyond
- * this limit, the newest stored send time is used instead.
+ * Maximum number of unacknowledged heartbeats whose send time is stored. For later heartbeats, the newest stored send
+ * time serves as an estimate.
  */
 const MAX_UNANSWERED = 64
 /**
@@ -33,7 +33,7 @@ export class BondFailureDetector {
   #ms = 0
   /** Bytes sent since the last heartbeat. */
   #sentBytes = 0
-  /** Bytes received since the peer last counted as alive, that is, since `ms` was last reset to zero. */
+  /** Bytes received from the peer since its silence (`ms`) was last reset to zero. */
   #receivedBytes = 0
 
   constructor(now: number) {
@@ -69,7 +69,7 @@ export class BondFailureDetector {
     return at
   }
 
-  /** Counts outgoing bytes. Returns whether a heartbeat should follow them. */
+  /** Counts outgoing data bytes. Returns true if enough data has been sent that an extra heartbeat is due. */
   sentData(bytes: number): boolean {
     this.#sentBytes += bytes
     return this.#sentBytes >= STRIDE_BYTES

@@ -14,8 +14,8 @@ export interface SendQueueLimits {
   /** Maximum number of large (bulk) frames that may be partly sent at the same time. Further ones wait in the queue. */
   readonly maxPartial: number
   /**
-   * Maximum number of queued bytes in frames of the bond protocol itself, such as handshake frames. Exceeding it sets
-   * `overrun`.
+   * Maximum number of queued bytes in frames of the bond protocol itself, such as handshake frames. Beyond this limit,
+   * the queue sets its `overrun` flag.
    */
   readonly ownBytes: number
   /**

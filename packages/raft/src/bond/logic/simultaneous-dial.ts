@@ -11,8 +11,8 @@ export interface ExistingBond {
 }
 
 /**
- * The fields of an incoming `start` frame that show whether the peer has restarted (`run`), and which dial it last
- * accepted from this node (`seen`).
+ * The fields of an incoming `start` frame that resolve a simultaneous dial. `run` changes whenever the peer restarts.
+ * `seen` is the id of the last dial that the peer accepted from this node.
  */
 export interface IncomingStart {
   readonly run: bigint

@@ -57,7 +57,7 @@ export class AbortTracker<T extends Waiter<T>> {
   #periodEnd = -Infinity
   #listenersLeft = 0
 
-  /** `onAbort` must call `release` for the waiter. */
+  /** `onAbort` is called for each pending call whose signal aborts. It must then call `release` for that call. */
   constructor(clock: Clock, onAbort: (waiter: T, reason: unknown) => void) {
     this.#clock = clock
     this.#onAbort = onAbort
@@ -72,7 +72,8 @@ export class AbortTracker<T extends Waiter<T>> {
       return
     }
     const listener = new Listener(signal, waiter, this.#onAbort)
-    // An invalid signal must throw here, and not later in a timer.
+    // Check the signal's type now, so that an invalid signal throws to the caller instead of later in the polling
+    // timer.
     const isNative: boolean = (signal as unknown) instanceof AbortSignal
     if (this.#mayListen() || !isNative) signal.addEventListener('abort', listener.handle)
     else {

@@ -22,9 +22,10 @@ export interface CallLimits {
 }
 
 /**
- * A call whose outcome is not known yet. This is a class and not an object literal for the sake of garbage collection:
- * if the objects from one literal tend to survive a few collections, V8 may allocate them directly in its old
- * generation.
+ * A call to the group whose outcome is not known yet.
+ *
+ * This is a class because it makes garbage collection cheaper. If objects created by an object literal tend to survive
+ * a few collections, V8 may allocate all later ones directly in its old generation.
  */
 export class PendingCall<Result> {
   readonly method: CallMethod<Result>
@@ -38,7 +39,7 @@ export class PendingCall<Result> {
   data!: SealedCommands
   /** Monotonic time at which the call was last proposed. Undefined while it waits to be proposed. */
   triedAt: number | undefined
-  /** Whether the current leader has appended the call. */
+  /** Whether the current leader has appended the call's commands to its log. */
   accepted = false
   /** Whether any leader may have received the call. */
   sent = false

@@ -99,7 +99,7 @@ export class PendingProposals {
     this.#context.env.afterCalls(this.flush)
   }
 
-  /** Proposes the calls of this event-loop iteration now. */
+  /** Proposes the calls that were made during this event-loop iteration. */
   readonly flush = (): void => {
     this.#isFlushDue = false
     if (this.#hasLeader && !this.#mustRetry) this.#proposeNext()
@@ -159,12 +159,15 @@ export class PendingProposals {
       this.#calls.delete(number)
       this.#resolve(call, { index, replies: [] })
     }
-    // If a flush is already scheduled, leave the waiting calls to it. Calls that the state machine makes inside `apply`
-    // must wait for the next event-loop iteration, or a single-member group would never return to the event loop.
+    // Propose the next waiting calls, unless a scheduled flush will do so. Calls that the state machine makes inside
+    // `apply` must wait for that flush. Otherwise a single-member group would never return to the event loop.
     if (!this.#mustRetry && !this.#isFlushDue) this.#proposeNext()
   }
 
-  /** Records that a proposal may have been lost. The next tick resends, in order, all calls that are not appended. */
+  /**
+   * Records that a proposal may have been lost. The next tick resends, in order, all calls that the leader has not
+   * appended yet.
+   */
   markRetry(): void {
     this.#mustRetry = true
   }
@@ -182,7 +185,9 @@ export class PendingProposals {
     if (state !== undefined) this.#session.skipped(applyPositionOf(state))
   }
 
-  /** Settles the call that belongs to an applied batch, if the batch is this member's. */
+  /**
+   * Resolves or rejects the pending call whose commands have just been applied. Commands of other members are ignored.
+   */
   applied(session: string, number: number, outcome: CallOutcome | undefined): void {
     if (session !== this.#session.name) return
     const call = this.#forget(number)
@@ -199,8 +204,8 @@ export class PendingProposals {
   }
 
   /**
-   * Called when the group has forgotten a session. If it is this member's, the calls that were already sent fail, since
-   * their outcome cannot be determined any more.
+   * Called when the group has forgotten a client session. If it is this member's session, the calls that were already
+   * sent fail, since their outcome can no longer be determined.
    */
   expired(session: string): void {
     if (session !== this.#session.name) return
@@ -258,7 +263,10 @@ export class PendingProposals {
     return sent
   }
 
-  /** Starts a new session and moves the calls that were never sent into it. Removes and returns the sent ones. */
+  /**
+   * Starts a new client session and moves the calls that were never sent into it. Calls that were already sent are
+   * removed and returned.
+   */
   #beginSession(): readonly AnyCall[] {
     const calls = [...this.#calls.values()]
     this.#calls.clear()
@@ -301,12 +309,13 @@ export class PendingProposals {
   }
 
   /**
-   * Proposes waiting calls in order, until `WINDOW_BYTES` are in flight. `again` marks the first proposal as a retry. A
-   * leader that has refused earlier proposals of this session resumes accepting them at that mark.
+   * Proposes waiting calls in order, until `WINDOW_BYTES` are in flight. `again` marks the first proposal as a retry.
+   * After a leader has refused a proposal of this session, it accepts no more until it sees that mark.
    */
   #proposeNext(again = false): void {
     if (this.#waiting.length === 0 || !this.#isAdmitted()) return
-    let calls: AnyCall[] | undefined // usually one call; `[call]` allocates less than `[]` and `push`
+    // There is usually only one call. The array is created lazily, since `[call]` allocates less than `[]` and `push`.
+    let calls: AnyCall[] | undefined
     for (let call = this.#waiting.first; call !== undefined; call = this.#waiting.first) {
       const isDue = !call.accepted && !call.isOver
       if (isDue && this.#inFlightBytes > 0 && this.#inFlightBytes + bytesOf(call) > WINDOW_BYTES) break
@@ -351,7 +360,7 @@ export class PendingProposals {
   }
 
   #offline({ commands }: AnyCall): MosaikError {
-    return new MosaikError('ERR_OFFLINE', `nothing was sent: ${this.#context.missing()}`, { commands })
+    return new MosaikError('ERR_OFFLINE', `the group is unavailable, so nothing was sent: ${this.#context.missing()}`, { commands })
   }
 }
 
@@ -366,7 +375,8 @@ function unknown(why: string, { commands }: AnyCall): MosaikError {
 }
 
 function appliedElsewhere({ commands }: AnyCall): MosaikError {
-  const message = 'the command was applied in another lineage, which has been merged into this one; its result is lost. Do not repeat it'
+  const message =
+    'the command was applied in another lineage, which has been merged into this one; its result is lost. Do not repeat the command'
   return new MosaikError('ERR_SUPERSEDED', message, { commands })
 }
 
@@ -382,13 +392,13 @@ class ClientSession {
   readonly name: string
   #isOpen = false
   /**
-   * Set once `session-open` has been proposed. `term` is the latest term in which it was proposed, and `reached` is the
-   * log's last index at the first proposal of that term.
+   * Set once this member has proposed the `session-open` entry. `term` is the latest term in which it did so. `reached`
+   * is the log's last index when it first proposed the entry in that term.
    */
   #asked: { readonly term: Term; readonly reached: Index } | undefined
   /**
-   * Whether this member has skipped log entries by installing a snapshot, and so cannot tell whether they opened this
-   * session.
+   * Whether it is unknown if the group has opened this session. This happens when the member installs a snapshot, and
+   * so skips log entries that may have included the `session-open` entry.
    */
   #isDoubtful = false
 

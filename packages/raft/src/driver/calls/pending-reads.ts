@@ -25,7 +25,9 @@ interface Batch {
   reads: Read[]
   /** Number of `reads` that have not finished. */
   waiting: number
-  /** Whether the core is working on the ReadIndex request. If false, the batch waits for a leader. */
+  /**
+   * Whether the batch's ReadIndex request has been submitted to the Raft core. If false, the batch waits for a leader.
+   */
   isAsked: boolean
 }
 
@@ -116,8 +118,8 @@ export class PendingReads {
     this.#batches.delete(id)
     this.#context.env.metrics.reads.completed(id)
     if (batch.waiting > 1) this.#context.env.metrics.count('raft.reads.gathered', batch.waiting)
-    // `splice` empties the batch so that its reads can be garbage-collected. The batch itself may stay reachable from
-    // an old internal hash table of `#batches`.
+    // `splice` empties the batch so that its reads can be garbage-collected. Removing the batch from `#batches` is not
+    // enough, since an old internal hash table of that map may still refer to it.
     for (const read of batch.reads.splice(0)) {
       if (!read.isOver && read.signal?.aborted === true) this.#fail(read, read.signal.reason)
       if (read.isOver) continue
@@ -153,7 +155,10 @@ export class PendingReads {
     for (const { reads } of this.#batches.values()) for (const read of reads) if (!read.isOver) this.#fail(read, error)
   }
 
-  /** Marks all batches as not submitted, because the leader is lost or the core has been replaced. */
+  /**
+   * Marks all batches of reads as not submitted, so that they are submitted again. Called when the leader is lost or
+   * the Raft core has been replaced.
+   */
   restart(): void {
     this.#hasLeader = false
     for (const batch of this.#batches.values()) batch.isAsked = false

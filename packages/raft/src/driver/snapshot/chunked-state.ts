@@ -85,5 +85,5 @@ export async function chunkState(
 
 function tooLarge(maxItems: number): MosaikError {
   const why = `the state has more than ${MAX_CHUNKS} chunks of ${maxItems} items (sync.fetchBatchSize)`
-  return new MosaikError('ERR_GROUP_FAILED', `${why}, which is too large for a snapshot`)
+  return new MosaikError('ERR_GROUP_FAILED', `${why}, so it is too large for a snapshot`)
 }

@@ -7,8 +7,8 @@ import { rootOf } from './chunked-state.ts'
 import type { SnapshotInstaller } from './installer.ts'
 
 /**
- * Maximum number of outstanding requests for snapshot parts, across all peers. The limit in use halves after a timeout,
- * and grows by one again each time that many parts have arrived in time.
+ * Maximum number of outstanding requests for snapshot parts, across all peers. The actual window adapts: it halves
+ * after a timeout, and grows by one after each full window of parts that arrive in time.
  */
 const WINDOW = 8
 /** Maximum number of parts that are fetched ahead of the last installed one. */
@@ -74,7 +74,8 @@ export class SnapshotFetcher {
     const isAnnex = request.isAnnex === true
     this.#context = context
     this.#request = request
-    this.#logger = isAnnex ? silentLogger : context.env.logger // `AnnexFetcher` logs its own failures
+    // Log nothing when fetching an annex (a snapshot's merge data), since `AnnexFetcher` logs those failures itself.
+    this.#logger = isAnnex ? silentLogger : context.env.logger
     this.#sources = new SnapshotSources(request.peers, () => (isAnnex ? undefined : context.view.leader.value))
     this.#resetIdleTimeout()
     this.#advance()
@@ -90,10 +91,10 @@ export class SnapshotFetcher {
       asked.cancel()
       this.#asked.delete(part)
     }
-    if (frame.type === 'gone') return this.#failed(peer, part, 'does not have the part', true)
+    if (frame.type === 'gone') return this.#failed(peer, part, 'does not have that part of the snapshot', true)
     if (!this.#isGenuine(part, frame.bytes)) {
       this.#request.onRefused(peer)
-      return this.#failed(peer, part, 'sent bytes that do not match the hash', false)
+      return this.#failed(peer, part, 'sent a snapshot part that does not match its hash', false)
     }
     this.#sources.answered(peer)
     this.#request.onVerified(frame.bytes.byteLength)
@@ -101,8 +102,8 @@ export class SnapshotFetcher {
   }
 
   /**
-   * Called when the bond with `peer` has closed. Its outstanding requests go to other members now, without waiting for
-   * their timeout.
+   * Called when the bond with `peer` has closed. The snapshot parts that were requested from that peer are requested
+   * from other members at once, without waiting for a timeout.
    */
   disconnected(peer: PeerId): void {
     const lost = [...this.#asked].filter(([, asked]) => asked.peer === peer)
@@ -127,7 +128,8 @@ export class SnapshotFetcher {
     const { progress } = this.#request
     const other = this.#asked.get(part)
     if (other !== undefined) {
-      // This is a late response, and the part has since been requested from another peer.
+      // The part arrived late, and has meanwhile been requested from another peer. Cancel the timeout of that second
+      // request.
       other.cancel()
       this.#asked.delete(part)
       this.#sources.answered(other.peer)
@@ -243,7 +245,7 @@ export class SnapshotFetcher {
   #wait(): void {
     const { clock } = this.#context.env
     const { needsSource, peers } = this.#request
-    if (needsSource && peers().length === 0) return this.#giveUp('no member that has it is connected any more')
+    if (needsSource && peers().length === 0) return this.#giveUp('no member that has the snapshot is connected any more')
     const rest = (this.#sources.nextAt() ?? clock.monotonic() + NO_SOURCE_RETRY_MS) - clock.monotonic()
     this.#cancelWait = clock.after(Math.max(1, rest), () => this.#ask())
   }
@@ -253,7 +255,7 @@ export class SnapshotFetcher {
     const { meta } = this.#request
     this.#logger.debug('fetching part %d of the snapshot at index %d failed: peer %s %s', part, meta.index, peer, why)
     this.#sources.failed(peer, clock.monotonic(), isGone)
-    if (this.#sources.areAllGone) return this.#giveUp('none of the members has it')
+    if (this.#sources.areAllGone) return this.#giveUp('none of the members has the snapshot')
     this.#ask()
   }
 
@@ -263,7 +265,7 @@ export class SnapshotFetcher {
     const { sync } = settings
     this.#cancelIdleTimeout()
     this.#cancelIdleTimeout = clock.after(sync.snapshotRequestTimeout, () =>
-      this.#giveUp(`no part has arrived for ${sync.snapshotRequestTimeout} ms`),
+      this.#giveUp(`no part of the snapshot has arrived for ${sync.snapshotRequestTimeout} ms`),
     )
   }
 

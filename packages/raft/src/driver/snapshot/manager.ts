@@ -19,8 +19,8 @@ import { SnapshotInstaller } from './installer.ts'
 import { SnapshotSender } from './sender.ts'
 
 /**
- * Maximum length of two queues of local snapshots. If this many wait to be hashed, a new snapshot is skipped. If more
- * than this many wait for a majority to confirm their root hash, the oldest is dropped.
+ * Maximum number of local snapshots that wait to be hashed; further snapshots are skipped. Also the maximum number that
+ * wait for a majority to confirm their root hash; beyond it, the oldest is dropped.
  */
 const MAX_HELD = 4
 const NO_INCARNATION = '0000000000000000'
@@ -93,9 +93,9 @@ export class SnapshotManager {
   #fetch: SnapshotFetcher | undefined
   #annexFetch: { readonly root: string; readonly fetcher: AnnexFetcher; readonly onStopped: () => void } | undefined
   /**
-   * The latest request to fetch a snapshot. A new request cancels the previous one. The Raft core tracks fetches from
-   * its own lineage and from another lineage separately, so it must be notified when a fetch of one kind cancels a
-   * fetch of the other.
+   * The latest request to fetch a snapshot. A new request cancels the previous one. If one of the two is for this
+   * lineage and the other for another lineage, the Raft core must be notified of the cancellation, because it tracks
+   * the two kinds separately.
    */
   #requested: { readonly listener: FetchCallbacks; readonly isOtherLineage: boolean } | undefined
   /** Progress of an unfinished fetch, from which a later fetch of the same snapshot resumes. */
@@ -167,12 +167,14 @@ export class SnapshotManager {
         } else begin().add(chunk)
       }
       const { root } = begin()
-      if (root !== meta.root) throw new MosaikError('ERR_STORAGE', `its root hash is ${root} instead of ${meta.root}`)
+      if (root !== meta.root) throw new MosaikError('ERR_STORAGE', `the stored snapshot's root hash is ${root} instead of ${meta.root}`)
       this.#offer(meta, { state: begin().commit(), annex: this.#context.applier.merger.view() })
       return annex.contributions()
     } catch (cause) {
       if (MosaikError.is(cause, 'ERR_GROUP_FAILED')) throw cause
-      throw new MosaikError('ERR_STORAGE', `the snapshot at ${meta.index} in the store cannot be installed: ${String(cause)}`, { cause })
+      throw new MosaikError('ERR_STORAGE', `the snapshot at index ${meta.index} in the store cannot be installed: ${String(cause)}`, {
+        cause,
+      })
     }
   }
 
@@ -212,8 +214,8 @@ export class SnapshotManager {
   }
 
   /**
-   * Reads the contributions (states from other lineages that still have to be merged) that `contributionChunks`
-   * produced back from the store. Throws `ERR_STORAGE`.
+   * Reads this member's contributions (its states from other lineages that still have to be merged) from the store,
+   * where `contributionChunks` saved them. Throws `ERR_STORAGE`.
    */
   async storedContributions(): Promise<Contribution[]> {
     const [annex, unchunker] = [new AnnexReceiver(), new Unchunker()]
@@ -466,5 +468,5 @@ async function* until(
 
 function failure({ index }: SnapshotMeta, cause: unknown): MosaikError {
   if (MosaikError.is(cause, 'ERR_GROUP_FAILED') || MosaikError.is(cause, 'ERR_STORAGE')) return cause
-  return new MosaikError('ERR_GROUP_FAILED', `the snapshot at ${index} cannot be installed: ${String(cause)}`, { cause })
+  return new MosaikError('ERR_GROUP_FAILED', `the snapshot at index ${index} cannot be installed: ${String(cause)}`, { cause })
 }

@@ -8,8 +8,8 @@ import type { ChunkedState } from './chunked-state.ts'
 /** Number of recently encoded chunks that are cached, in case another peer requests the same ones. */
 const CACHED = 16
 /**
- * Maximum number of queued requests, in total and per peer. A further request is refused, so its sender tries another
- * member.
+ * Maximum number of queued requests for snapshot parts, in total and per peer. Further requests are refused, so the
+ * requesting peer tries another member.
  */
 const MAX_WAITING = 256
 const MAX_WAITING_OF_PEER = 32
@@ -32,7 +32,10 @@ interface PartRequest extends PartName {
   readonly peer: PeerId
 }
 
-/** Serves snapshots whose root hash a majority has confirmed to other members, one part per event-loop iteration. */
+/**
+ * Serves snapshots to other members, one part per event-loop iteration. A snapshot is served only after a majority has
+ * confirmed its root hash.
+ */
 export class SnapshotSender {
   readonly #context: DriverContext
   readonly #counts: SnapshotCounts

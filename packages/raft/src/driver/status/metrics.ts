@@ -71,8 +71,8 @@ export class GroupMetrics implements TrafficCounter {
   readonly #bytesReceived: Counter
   readonly #counters = new Map<string, Counter>()
   /**
-   * For running totals that other components keep: the value of each at the last update, by metric name. Only the
-   * increase is added to the counter.
+   * The last reported value of each running total that another component keeps, by metric name. An update adds only the
+   * increase since that value to the metric's counter.
    */
   readonly #reported = new Map<string, number>()
   #leader: PeerId | undefined
@@ -233,7 +233,10 @@ export class LatencySampler {
     this.#seconds = seconds
   }
 
-  /** Records the start of an operation. Retries, whose numbers are not above the last tracked one, are not measured. */
+  /**
+   * Records the start of an operation. A retry is not measured; it is recognized by a number that is not above the last
+   * tracked number.
+   */
   begin(number: number): void {
     if (this.#count === CAPACITY) return
     if (this.#count > 0 && number <= (this.#numbers[(this.#start + this.#count - 1) % CAPACITY] as number)) return

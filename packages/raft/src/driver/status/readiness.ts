@@ -15,24 +15,25 @@ export class Readiness {
    */
   #target: { readonly incarnation: Incarnation; index: Index; isReached: boolean } | undefined
   /**
-   * The incarnation that has already been ready at least once. After an election it only has to catch up with the log,
-   * and does not wait for merges, so that a slow merge does not take replicas out of service.
+   * Set to the current incarnation once it has been ready. After a later election, that incarnation only has to catch
+   * up with the log to be ready again. It does not wait for merges, so that a slow merge does not take replicas out of
+   * service.
    */
   #established: Incarnation | undefined
   /**
-   * Members that may hold writes of another lineage, and when that was last observed. They are remembered because their
-   * bonds close briefly while they join.
+   * Members that may hold writes from another lineage, each with the time at which that was last observed. They are
+   * remembered because their bonds close briefly while they move to this lineage.
    */
   readonly #awaited = new Map<PeerId, number>()
   /**
-   * Set to the current incarnation if it has bootstrapped the lineage, or has seen its leader wait for the writes of
-   * other members. If this incarnation becomes leader before it is ready, it must wait for the other members as the
-   * bootstrapping leader would.
+   * A member that bootstraps a lineage is not ready until it has waited for other members, which may hold earlier
+   * writes. This field is set to the current incarnation if it inherits that duty on becoming leader. That is the case
+   * if it bootstrapped the lineage itself, or has seen its leader waiting.
    */
   #heir: Incarnation | undefined
   /**
-   * The latest term with a leader, and the time until which this member waits for that leader's announcement. A new
-   * leader announces whether it continues its predecessor's wait for members that may hold other writes.
+   * The latest term that has a leader, and the deadline for that leader's announcement. In it, a new leader states
+   * whether it still waits, like its predecessor, for members that may hold writes from another lineage.
    */
   #succession: { readonly term: Term; readonly until: number } | undefined
 
@@ -44,21 +45,22 @@ export class Readiness {
   check(incarnation: Incarnation, now: number, unfinishedMerge: () => string | undefined): string | undefined {
     const { state } = incarnation.core
     const { isCurrent, reached } = applyPositionOf(state)
-    // After a change of leader, restart the timeout of each awaited member. The new leader needs time to announce that
-    // it is also waiting for them.
+    // After a change of leader, restart the timeout for each member whose writes are awaited. The new leader needs time
+    // to announce that it is waiting for those members too.
     if (this.#target === undefined) for (const peerId of this.#awaited.keys()) this.#awaited.set(peerId, now)
     if (this.#target?.incarnation !== incarnation || this.#target.index > reached)
       this.#target = { incarnation, index: reached, isReached: false }
     const target = this.#target
     if (target.isReached) return undefined
     const isNew = this.#established !== incarnation
-    if (this.#awaited.size > 0) target.index = reached // the awaited members' writes will extend the log
+    // Raise the target index, since the writes of the awaited members will extend the log.
+    if (this.#awaited.size > 0) target.index = reached
     if (isNew) this.#noteAwaited(incarnation, now)
-    if (!isCurrent || state.applied < target.index) return `this member has applied ${state.applied} of ${reached} entries`
+    if (!isCurrent || state.applied < target.index) return `this member has applied ${state.applied} of ${reached} log entries`
     const unmet = isNew ? unmetMembers(incarnation, this.#isFounder(incarnation)) : []
     if (unmet.length > 0) return `this member is waiting to connect or merge with ${unmet.join(', ')}`
     if (this.#awaited.size > 0)
-      return `waiting for ${[...this.#awaited.keys()].join(', ')}, which may hold or know of writes that this lineage lacks`
+      return `waiting for ${[...this.#awaited.keys()].join(', ')}, which may hold or know of writes from another lineage that are not merged yet`
     const merge = isNew ? unfinishedMerge() : undefined
     if (merge !== undefined) return merge
     target.isReached = true
@@ -67,8 +69,8 @@ export class Readiness {
   }
 
   /**
-   * Whether this member has bootstrapped a lineage, or may still do so, but has not yet connected to all other members
-   * and merged their writes. While this is true, its peers do not count as ready either.
+   * Whether this member has bootstrapped a lineage (or may still do so) and has yet to connect to other members and
+   * merge their writes. While this is true, the peers of this member do not count as ready either.
    */
   bootstrapsBesideOthers(incarnation: Incarnation): boolean {
     const { lineage } = incarnation.core.state
@@ -89,8 +91,8 @@ export class Readiness {
       this.#succession = { term: state.term, until: now + state.options.timing.electionTimeout }
     const successor = now < this.#succession.until ? state.leader : undefined
     if (this.#isFounder(incarnation) || (state.leader !== undefined && incarnation.handingOver.has(state.leader))) this.#heir = incarnation
-    // The leader that bootstrapped the lineage waits for all members without a bond. It remembers them even after they
-    // bond, since a new bond does not reveal the peer's lineage at once.
+    // The leader that bootstrapped the lineage waits for every member that it has no bond with. Those members stay in
+    // `#awaited` even after they bond, since a new bond does not reveal the peer's lineage at once.
     if (this.#isFounder(incarnation)) for (const peerId of unbondedMembers(incarnation)) this.#awaited.set(peerId, now)
     for (const [peerId, peer] of state.peers) {
       const isPostponed = state.merge.postponed.has(peer.introduction?.lineage as LineageId)

@@ -18,7 +18,7 @@ export function explainUnavailable(state: Readonly<State> | undefined, leaderles
   if (s.lineage === undefined) return explainBootstrap(s)
   const { configuration } = s.log
   if (s.installing !== undefined) return `this member is fetching a snapshot up to index ${s.installing.index}`
-  if (s.leader === s.options.me.peerId) return `this node leads, but has not heard from ${needed(s)}: ${reach(s)}`
+  if (s.leader === s.options.me.peerId) return `this node is the leader, but has not heard from ${needed(s)}: ${reach(s)}`
   if (s.leader !== undefined) return `the leader ${s.leader} has not answered`
   const since = `no leader for ${seconds(leaderless)}`
   if (configuration.voters.length === 0) return `${since}: this node has not received the log yet; ${connected(s)}`
@@ -32,7 +32,9 @@ function explainBootstrap(s: State): string {
     ({ introduction }) => introduction !== undefined && introduction.preference !== 'observer',
   )
   const here = 1 + candidates.length
-  const option = quorum === minMembers ? 'quorum' : 'minMembers' // the core's `minMembers` is max(minMembers, quorum)
+  // Name the option that causes the wait. The Raft core's `minMembers` is the larger of the `minMembers` and `quorum`
+  // options.
+  const option = quorum === minMembers ? 'quorum' : 'minMembers'
   const absent = minMembers - here
   if (absent > 0)
     return `waiting for ${absent} more ${absent === 1 ? 'member' : 'members'} (${option}: ${minMembers}); do all members use the same group key?`
@@ -82,8 +84,8 @@ function prospects(s: State): string {
   if (lost.length === 0) return '; the missing voters are gone for good, so recovery is under way'
   const left = voterWaitDeadline(s) - s.now
   if (recoveryTimeout === Number.POSITIVE_INFINITY && lost.every(({ durable }) => !durable))
-    return '; no recovery (recoveryTimeout is never)'
-  if (left === Number.POSITIVE_INFINITY) return '; no recovery while a missing voter has its log on disk'
+    return '; no recovery, since recoveryTimeout is set to never'
+  if (left === Number.POSITIVE_INFINITY) return '; no recovery, since a missing voter has its log on disk and may return'
   return left > 0 ? `; recovery in ${seconds(left)}` : '; recovery is under way'
 }
 

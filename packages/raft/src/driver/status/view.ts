@@ -53,7 +53,8 @@ export class MemberView {
   update({ membership, core }: ViewSource): void {
     const bonds = membership.bonds.value
     if (!sameBonds(bonds, this.bonds.value)) this.bonds.set(bonds)
-    // If all members are voters, the list changes only with the configuration.
+    // If all members are voters, the member list changes only when the Raft configuration does, so it need not be
+    // rebuilt otherwise.
     const onlyVoters = areAllVoters(core.state) ? core.state.log.configuration : undefined
     if (onlyVoters !== undefined && onlyVoters === this.#onlyVoters) return
     this.#onlyVoters = onlyVoters
@@ -88,8 +89,8 @@ function sameBonds(a: readonly Bond[], b: readonly Bond[]): boolean {
 
 /**
  * Time for which a node must have had no bond with the leader before the `apart` event reports it, ms. This is long
- * enough to establish a bond. It is also long enough for a running node to renew its catalog entry, which tells it
- * apart from a stopped node.
+ * enough to establish a bond. A running node also renews its catalog entry within this time, which distinguishes it
+ * from a stopped node.
  */
 const GRACE_MS = 30_000
 

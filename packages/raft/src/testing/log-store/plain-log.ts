@@ -62,10 +62,11 @@ export async function assertSame(store: LogStore, plain: PlainLog): Promise<void
   assert.deepEqual(asText(store.hardState), asText(plain.hardState), 'hardState')
   const found = await store.entries(before.index + 1, last.index)
   assert.deepEqual(found.map(textOf), entries.map(textOf), 'entries')
-  assert.equal(await store.termAt(before.index), before.term, 'the term at the boundary')
-  for (const { index, term } of entries) assert.equal(await store.termAt(index), term, `the term at ${index}`)
-  assert.equal(await store.termAt(last.index + 1), undefined, 'a term after the end')
-  if (before.index > 0) assert.equal(await store.termAt(before.index - 1), undefined, 'a term below the boundary')
+  assert.equal(await store.termAt(before.index), before.term, 'wrong term for the index just before the first entry')
+  for (const { index, term } of entries) assert.equal(await store.termAt(index), term, `wrong term at index ${index}`)
+  assert.equal(await store.termAt(last.index + 1), undefined, 'termAt must return undefined after the last entry')
+  if (before.index > 0)
+    assert.equal(await store.termAt(before.index - 1), undefined, 'termAt must return undefined more than one index before the first entry')
 }
 
 export function asText(bytes: Uint8Array | undefined): string | undefined {

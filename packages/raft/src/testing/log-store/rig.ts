@@ -61,7 +61,7 @@ export async function assertCode(call: () => unknown, code: string): Promise<Mos
   try {
     await call()
   } catch (error) {
-    assert.ok(MosaikError.is(error, code), `${String(error)} instead of ${code}`)
+    assert.ok(MosaikError.is(error, code), `expected the error code ${code}, but the call failed with ${String(error)}`)
     return error
   }
   return assert.fail(`the call succeeded, but should have failed with ${code}`)

@@ -84,7 +84,8 @@ export class SimulatedGroup<M extends SimMachine> implements SimGroup<M> {
 
   async leave(member: SimMember<M>): Promise<void> {
     const place = this.#own(member)
-    if (place.state !== 'running') throw new MosaikError('ERR_INVALID_OPTION', `leave: ${place.name} is ${place.state}`)
+    if (place.state !== 'running')
+      throw new MosaikError('ERR_INVALID_OPTION', `leave: ${place.name} is ${place.state}, and only a running member can leave`)
     await this.run(place.leave())
   }
 

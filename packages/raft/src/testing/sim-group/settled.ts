@@ -15,8 +15,8 @@ export function commonLeader<M extends SimMachine>(members: readonly ClusterMemb
 }
 
 /**
- * Lists the reasons why these members have not settled, which means having one leader, the expected voters and all
- * committed entries applied. Returns an empty list if they have.
+ * Lists the reasons why these members have not settled, or returns an empty list. Members are settled when they have
+ * one leader and the expected voters, and have applied all committed entries.
  */
 export function unsettledReasons<M extends SimMachine>(members: readonly ClusterMember<M>[], voters?: number): string[] {
   if (members.length === 0) return ['no member is running']
@@ -40,7 +40,7 @@ export function unsettledReasons<M extends SimMachine>(members: readonly Cluster
     if (lineage !== group.lineage) lacks.push(`${member.name} is in another lineage than its leader ${leader.name}`)
     else if (!standings.has(member.id)) lacks.push(`${member.name} is missing from the member list of its leader ${leader.name}`)
     const [has, all] = [position.value.index, Math.max(group.committed.value, committed.value)]
-    if (has !== all) lacks.push(`${member.name} has applied ${has} of ${all}`)
+    if (has !== all) lacks.push(`${member.name} has applied ${has} of ${all} log entries`)
   }
   return lacks
 }
@@ -48,8 +48,8 @@ export function unsettledReasons<M extends SimMachine>(members: readonly Cluster
 function withoutLeader<M extends SimMachine>(members: readonly ClusterMember<M>[]): string[] {
   const names = new Map(members.map(({ id, name }) => [id, name]))
   return members.map(({ name, group }) => {
-    const leader = group.leader === undefined ? 'nobody' : (names.get(group.leader) ?? 'somebody else')
-    const bonds = group.bonds.value.map(({ peerId }) => names.get(peerId) ?? 'somebody else')
+    const leader = group.leader === undefined ? 'nobody' : (names.get(group.leader) ?? 'an unlisted peer')
+    const bonds = group.bonds.value.map(({ peerId }) => names.get(peerId) ?? 'an unlisted peer')
     const bonded = bonds.length === 0 ? 'is bonded with nobody' : `is bonded with ${bonds.join(', ')}`
     return group.isLeader ? `${name} leads in term ${group.term}, ${bonded}` : `${name} follows ${leader}, ${bonded}`
   })

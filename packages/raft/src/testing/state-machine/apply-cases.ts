@@ -57,7 +57,7 @@ export const applyCases: readonly StateMachineCase[] = [
       for (let i = 0; i < history.commands.length; i++) {
         if (offset === size) [index, offset, size] = [index + 1 + history.below(3), 0, 1 + history.below(MAX_BATCH)]
         const reply = batched.apply(i, { index, offset: offset++, term: index })
-        history.same(i + 1, 'reply', alone.apply(i), reply, 'the command in a batch, at another index and in another term,')
+        history.same(i + 1, 'reply', alone.apply(i), reply, 'the same command, when applied in a batch at another index and term,')
       }
       sameState(history, history.commands.length, alone, batched)
     },
@@ -70,7 +70,7 @@ export const applyCases: readonly StateMachineCase[] = [
       for (let i = 0; i < history.commands.length; i++) {
         history.same(i + 1, 'reply', quiet.apply(i), asked.apply(i), 'a machine that is queried')
         const first = history.encode('result', asked.query(i), i + 1)
-        history.same(i + 1, 'result', history.decode('result', first, i + 1), asked.query(i), 'the query, asked again,')
+        history.same(i + 1, 'result', history.decode('result', first, i + 1), asked.query(i), 'the repeated query')
         sameState(history, i + 1, quiet, asked)
       }
     },

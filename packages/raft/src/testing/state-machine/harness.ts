@@ -133,7 +133,8 @@ export class History {
   /** Fails unless encoding and decoding leaves a value unchanged. */
   survives(kind: keyof Codecs, value: unknown, after: number): void {
     const other = this.through(kind, value, after)
-    if (!isDeepStrictEqual(other, value)) this.fail(after, `a ${kind} went in as ${shown(value)} and came out as ${shown(other)}`, CODECS)
+    if (!isDeepStrictEqual(other, value))
+      this.fail(after, `encoding and decoding changed a ${kind} from ${shown(value)} to ${shown(other)}`, CODECS)
   }
 
   /** Fails unless two replies or results encode to the same bytes. */
@@ -221,12 +222,13 @@ export class TestedMachine {
   #answer(at: number, doing: string, work: () => unknown): unknown {
     const answer = this.do(at, doing, work)
     if (typeof (answer as PromiseLike<unknown> | undefined)?.then !== 'function') return answer
-    void Promise.resolve(answer).catch(() => {}) // the failure is reported on the next line
+    // Suppress an unhandled rejection. Returning a promise is itself the failure, and the next line reports it.
+    void Promise.resolve(answer).catch(() => {})
     return this.#history.fail(at, `${doing} returned a promise`, AT_ONCE)
   }
 }
 
-/** Number of items per `add` call when a state is installed. */
+/** Number of snapshot items that are passed to each `add` call of the machine's receiver. */
 const TOGETHER = 7
 
 function feed(receiver: SnapshotReceiver, items: readonly SnapshotItem[]): void {

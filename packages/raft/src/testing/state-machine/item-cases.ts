@@ -15,10 +15,11 @@ export const itemCases: readonly StateMachineCase[] = [
       everywhere(history, (replica, after) => {
         const source = sourceOf(replica)
         const items = replica.do(after, 'reading the items', () => [...source.items()])
-        if (source.count !== items.length) history.fail(after, `there are ${items.length} items, and count says ${source.count}`)
+        if (source.count !== items.length)
+          history.fail(after, `the snapshot source returned ${items.length} items, but its count is ${source.count}`)
         for (let i = 1; i < items.length; i++) {
           if (Buffer.compare(items[i - 1]?.[0] as Uint8Array, items[i]?.[0] as Uint8Array) >= 0) {
-            history.fail(after, `the key of item ${i} is not above that of item ${i - 1}`)
+            history.fail(after, `the key of item ${i} does not sort after the key of item ${i - 1}`)
           }
         }
       }),
@@ -39,7 +40,8 @@ export const itemCases: readonly StateMachineCase[] = [
         const from = keys[history.below(keys.length)] as Uint8Array
         const found = replica.do(after, 'reading items', () => [...source.items(from)])
         const difference = differenceOf(found, all.filter(([key]) => Buffer.compare(key, from) >= 0)) // prettier-ignore
-        if (difference !== undefined) history.fail(after, `from the key ${Buffer.from(from).toString('hex')} on: ${difference}`)
+        if (difference !== undefined)
+          history.fail(after, `items() returns the wrong items when it starts at key ${Buffer.from(from).toString('hex')}: ${difference}`)
         const [room, maxItems] = [history.below(MAX_PACKED_BYTES), 1 + history.below(found.length + 1)]
         if (!replica.do(after, 'packing items', () => packsAlike(source, found, from, room, maxItems))) {
           history.fail(after, `packItems, given ${room} bytes and at most ${maxItems} items, differs from items()`)

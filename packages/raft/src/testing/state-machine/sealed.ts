@@ -5,7 +5,7 @@ interface Override {
   readonly value: unknown
 }
 
-// These globals are otherwise forbidden. They are accessed here only to detect a machine's use of them.
+// Lint rules forbid these globals elsewhere. They are accessed here only to detect whether a state machine uses them.
 // oxlint-disable-next-line no-restricted-globals
 const world = globalThis as unknown as { Date: DateConstructor; Math: object; performance: object; crypto: object }
 
@@ -40,8 +40,8 @@ const OVERRIDES: readonly Override[] = [
 ]
 
 /**
- * Runs synchronous `work` while the platform's clock, randomness and timers throw. `touched` names the first of them
- * that `work` used, even if it caught the error.
+ * Runs synchronous `work` with the platform's clock, randomness and timers replaced by functions that throw. In the
+ * result, `touched` names the first such API that `work` used, even if `work` caught the error.
  */
 export function sealed<T>(work: () => T): { readonly touched: string | undefined; readonly value?: T; readonly error?: unknown } {
   const before = OVERRIDES.map(({ owner, name }) => Object.getOwnPropertyDescriptor(owner, name))

@@ -66,8 +66,9 @@ function compareInstalled(history: History, at: number, target: TestedMachine, i
   const state = original.state(at)
   target.install(state, at)
   const difference = differenceOf(target.state(at), state)
-  if (difference !== undefined) history.fail(at, `the snapshot installed in ${into} is no longer the same: ${difference}`)
-  const where = `a machine with the snapshot of ${at} commands`
+  if (difference !== undefined)
+    history.fail(at, `after a snapshot was installed in ${into}, its state differs from the snapshot: ${difference}`)
+  const where = `a machine that installed the snapshot taken after ${at} commands`
   for (let i = at; i < history.commands.length; i++) {
     history.same(i + 1, 'reply', original.apply(i), target.apply(i), where)
     if (history.queries.length > 0) history.same(i + 1, 'result', original.query(i), target.query(i), where)
