@@ -29,7 +29,7 @@ export interface NodeParts {
   readonly peerDiscovery?: readonly ((components: Components) => PeerDiscovery)[]
   /** Further listen addresses, such as relay reservations. */
   readonly listen?: readonly string[]
-  /** Overrides of single libp2p settings, merged last. */
+  /** Overrides of individual libp2p settings. They take precedence over all other settings. */
   readonly settings?: Partial<Libp2pOptions>
 }
 
@@ -98,9 +98,9 @@ export interface ServiceHost {
    */
   upgrade(peer: PeerId, addresses: readonly string[], options?: WaitOptions & { readonly isEphemeral?: boolean }): Promise<void>
   /**
-   * Keeps connections open without a successful hello if `tolerated` returns true for their peer. This is for relays
-   * and DHT servers outside this network. Streams of Mosaik's protocols are still refused on these connections. Returns
-   * a function that removes the predicate.
+   * Registers a predicate that exempts peers from the handshake: connections to a peer for which `tolerated` returns
+   * true stay open without a successful hello. This is for relays and DHT servers outside this network. Streams of
+   * Mosaik's protocols are still refused on these connections. Returns a function that removes the predicate.
    */
   tolerate(tolerated: (peer: PeerId) => boolean): () => void
 }

@@ -42,8 +42,8 @@ export class PeerRecords {
     const put = datastore.put.bind(datastore)
     datastore.put = (key, value, options) => put(key, new Uint8Array(value), options)
 
-    // libp2p rewrites a peer record for every new handler and stream, only to add the protocol name, and ignores the
-    // result. Skip these writes until `recordProtocols` is called.
+    // libp2p rewrites a peer record for every new handler and stream, only to add the protocol name to the record, and
+    // ignores the outcome of the write. Skip these writes until `recordProtocols` is called.
     const { peerStore } = libp2p
     const merge = peerStore.merge.bind(peerStore)
     peerStore.merge = (peer, data, options) =>

@@ -13,7 +13,10 @@ import { createRendezvous } from './rendezvous/rendezvous.ts'
 /** Longest time that `close` waits for the services, ms. Slower ones finish stopping in the background. */
 const CLOSE_TIMEOUT = 400
 
-/** Returns the parts that the libp2p node must have before it starts. All other services are added while it runs. */
+/**
+ * Returns the additional transports that the libp2p node must have before it starts. All other services are added while
+ * the node runs.
+ */
 export function nodeParts(_options: ResolvedOptions): NodeParts {
   return { transports: [circuitTransport] }
 }

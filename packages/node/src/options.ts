@@ -36,7 +36,7 @@ export function closeTimeout(timeout: Duration | undefined): number {
   return check.duration('timeout', timeout, { min: 0, max: 600_000, default: DEFAULT_CLOSE_MS })
 }
 
-/** Adds the network's `quorum` to the options of its groups, unless they have their own. */
+/** Adds the network's `quorum` to the `groups` options, unless those options set their own `quorum`. */
 export function groupsOptions(options: GroupsOptions | undefined, networkQuorum: number | undefined): GroupsOptions {
   const given = check.options('groups', options)
   const quorum = check.integer('quorum', networkQuorum, QUORUM)

@@ -16,7 +16,7 @@ export interface CloseOnSignalOptions {
    */
   drain?: () => unknown
   /**
-   * Time limit for `drain`. Closing the network afterwards gets the same time limit again. At most 10 min; default 10
+   * Time limit for `drain`. The same limit then applies separately to closing the network. At most 10 min; default 10
    * s.
    */
   timeout?: Duration

@@ -62,8 +62,8 @@ export interface Ack {
   readonly proof: UniqueId
   readonly incarnation: string
   /**
-   * Sequence number of the last hello that the acceptor itself has sent. If both nodes dialled at once, the receiver
-   * treats the acceptor's hellos up to this number as obsolete.
+   * Sequence number of the last hello that the acceptor itself has sent. If both nodes dialled each other at once, the
+   * node that receives this ack ignores the acceptor's hellos up to this number.
    */
   readonly crossing: number
 }

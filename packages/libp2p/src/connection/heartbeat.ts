@@ -57,8 +57,8 @@ export function startHeartbeat({ clock, logger, metrics, conns, onSuspect }: Hea
 }
 
 /**
- * Replies to the dialer's heartbeat. Replies are rate-limited, so that a peer cannot make this node write without
- * limit.
+ * Replies to the dialer's heartbeat. Replies are rate-limited, so that a flood of heartbeats cannot make this node send
+ * a flood of replies.
  */
 export function answerBeat(conn: PeerConnection, now: number): void {
   if (!conn.usable || conn.connection.direction === 'outbound' || now - conn.answeredAt < MIN_ANSWER_MS) return

@@ -44,7 +44,7 @@ export interface HelloExchangeInit {
   readonly id: PeerId
   readonly networkId: NetworkId
   readonly secrets: NetworkSecrets
-  /** Keys derived from `secrets`. */
+  /** The keys that are derived from the network secrets, one per secret. */
   readonly keys: readonly KeyObject[]
 }
 
@@ -61,8 +61,8 @@ const MISMATCHES = {
 const OTHER_NETWORK: HelloRefusal = { reason: CloseReasons.DifferentNetwork, label: 'network', detail: CloseReasons.DifferentNetwork.name }
 
 export function createHelloExchange({ id, networkId, secrets, keys }: HelloExchangeInit, incarnation: string): HelloExchange {
-  // A node that requires a secret computes its proof of the network name from this derived id. Releases without support
-  // for secrets cannot verify that proof, so they refuse the connection.
+  // A node that requires a secret proves the network name with this derived id instead of the network id. Releases
+  // without support for secrets cannot verify such a proof, so they refuse the connection.
   const closedId = deriveId(networkId, 'closed')
   const fields = (proof: UniqueId): AckFields => ({ version: CONTROL_VERSION, proof, incarnation })
   const provesName = (network: UniqueId, peer: PeerId, proof: UniqueId): boolean =>

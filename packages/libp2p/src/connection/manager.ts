@@ -66,8 +66,8 @@ const MAX_UNVERIFIED = 512
 export const GOODBYE_MS = 1500
 
 /**
- * Time for which the incarnation ids (one per restart) of a disconnected peer are remembered, ms. They are used to
- * detect two nodes with the same secret key.
+ * Time for which a disconnected peer's incarnation ids are remembered, ms. A peer gets a new id at each restart, and
+ * the old ids are used to detect two nodes with the same secret key.
  */
 const INCARNATION_RETENTION_MS = 60_000
 
@@ -92,7 +92,7 @@ export class ConnectionManager {
   readonly onLost: Set<(peer: PeerId) => void> = new Set()
   readonly onBroken: Set<(peer: PeerId, connection: Connection) => void> = new Set()
   readonly tolerated: Set<(peer: PeerId) => boolean> = new Set()
-  /** Pending dials that are meant to replace a working connection. There may be several to one peer. */
+  /** Dials in progress whose new connection is meant to replace a working one. One peer may have several such dials. */
   readonly upgrades: Set<{ readonly peer: PeerId }> = new Set()
   readonly #init: ConnectionManagerInit
   readonly #helloExchange: HelloExchange
@@ -193,8 +193,8 @@ export class ConnectionManager {
   }
 
   /**
-   * Counts an abandoned dial in the metrics. The label is `crossed` if the peer is now connected inbound, `superseded`
-   * if another outbound dial succeeded, and `cancelled` if the peer is not connected.
+   * Counts an abandoned dial in the metrics. The label is `crossed` if the peer has connected to this node in the
+   * meantime, `superseded` if another dial to the peer succeeded, and `cancelled` if the peer is not connected.
    */
   countAbandoned(peer: PeerId | undefined): void {
     const winner = peer === undefined ? undefined : this.current(peer)?.connection.direction
@@ -423,8 +423,8 @@ export class ConnectionManager {
   }
 
   /**
-   * Closes a connection that failed the handshake, unless a service needs its peer, such as a relay or DHT server
-   * outside this network.
+   * Closes a connection that failed the handshake. The connection stays open if a service needs its peer, for example
+   * as a relay or DHT server outside this network.
    */
   #refuse(conn: PeerConnection, label: string, error: MosaikError): void {
     if (this.#keepForeign(conn, error)) return

@@ -65,7 +65,8 @@ export function watchNetworkChanges(
       for (const conn of usable) void probe(conn)
       probingUntil = clock.monotonic() + PROBE_MS
     }
-    // Keep checking the routes for a while, because a new address may appear only shortly after the old one has gone.
+    // Keep checking each connection's local address for a while, because the machine may get its new IP address only
+    // shortly after losing the old one.
     if (clock.monotonic() < probingUntil)
       for (const conn of conns()) endIfMoved(conn).catch(logFailure(logger, "checking a connection's local address"))
   }
@@ -74,8 +75,8 @@ export function watchNetworkChanges(
 }
 
 /**
- * Cache of this machine's IP addresses. Listing them costs 0.1 ms, and all endpoints of a process poll at the same
- * time.
+ * Cached list of this machine's IP addresses. Listing them costs 0.1 ms, and all endpoints of a process poll at the
+ * same time, so they share one result.
  */
 let latest: { readonly at: number; readonly hosts: ReadonlySet<string> } = { at: Number.NEGATIVE_INFINITY, hosts: new Set() }
 

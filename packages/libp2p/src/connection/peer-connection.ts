@@ -93,7 +93,7 @@ export class PeerConnection {
     }
   }
 
-  /** Marks the connection as closed, and releases everything that was waiting on it. */
+  /** Marks the connection as closed, and notifies everything that was waiting for its handshake or its end. */
   onClosed(error: Error): void {
     this.state = 'closed'
     this.cancelDeadline()

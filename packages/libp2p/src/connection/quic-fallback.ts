@@ -11,7 +11,7 @@ import { quicOf } from '../nat/observed-address.ts'
 import type { PeerConnection } from './peer-connection.ts'
 import type { TransportSelector } from './transport-selector.ts'
 
-/** Timeout of each of the two probes of a silent peer, first over QUIC and then over TCP, ms. */
+/** Timeout of one probe of a silent peer, ms. The peer is probed twice: first over QUIC and then over TCP. */
 const ANSWER_MS = 1000
 /** Maximum number of the peer's QUIC addresses that are probed. */
 const MAX_PROBES = 4

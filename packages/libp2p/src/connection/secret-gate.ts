@@ -34,8 +34,9 @@ export interface GateInit {
  * libp2p service learns of the connection.
  */
 export function gateConnection(connection: Connection, init: GateInit): void {
-  // A node that also admits peers without a secret restricts nothing. It only delays the streams that it opens as the
-  // dialer until the handshake ends, because a peer that requires a secret would refuse them before that.
+  // A node that also admits peers without a secret does not restrict streams. On a connection that it has dialled, it
+  // only delays its own streams until the handshake ends, because a peer that requires a secret would refuse earlier
+  // streams.
   if (init.isOpen && connection.direction === 'inbound') return
   gateOutboundStreams(connection, init)
   if (init.isOpen) return
@@ -45,7 +46,9 @@ export function gateConnection(connection: Connection, init: GateInit): void {
 
 /** Resolves when the handshake on this connection has succeeded or failed. */
 async function handshakeEnd(connection: Connection, connections: ConnectionManager): Promise<void> {
-  await Promise.resolve() // Wait until a later listener of the same event has created the `PeerConnection`.
+  // Wait until the connection manager, whose `connection:open` listener runs after this one, has created the
+  // `PeerConnection`.
+  await Promise.resolve()
   await connections.peerConnectionOf(connection)?.outcome.promise.catch(() => undefined)
 }
 
@@ -68,8 +71,8 @@ function gateOutboundStreams(connection: Connection, { connections, isOpen }: Ga
 function restrictProtocols(connection: Connection, { connections }: GateInit): void {
   const isServed = (protocol: string): boolean => {
     if (connections.peerConnectionOf(connection)?.isProven === true) return true
-    // Exception: a peer that is verified on one connection may open a second one, without a handshake, to ask which
-    // address this node sees it at.
+    // One protocol is allowed without a handshake: a peer that is verified on another connection may ask at which
+    // address this node sees that peer.
     if (protocol === OBSERVED_ADDRESS_PROTOCOL) return connections.current(connection.remotePeer.toString() as PeerId) !== undefined
     return HANDSHAKE.includes(protocol)
   }

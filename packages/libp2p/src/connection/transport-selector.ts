@@ -112,8 +112,8 @@ export class TransportSelector {
   }
 
   /**
-   * Closes a stalled TLS connection if a QUIC probe succeeds and a subsequent TCP probe fails. A short outage of the
-   * whole path therefore closes nothing.
+   * Closes a stalled TLS connection if TCP seems to be blocked: a QUIC probe of the peer succeeds, and then a TCP probe
+   * fails. If the whole path is down for a moment, the QUIC probe fails too, and the connection is kept.
    */
   async #leaveIfBlocked(connection: TlsConnection): Promise<void> {
     const peer = connection.remotePeer.toString() as PeerId

@@ -112,8 +112,8 @@ export class Dialer {
   }
 
   /**
-   * Returns a peer's addresses from the address book, from local discovery within `DISCOVERY_WAIT_MS`, or from a
-   * lookup. The list may be empty if the peer has connected in the meantime.
+   * Returns a peer's addresses. They come from the address book, from local discovery (which gets `DISCOVERY_WAIT_MS`
+   * to find the peer), or from a DHT lookup. The list may be empty if the peer has connected in the meantime.
    */
   async #find(peer: PeerId, signal: AbortSignal): Promise<readonly string[]> {
     const { book, clock, connections, searchedPlaces, seek } = this.#init
@@ -215,11 +215,12 @@ export class Dialer {
       if (isPeerId(found) && upgrade?.isEphemeral !== true) book.learn(found, [splitAddress(address).address])
       return conn
     } catch (error) {
-      // A cancelled dial closes its connection, unless it was meant to replace an existing one (an upgrade). In that
-      // case the peer may already have switched to the new connection and closed the old one, and its ack is about to
-      // arrive.
+      // A cancelled dial closes its connection. The exception is a dial that was meant to replace an existing
+      // connection (an upgrade): the peer may already have switched to the new connection and closed the old one, and
+      // the peer's ack is about to arrive.
       const isUnwanted = upgrade === undefined && connections.current(found as PeerId)?.connection !== connection
-      const isAwaited = isSharedHandshake(target) && isTimeout(signal.reason) // Kept open for the next caller to reuse.
+      // If the caller timed out during a shared TLS handshake, the connection stays open for the next caller to reuse.
+      const isAwaited = isSharedHandshake(target) && isTimeout(signal.reason)
       if (signal.aborted && isUnwanted && !isAwaited) connections.abandon(connection, error as Error)
       throw error
     }

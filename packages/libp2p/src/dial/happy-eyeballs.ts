@@ -50,7 +50,10 @@ export class HappyEyeballs {
     return true
   }
 
-  /** Starts the attempts in order. Each starts after a delay, or as soon as the previous one has failed. */
+  /**
+   * Dials the addresses in order of preference. Each attempt starts after a delay, or as soon as the previous attempt
+   * has failed.
+   */
   async #start(): Promise<void> {
     this.#isStarting = true
     // Wait one event-loop iteration before sorting, because callers often add a peer's addresses one by one. If a worse

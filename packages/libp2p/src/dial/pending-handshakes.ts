@@ -5,8 +5,8 @@ import { Expiry } from '../timers.ts'
 import { hostOf, isNearTls } from './logic/dial-order.ts'
 
 /**
- * Timeout of a TLS handshake with a busy peer on this machine or in a private network, ms. It is long because a
- * bootstrap node that many peers dial accepts only one connection per event-loop iteration.
+ * Timeout of a TLS handshake with a busy peer on this machine or in a private network, ms. The timeout is long because
+ * a bootstrap node that many peers dial at once accepts only one connection per event-loop iteration.
  */
 export const BUSY_PEER_MS = 60_000
 /**
@@ -19,7 +19,7 @@ export interface PendingHandshakesInit {
   readonly clock: Clock
   /** Aborts when the endpoint closes. */
   readonly closing: AbortSignal
-  /** Dials one address. `onStalled` reports a TLS handshake that makes no progress although the peer is not busy. */
+  /** Dials one address. `onStalled` is called if the TLS handshake makes no progress although the peer is not busy. */
   readonly dial: (address: string, signal: AbortSignal, onStalled?: () => void) => Promise<Connection>
   /**
    * Resolves when Mosaik's own handshake (hello and ack) on a new connection has succeeded, and rejects when it has
@@ -121,15 +121,17 @@ export class PendingHandshakes {
     }
     const onEnd = (): void => {
       this.#forget(address, handshake)
-      clock.turn(resolve) // Deferred, so that waiting dials that are no longer needed are cancelled first.
+      // Release the dials that wait for this handshake one event-loop iteration later, so that those that are no longer
+      // needed are cancelled first.
+      clock.turn(resolve)
     }
     void connection.then(hello).catch(onFailure).then(onEnd)
     return handshake
   }
 
   /**
-   * Called when the last caller has given up. Cancels the handshake, unless that caller timed out and the peer seems
-   * merely busy.
+   * Cancels a handshake after its last caller has given up. The handshake continues instead if that caller timed out
+   * and the peer seems merely busy.
    */
   #abandon(address: string, handshake: Handshake, reason: unknown): void {
     handshake.isOverdue = true

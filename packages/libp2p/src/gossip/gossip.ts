@@ -42,7 +42,10 @@ const FLOOD_PENALTY = 0.05
  */
 const POINTS_PER_PENALTY = -10
 
-/** Time for which the penalty of a disconnected peer is kept, ms. It has decayed to 1/64 by then. */
+/**
+ * Time for which the penalty of a disconnected peer is remembered, ms. After this time the penalty has decayed to 1/64
+ * of its value.
+ */
 const SCORE_RETENTION_MS = 60_000
 
 /** Router events after which the mesh may need repair. */

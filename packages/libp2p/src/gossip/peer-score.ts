@@ -11,15 +11,18 @@ export interface PeerScoreLimits {
 }
 
 /**
- * The default limits. The burst is large enough for 16 384 nodes that start at once and send four messages each, all
- * through one neighbour. The rate is more than five times what a hub forwards for 1 000 nodes that announce themselves
- * every 15 s.
+ * The default limits. `burst` is large enough for 16 384 nodes that start at once and send four messages each, all
+ * through one neighbour. `rate` is more than five times the traffic that one neighbour forwards when 1 000 nodes
+ * announce themselves every 15 s.
  */
 export const PEER_SCORE_LIMITS: PeerScoreLimits = { rate: 400, burst: 4 * 16_384, halfLife: 10_000, peers: 4_096 }
 
 /** Keeps a token bucket and a decaying penalty for each peer. It reads no clock; the caller passes the time. */
 export interface PeerScore {
-  /** Takes a token. Returns false if the peer is over its rate limit and the message must be dropped. */
+  /**
+   * Takes one token from the peer's bucket for a message. Returns false if the peer is over its rate limit and the
+   * message must be dropped.
+   */
   allow(peer: string, now: number): boolean
   /** Adds `weight` to a peer's penalty. A message that fails validation has a weight of 1. */
   penalize(peer: string, weight: number, now: number): void

@@ -12,8 +12,8 @@ export const QUIET_MS = 10_000
  */
 const SETTLING_MS = 30_000
 /**
- * If more messages than this pass between two heartbeats, the router keeps the short heartbeat interval (`BUSY_MS`),
- * because its message caches are emptied only at heartbeats.
+ * Number of messages between two heartbeats above which the router keeps the short heartbeat interval (`BUSY_MS`). A
+ * busy router needs frequent heartbeats, because only they empty its message caches.
  */
 const FEW_MESSAGES = 64
 
@@ -115,7 +115,10 @@ export async function createRouter(
   })
 }
 
-/** An RPC that the router sends: messages, subscriptions, and control messages, which are attached when it is sent. */
+/**
+ * A gossipsub RPC that the router sends. It holds published messages and subscriptions; control messages are attached
+ * at the moment of sending.
+ */
 interface Rpc {
   readonly subscriptions: readonly unknown[]
   readonly messages: readonly { readonly data?: Uint8Array }[]
@@ -141,8 +144,8 @@ export async function startRouter(router: GossipSub): Promise<void> {
 }
 
 /**
- * Size at which a batch of messages is sent immediately, in bytes and in number of messages. Both limits are far below
- * what peers accept in one RPC.
+ * Limits of a batch of gossip messages for one peer, in bytes and in number of messages. A batch that reaches either
+ * limit is sent immediately. Both limits are far below what peers accept in one RPC.
  */
 const BATCH_BYTES = 4 * MAX_GOSSIP_BYTES
 const BATCH_MESSAGES = 256

@@ -7,8 +7,8 @@ type Registrar = GossipSubComponents['registrar']
 /** Timeout for opening a gossip stream, ms. */
 const OPEN_TIMEOUT = 5_000
 /**
- * A stream that stays open this long counts as healthy, ms. When a healthy stream is lost, the backoff for reopening it
- * starts again from its shortest delay.
+ * Time for which a gossip stream must stay open to count as healthy, ms. When a healthy stream is lost, the backoff for
+ * reopening it starts again from the shortest delay.
  */
 const HEALTHY_AFTER = 30_000
 const RETRY = { initial: 200, factor: 2, max: 10_000, jitter: 0.5 } as const
@@ -19,8 +19,8 @@ const RETRY = { initial: 200, factor: 2, max: 10_000, jitter: 0.5 } as const
 const PARK_TIMEOUT = 10_000
 const MAX_PARKED = 1024
 /**
- * Limit on gossip streams per connection. Gossip needs one in each direction, and a second one while the first is being
- * replaced.
+ * Maximum number of gossip streams per connection. Gossip needs one stream in each direction, and a second one while
+ * the first is being replaced.
  */
 const MAX_STREAMS = 4
 
@@ -74,8 +74,8 @@ export class GossipStreams {
       peerStreams = newPeerStreams(connection, this.#delays())
       this.#peers.set(peer, peerStreams)
     } else {
-      // Abort the outbound stream, which would otherwise stay on the old connection until that closes. Switching
-      // immediately keeps both peers on the same connection.
+      // Abort the outbound gossip stream now, or it would stay on the old connection until that connection closes.
+      // Switching immediately keeps both peers on the same connection.
       peerStreams.connection = connection
       peerStreams.delays = this.#delays()
       takeOutbound(peerStreams)?.abort(new Error('gossip has moved to a newer connection to this peer'))
@@ -239,8 +239,9 @@ interface PeerStreams {
   /** The stream on which this node writes. */
   outbound: Stream | undefined
   /**
-   * True once the router has taken the outbound stream and can respond to the peer. Inbound streams wait for this, so
-   * that the router grafts the peer as soon as its subscription arrives instead of a second later.
+   * True once the router has taken the outbound stream and can respond to the peer. Inbound streams are held back until
+   * then, so that the router adds the peer to the mesh as soon as the peer's subscription arrives, instead of a second
+   * later.
    */
   ready: boolean
   /** The stream on which the peer writes. */
@@ -294,7 +295,7 @@ function outboundProxy(connection: Connection, stream: Stream, taken: () => void
     protocol: stream.protocol,
     send: (data: Uint8Array) => stream.send(data),
     addEventListener: stream.addEventListener.bind(stream),
-    // Closing resets the stream, so that the peer notices and reopens its own.
+    // Closing resets the stream, so that the peer notices and reopens its own outbound gossip stream.
     close: async () => stream.abort(new Error('the gossip router closed this stream')),
     abort: (error: Error) => stream.abort(error),
   } as unknown as Stream

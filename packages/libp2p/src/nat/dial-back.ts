@@ -15,7 +15,9 @@ const MAX_PORTS = 4
 const PORT = /^(?:udp\/[1-9]\d{0,4}\/quic-v1|tcp\/[1-9]\d{0,4})$/
 const DIAL_TIMEOUT = 2_000
 const CHECK_TIMEOUT = 10_000
-/** Minimum time between two requests in which this node asks a peer which address the peer sees it at, ms. */
+/**
+ * Minimum time between two queries for this node's observed address (the address at which a peer sees this node), ms.
+ */
 const ASK_INTERVAL = 10_000
 /**
  * Interval at which this node asks a peer to dial it back while its public IP address stays the same, ms. After a
@@ -24,8 +26,8 @@ const ASK_INTERVAL = 10_000
 const CHECK_INTERVAL = 30 * 60_000
 const RETRY_INTERVAL = 90_000
 /**
- * Minimum time between two dial-backs that this node performs for the same peer, ms. It serves at most `MAX_ANSWERED`
- * peers within that time.
+ * Minimum time between two dial-backs that this node performs for the same peer, ms. Within this time, the node dials
+ * back at most `MAX_ANSWERED` different peers.
  */
 const ANSWER_INTERVAL = 60_000
 const MAX_ANSWERED = 4_096
@@ -43,9 +45,10 @@ interface Observation {
 const NONE_REACHED: Reached = new Map()
 
 /**
- * Discovers public addresses at which this node can be dialled although none of its interfaces has them, such as behind
- * a cloud's 1:1 NAT or in a container with a published port. The node asks a verified peer on the internet for its
- * observed address and for a dial-back there, and announces the addresses that the peer reached.
+ * Discovers public addresses at which this node can be dialled although no local interface has them, as behind a
+ * cloud's 1:1 NAT or in a container with a published port. The node asks a verified peer on the internet at which IP
+ * address the peer sees it, and asks the peer to dial it back there. It then announces the addresses that the peer
+ * reached.
  */
 export async function createDialBack(host: ServiceHost): Promise<{ close(): Promise<void> }> {
   const dialBack = new DialBack(host)
@@ -123,8 +126,8 @@ class DialBack {
   }
 
   /**
-   * Asks the peer which public IP address it sees this node at. If that address is new or is due for another check,
-   * also asks the peer to dial this node back. Returns the delay until the next check, ms.
+   * Asks the peer at which public IP address the peer sees this node. If that address is new or is due for another
+   * check, also asks the peer to dial this node back. Returns the delay until the next check, ms.
    */
   async #ask(connection: Connection, signal: AbortSignal): Promise<number> {
     const host = publicHost(await observedAddress(this.#host.libp2p, connection, signal))
@@ -146,8 +149,8 @@ class DialBack {
   }
 
   /**
-   * Returns true if this node already advertises a public address with the IP address `host`, other than those that
-   * dial-backs have discovered (`found`).
+   * Returns true if this node already advertises a public address with the IP address `host`. Addresses that dial-backs
+   * have discovered (`found`) do not count.
    */
   #has(host: string, found: Reached): boolean {
     const direct = this.#host.addresses.value.filter((address) => distance(address) === 'public')
@@ -252,7 +255,8 @@ export function readPorts(value: CanonicalValue): readonly string[] {
 }
 
 /**
- * Maps each address at which a peer has dialled this node back to the number of checks that have failed there since.
+ * The addresses at which a dial-back to this node has succeeded, each with the number of checks that have failed since
+ * that success.
  */
 export type Reached = ReadonlyMap<string, number>
 

@@ -127,7 +127,10 @@ class DirectUpgrades {
     this.#gauge.set(this.#relayed.size)
   }
 
-  /** Retries the upgrade until the peer is connected directly or `relayed` is no longer its connection. */
+  /**
+   * Keeps trying to replace the relayed connection with a direct one. Stops when that succeeds, or when `relayed` is no
+   * longer the current connection to the peer.
+   */
   async #improve(peer: PeerId, relayed: Connection): Promise<void> {
     const { clock, prng, metrics, labels } = this.#host
     const gone = new AbortController()

@@ -14,8 +14,8 @@ import { observedAddressAt, quicOf } from './observed-address.ts'
 /** Maximum number of punched ports that a node has open. Further peers stay on their relay. */
 const MAX_PUNCH_PORTS = 64
 /**
- * Maximum number of concurrent hole punches. Further ones wait in a queue, for as long as their attempt to connect
- * directly has not timed out.
+ * Maximum number of concurrent hole punches. Further punches wait in a queue, until their turn comes or their attempt
+ * to connect directly times out.
  */
 const LANES = 4
 /** Timeout for asking the relay which public address it sees for a local UDP port, ms. */
@@ -55,7 +55,10 @@ export class HolePuncher {
     for (const port of [...this.#open]) if (!port.isTaken) port.close()
   }
 
-  /** Asks the relay of a connection for the public address from which this node's dials come. */
+  /**
+   * Asks the relay that carries a connection for this node's public address, that is, the address from which the relay
+   * sees this node's dials come.
+   */
   async origin(relayed: Connection, outer: AbortSignal): Promise<Origin> {
     const quic = quicOf(this.#host.libp2p)
     const [relay] = this.#relays(relayed)
@@ -108,9 +111,11 @@ export class HolePuncher {
   }
 
   /**
+   * Opens a port in this node's NAT for one peer, and listens on it with QUIC.
+   *
    * The QUIC library cannot dial from a port that it listens on, but a NAT mapping outlives the socket that created it.
-   * So a plain UDP socket learns its observed address from the relay and sends a datagram towards the peer. The socket
-   * is then closed, and QUIC listens on its port.
+   * So a plain UDP socket first learns its public address from the relay and sends a datagram towards the peer. That
+   * socket is then closed, and QUIC listens on the same port.
    */
   async #punch(peer: PeerId, route: PunchRoute, hops: number, outer: AbortSignal): Promise<PunchedPort | undefined> {
     const quic = quicOf(this.#host.libp2p)
@@ -148,8 +153,8 @@ export class HolePuncher {
     const { libp2p, addresses, known } = this.#host
     const id = relayOf(relayed)
     const dialled = libp2p.getConnections().filter((each) => each.remotePeer.toString() === id && each.direction === 'outbound')
-    // The relayed addresses of both peers begin with an address of the relay, which may be in another IP family (IPv4
-    // or IPv6) than the one in use.
+    // Look for further addresses of the relay in both peers' relayed addresses, each of which begins with an address of
+    // the relay. Such an address may be in another IP family (IPv4 or IPv6) than the one in use.
     const through = [...addresses.value, ...known(relayed.remotePeer.toString() as PeerId)]
     return [
       ...[...dialled, relayed].map(({ remoteAddr }) => remoteAddr.toString()),

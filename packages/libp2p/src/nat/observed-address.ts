@@ -42,11 +42,11 @@ export function quicOf(libp2p: Libp2p): OwnQuic | undefined {
 }
 
 /**
- * Asks the peer of a connection which address it sees this node at.
+ * Asks the peer of a connection at which address the peer sees this node.
  *
  * Over QUIC, the request uses a new connection from the socket that all dials share, because a connection that has
- * survived an address change still reports the old address. If the new connection fails, the existing one is used. That
- * happens at a hole-punched port, or with several nodes behind one address.
+ * survived an address change still reports the old address. If the new connection fails, the existing one is used. Such
+ * a failure happens when the peer is at a hole-punched port, or when several nodes share the peer's address.
  */
 export async function observedAddress(libp2p: Libp2p, connection: Connection, signal: AbortSignal): Promise<string> {
   const udpAddress = publicUdpAddress(connection.remoteAddr.toString())

@@ -2,8 +2,8 @@ import { BlockList, isIP } from 'node:net'
 import type { UdpAddress } from '../transport/quic/address.ts'
 
 /**
- * Ranges to which a peer must not be able to direct datagrams: loopback, private networks, multicast, and reserved
- * ranges that look public.
+ * IP ranges that are not public: loopback, private networks, multicast, and reserved ranges that look public. A peer
+ * must not be able to make this node send datagrams to them.
  */
 const NOT_PUBLIC = new BlockList()
 for (const [net, prefix] of [

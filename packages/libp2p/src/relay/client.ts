@@ -55,8 +55,8 @@ export function createRelayClient(host: ServiceHost, servers: readonly string[])
 }
 
 /**
- * Connects to a relay. The connection is verified if the relay belongs to this network, and a plain libp2p connection
- * otherwise.
+ * Connects to a relay. If the relay belongs to this network, the connection passes Mosaik's handshake; otherwise it is
+ * a plain libp2p connection.
  */
 async function connectToRelay(host: ServiceHost, server: string, relays: Set<string>, signal: AbortSignal): Promise<Connection> {
   const named = server.split('/p2p/')[1]
@@ -85,7 +85,7 @@ const CHECK_MS = 3_000
 
 /**
  * Finds relays for a node behind a NAT that has `zeroConfig: 'internet'` and no configured relay. The node requests a
- * reservation from the public peers of the network that it has dialled.
+ * reservation from peers of its network that it has dialled at a public address.
  */
 export function createRelayFinder(host: ServiceHost): { close(): Promise<void> } {
   const closed = new AbortController()

@@ -26,8 +26,8 @@ export function circuitTransport(components: Components): Transport & Startable 
     // libp2p's own relay transport is created but never started. Starting it would only register its handler and search
     // for relays.
     stock ??= circuitRelayTransport()(components) as StockTransport
-    // Pretend to have a reservation everywhere. Otherwise libp2p would make one at every new relay that delivers a
-    // connection.
+    // Make libp2p believe that this node has a reservation at every relay. Otherwise libp2p would make a reservation at
+    // every new relay that delivers a connection.
     Object.assign(stock.reservationStore, { hasReservation: () => true })
     return stock
   }

@@ -15,13 +15,13 @@ const POLL_MS = 250
  */
 const WRITE_AGAIN_MS = 5_000
 /**
- * Interval at which a node without connections passes one more peer from the directory to the discovery listeners, ms.
- * One peer at a time is enough, because the first peer that it connects to tells it about the rest.
+ * Interval at which a node without connections reports one more peer from the shared directory as discovered, ms. One
+ * peer at a time is enough, because the first peer that the node connects to tells it about all other peers.
  */
 const ISOLATED_MS = 500
 /**
- * Interval at which a node that has connections passes one more peer from the directory to the discovery listeners, ms.
- * This reconnects the two halves of a split network.
+ * Interval at which a node that has connections reports one more peer from the shared directory as discovered, ms.
+ * These reports reconnect the two halves of a split network.
  */
 const CONNECTED_MS = 10_000
 /** Maximum number of discovery files that are tracked, over all networks. Further files are ignored. */
@@ -163,8 +163,8 @@ class MachinePeers implements PeerSource {
       )
     } else if (addresses.length > 0) {
       this.#host.learn(peer, addresses)
-      // Normally the newly started peer dials this node. If this node has no address of its own, that is impossible, so
-      // it dials the peer.
+      // Normally the newly started peer dials this node. That is impossible if this node has no address of its own, so
+      // report the peer as discovered and let this node dial it.
       if (this.#host.addresses.value.length === 0) this.#listeners.emit(addresses)
     }
   }
@@ -191,7 +191,7 @@ const TICK_MS = 1_000
 
 /**
  * The directory through which the processes of one user find each other. Its files are few, small and local, so all
- * calls are synchronous. `ifChanged` and `write` throw `ERR_STORAGE` if other users can write to it.
+ * calls are synchronous. `ifChanged` and `write` throw `ERR_STORAGE` if other users can write to the directory.
  */
 class MachineDirectory {
   readonly #path: string
@@ -199,8 +199,8 @@ class MachineDirectory {
   #readAt = 0
 
   /**
-   * The path is the same for all processes of a user, regardless of `TMPDIR`, `HOME` or the login. `MOSAIK_MACHINE_DIR`
-   * overrides it.
+   * Chooses the directory's path. It is the same for all processes of a user, regardless of `TMPDIR`, `HOME` or the
+   * login, unless `MOSAIK_MACHINE_DIR` overrides it.
    */
   constructor() {
     const user = process.getuid?.()
@@ -293,8 +293,8 @@ function processStartOf(pid: number): string | undefined {
     return undefined // The process has ended, or its pid now belongs to another user.
   }
   try {
-    // In this file, the command name is in parentheses and may contain any character. The process state follows it, and
-    // the start time is 19 fields after the state.
+    // In `/proc/<pid>/stat`, the command name is in parentheses and may contain any character. The process state
+    // follows the name, and the start time is 19 fields after the state.
     const fields = readFileSync(`/proc/${pid}/stat`, 'latin1').split(') ').at(-1)?.split(' ') ?? []
     return fields[0] === 'Z' ? undefined : fields[19]
   } catch (error) {

@@ -110,13 +110,13 @@ export class Libp2pDuplex implements Duplex {
     this.#batched = 0
     this.#attempt(() => this.#stream.send(bytes))
     if (this.#stream.writeBufferLength >= HIGH_WATER_BYTES) this.#starved = true
-    else this.#onRoom() // A writer may have been told to wait while this batch was pending.
+    else this.#onRoom() // Wake a writer that `send` told to wait while this batch was pending.
   }
 
   /**
    * Calls `onDrain` if this stream's write buffer has room. The check is needed because libp2p emits `drain` to all
-   * streams of a connection, even those with a full buffer. It runs in a microtask because libp2p emits the event while
-   * sending, and its send code must not be re-entered.
+   * streams of a connection, even those with a full buffer. The check runs in a microtask, because libp2p emits the
+   * event while it is sending, and its send code must not be re-entered.
    */
   readonly #onRoom = (): void => {
     if (!this.#starved || this.#sink === undefined) return

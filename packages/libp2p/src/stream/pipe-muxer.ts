@@ -58,8 +58,8 @@ export class PipeMuxer extends TypedEventEmitter<StreamMuxerEvents<PipedStream>>
       if (this.status === 'open') this.safeDispatchEvent('stream', { detail: this.#wrap(pipe, 'inbound') })
       else pipe.reset(new Error('the connection is closing'))
     }
-    // libp2p adds this listener while it constructs its connection. Deferring to a microtask holds back early streams
-    // until the check of the network secret is installed on that connection.
+    // libp2p adds the `stream` listener while it is still constructing its connection object. Start accepting streams a
+    // microtask later, when the check of the network secret has been installed on that connection.
     queueMicrotask(() => this.#source.accept(onPipe))
   }
 
@@ -125,8 +125,8 @@ export class PipedStream extends AbstractStream {
   }
 
   /**
-   * Hands over the underlying transport stream, paused. From now on this libp2p stream only forwards closes and aborts
-   * to it.
+   * Returns the underlying transport stream, paused, for the caller to use directly. From now on this libp2p stream
+   * only forwards closes and aborts to the transport stream.
    */
   takePipe(): Pipe {
     this.#taken = true

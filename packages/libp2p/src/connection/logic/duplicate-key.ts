@@ -8,9 +8,9 @@ const MAX_PEERS = 4096
  */
 const MAX_FORMER = 3
 /**
- * Maximum number of times that an earlier run (incarnation) of a peer may reconnect and replace the current run;
- * further attempts are refused. The first time does not prove that the key is duplicated. The second and third times
- * are used to notify each of the two nodes.
+ * Maximum number of times that a peer may reconnect with an earlier incarnation id, and so replace its current
+ * incarnation. Further attempts are refused. One such return does not prove that two nodes share a key. The second and
+ * third returns are allowed so that each of the two nodes can be notified.
  */
 const MAX_RETURNS = 3
 
@@ -30,8 +30,8 @@ export class DuplicateKeyDetector {
   readonly #peers = new Map<PeerId, Incarnations>()
 
   /**
-   * Records a connection attempt by one run (incarnation) of a peer. Returns false, to refuse it, if another node with
-   * the same key is connected and both nodes have already been notified of the duplicate.
+   * Records a connection attempt by one incarnation of a peer, and returns whether to accept it. The attempt is refused
+   * if another node with the same key is connected and both nodes have already been notified of the duplicate.
    */
   admits(peer: PeerId, incarnation: string, isConnected: boolean): boolean {
     const seen = this.#peers.get(peer) ?? { current: incarnation, former: [], returns: 0 }

@@ -16,7 +16,10 @@ export interface TieBreakState {
   readonly current: Current | undefined
   /** The outbound connection on which this node has sent a hello frame and is waiting for the reply. */
   readonly pendingHello: ConnectionKey | undefined
-  /** Further outbound connections to the peer. They send no hello until the one on `pendingHello` gets a reply. */
+  /**
+   * Further outbound connections to the peer. This node sends no hello on them until its hello on `pendingHello` gets a
+   * reply.
+   */
   readonly waiting: readonly Dialled[]
   /** Hello frames from the peer that this node leaves unanswered until its own hello (`pendingHello`) gets a reply. */
   readonly parked: readonly ReceivedHello[]
@@ -55,7 +58,7 @@ export type TieBreakEvent =
 export type TieBreakEffect =
   | ({ readonly type: 'greet' } & Dialled)
   | { readonly type: 'ack'; readonly key: ConnectionKey }
-  /** Close a redundant connection that nothing depends on yet. */
+  /** Close a redundant connection that carries no streams yet. */
   | { readonly type: 'drop'; readonly key: ConnectionKey }
   /** Close the previous connection. The peer has abandoned it or has restarted, so its streams are dead. */
   | { readonly type: 'replace'; readonly key: ConnectionKey }
@@ -113,7 +116,10 @@ function onAcked(state: TieBreakState, { key, incarnation, crossing }: TieBreakE
   return settle({ ...state, pendingHello: undefined }, { key, incarnation, floor: crossing }, true, [])
 }
 
-/** Makes `current` the verified connection, and drops, retires or replaces all other connections to the peer. */
+/**
+ * Makes `current` the verified connection to the peer. Every other connection to that peer is closed, either at once or
+ * after its streams have ended.
+ */
 function settle(state: TieBreakState, current: Current, gentle: boolean, effects: TieBreakEffect[]): Step {
   const before = state.current
   effects.push({ type: 'verified', key: current.key })

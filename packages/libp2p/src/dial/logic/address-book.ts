@@ -23,7 +23,9 @@ export interface DialAddressBook {
   get(peer: PeerId): readonly string[]
   /** Adds addresses, in the given order, ahead of those already known. */
   learn(peer: PeerId, addresses: readonly string[]): void
-  /** Records that a peer has left the network. A later call of `learn` or `returned` undoes this. */
+  /**
+   * Records that a peer has left the network. A later call of `learn` or `returned` marks the peer as present again.
+   */
   departed(peer: PeerId): void
   returned(peer: PeerId): void
 }

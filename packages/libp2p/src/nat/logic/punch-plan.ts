@@ -30,8 +30,8 @@ export interface PunchPlan {
    */
   nextHopLimit(peer: PeerId, now: number): number | undefined
   /**
-   * Records a successful hole punch and lifts the rate limit for the next one, because the success shows that the peer
-   * gave its true address.
+   * Records a successful hole punch. The next punch for this peer is not rate-limited, because the success shows that
+   * the peer gave its true address.
    */
   succeeded(peer: PeerId): void
   /** Records that a punched connection has broken. */

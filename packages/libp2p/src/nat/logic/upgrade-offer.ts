@@ -42,8 +42,8 @@ export function readOffer(frame: CanonicalValue, peer: PeerId): UpgradeOffer {
 }
 
 /**
- * Returns the address of the peer's hole-punched port, if any, from the frame that the peer sends after its own direct
- * dials have failed. In protocol version 1.0, that frame is just `false`.
+ * Parses the frame that the peer sends after its own direct dials have failed. Returns the address of the peer's
+ * hole-punched port, or undefined if there is none. In protocol version 1.0, that frame is just `false`.
  */
 export function readPunchedPort(frame: CanonicalValue): string | undefined {
   const door = typeof frame === 'object' && frame !== null && 'door' in frame ? frame['door'] : undefined

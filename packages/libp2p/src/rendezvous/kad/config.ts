@@ -12,8 +12,8 @@ export const PUBLIC_PROTOCOL = '/ipfs/kad/1.0.0'
 export const RECORD_VALIDITY: number = 10 * 60_000
 
 /**
- * Interval at which a record in the public DHT is renewed, ms. That DHT keeps records for two days and their addresses
- * for one, and each publication costs about 50 dials.
+ * Interval at which this node renews a record in the public DHT, ms. That DHT keeps a record for two days and the
+ * provider's addresses for one day, and each publication costs about 50 dials.
  */
 const PUBLIC_RENEWAL = 12 * 60 * 60_000
 
@@ -30,8 +30,8 @@ export interface KadSettings {
   readonly bootstrap: readonly Multiaddr[]
   readonly serve: boolean
   /**
-   * Whether private and loopback addresses are published and used. A network without internet access has only such
-   * addresses.
+   * True for a DHT in which private and loopback addresses are published and used too. A network without internet
+   * access has only such addresses.
    */
   readonly isClosed: boolean
   /** Time after which a record is published again even though the node's addresses are unchanged, ms. */

@@ -95,9 +95,9 @@ class KadRendezvous implements RendezvousSession {
   readonly #background: readonly Promise<void>[]
   readonly #own: PublishedRecords
   /**
-   * Removes the exemption that keeps connections to DHT peers open although they fail Mosaik's handshake. The exemption
-   * exists because a DHT may include nodes of any network. It does not apply to the private DHT of a node that requires
-   * a secret.
+   * Stops keeping connections to DHT peers that fail Mosaik's handshake. Such connections are kept while the DHT is
+   * joined, because a DHT may include nodes of any network. They are never kept for the private DHT of a node that
+   * requires a secret.
    */
   readonly #stopTolerating: () => void
   readonly #releaseRecords: () => void
@@ -323,7 +323,10 @@ interface BootstrapOptions {
   readonly signal: AbortSignal
   /** Returns true if the DHT's routing table has at least one peer. */
   readonly populated: () => boolean
-  /** Called for a connected bootstrap node while the routing table is empty. Never rejects. */
+  /**
+   * Runs identify with a connected bootstrap node, so that the DHT can add it to the routing table. Called while that
+   * table is empty. Never rejects.
+   */
   readonly introduce: (connection: Connection) => Promise<void>
 }
 

@@ -16,8 +16,8 @@ export interface DiscoverySources {
 }
 
 /**
- * Returns the discovery sources that the option `zeroConfig` (`asked`) enables. The option `mdns`, if set, decides
- * about mDNS instead. No source beyond the scope `limit` is enabled.
+ * Returns the discovery sources to enable. `asked` is the option `zeroConfig`. The option `mdns`, if set, overrides
+ * `asked` for mDNS only. `limit` is the widest scope allowed, and sources beyond it stay off.
  */
 export function discoverySourcesOf(asked: ZeroConfig, mdns: boolean | undefined, limit: ZeroConfigScope): DiscoverySources {
   return {

@@ -121,7 +121,8 @@ const READ_ONLY = Buffer.from('2:roi1e')
 const TAIL_BYTES = 14
 
 /**
- * The UDP socket that `bittorrent-dht` uses. It passes on only well-formed responses, so this node serves no queries.
+ * The UDP socket that `bittorrent-dht` uses. It passes only well-formed responses to the library, and drops all other
+ * packets. This node therefore never serves queries of other DHT nodes.
  */
 class ReadOnlySocket extends EventEmitter {
   readonly #socket: Socket

@@ -3,8 +3,9 @@ import { deriveId, type NetworkId, type PeerId, peerIdOf, publicKeyOf, secretKey
 import { type MainlineRecord, decodeRecord, encodeRecord } from './logic/record.ts'
 
 /**
- * Number of slots per network. A slot is a DHT key under which any node of the network may publish its addresses. There
- * are enough slots that some of the listed peers can be dialled, and few enough that a node can read them all.
+ * Number of slots per network. A slot is a DHT key under which any node of the network may publish its addresses. The
+ * number is high enough that some of the peers in the slots can be dialled, and low enough that a node can read every
+ * slot.
  */
 const SLOTS = 8
 const CIPHER = 'aes-256-gcm'

@@ -18,8 +18,8 @@ const ISOLATED_BACKOFF = { initial: 1_000, factor: 1.6, max: 120_000, jitter: 0.
  */
 const SETTLED_MS = 10 * 60_000
 /**
- * Interval at which a node checks whether its connections or addresses have changed while it waits for the next DHT
- * round, ms.
+ * Interval at which a node checks for changes of its connections or addresses, ms. It does so while it waits to read
+ * and publish DHT records again.
  */
 const POLL_MS = 1_000
 /** Time for which the result of looking up a peer is reused, ms. */

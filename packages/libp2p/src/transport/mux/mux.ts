@@ -30,7 +30,10 @@ export class Mux implements PipeSource, PipeHost, MuxFrameHandler {
   readonly #onFailure: (error: Error) => void
   readonly #pipes = new Map<number, MuxPipe>()
   readonly #waiting: Fifo<() => void> = createFifo()
-  /** Id of this side's next stream, and the highest id that the peer has used. The dialer uses odd ids. */
+  /**
+   * Id of the next stream that this side opens; `#latest` is the highest stream id that the peer has used. The dialer
+   * uses odd ids.
+   */
   #next: number
   #latest: number
   #own = 0
@@ -52,7 +55,8 @@ export class Mux implements PipeSource, PipeHost, MuxFrameHandler {
       const { promise, resolve } = Promise.withResolvers<void>()
       this.#waiting.push(resolve)
       await raceSignal(promise, signal).catch((error: Error) => {
-        void promise.then(() => this.#waiting.shift()?.()) // This caller has given up, so wake the next one instead.
+        // This caller has stopped waiting for a free stream, so pass its wake-up on to the next waiting caller.
+        void promise.then(() => this.#waiting.shift()?.())
         throw error
       })
     }

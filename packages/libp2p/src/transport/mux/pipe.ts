@@ -10,13 +10,13 @@ export const MAX_STREAM_WINDOW: number = 2 * 1024 * 1024
 /** Size of the send queue at which the writer must wait, bytes. */
 const HIGH_WATER_BYTES = 256 * 1024
 /**
- * Threshold above which a stream counts as a bulk transfer and gets lower priority, bytes. It applies to the bytes that
- * the stream has queued or has sent since the connection's last ping (`Mark` frame).
+ * Number of bytes above which a stream counts as a bulk transfer and gets lower priority. Counted are the bytes that
+ * the stream has queued, or has sent since the connection's last ping (`Mark` frame).
  */
 const BULK_BYTES = 16 * 1024
 /**
- * The receive window grows whenever the reader consumes a quarter of it in less than this time, ms. This lets a stream
- * use the full bandwidth even on a high-latency path.
+ * Threshold for growing the receive window, ms: the window grows whenever the reader consumes a quarter of it in less
+ * than this time. This lets a stream use the full bandwidth even on a high-latency path.
  */
 const QUARTER_MS = 25
 const MAX_REASON_BYTES = 256
@@ -72,7 +72,7 @@ export class MuxPipe implements Pipe, SendSource {
   #starved = false
   /** State of the sending direction. `stopped` means that the peer has stopped reading. */
   #outbound: 'open' | 'ending' | 'ended' | 'stopped' = 'open'
-  /** True once the peer knows that this stream exists. */
+  /** True once the peer knows that this stream exists, because a frame of the stream has been sent or received. */
   #isKnown: boolean
   #lap = 0
   #burst = 0
@@ -271,7 +271,7 @@ export class MuxPipe implements Pipe, SendSource {
   }
 
   #hold(piece: Uint8Array): void {
-    // Copy a small chunk, so that it does not keep the large buffer that it is a view of in memory.
+    // Copy a small chunk, because it is a view of a large buffer and would keep that whole buffer in memory.
     this.#held.push(piece.length < piece.buffer.byteLength >> 2 ? new Uint8Array(piece) : piece)
   }
 

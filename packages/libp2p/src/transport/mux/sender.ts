@@ -2,8 +2,8 @@ import { createFifo, type Fifo } from '@mosaik/core'
 import { MuxFrameType, MUX_HEADER_BYTES, MAX_DATA_BYTES, writeHeader } from './frames.ts'
 
 /**
- * Initial and lowest value of the adaptive limit on unacknowledged bulk data on a TLS connection, bytes. The limit
- * bounds how much bulk data a small message can be queued behind.
+ * Initial and lowest limit on the bulk data that may be in flight (sent but not yet read by the peer) on a TLS
+ * connection, bytes. The limit adapts to the path. It bounds how much bulk data a small message has to wait behind.
  */
 export const MIN_FLIGHT_BYTES: number = 512 * 1024
 /**
@@ -13,8 +13,8 @@ export const MIN_FLIGHT_BYTES: number = 512 * 1024
 export const MAX_FLIGHT_BYTES: number = 16 * 1024 * 1024
 
 /**
- * Queueing delay that bulk data is allowed to cause, on top of half a round-trip time, ms. The in-flight limit grows
- * only while the delay is lower.
+ * Queueing delay that bulk data may cause, ms. Half a round-trip time is tolerated in addition. The limit on bulk data
+ * in flight grows only while the measured delay stays below that sum.
  */
 const TOLERATED_MS = 1
 /**
@@ -55,7 +55,8 @@ export interface MuxWriter {
 export interface SendSource {
   /**
    * Returns true if the stream has recently sent so much that other streams take priority. `lap` is the number of pings
-   * (`Mark` frames) that the connection has sent; the stream's count of sent bytes restarts when it changes.
+   * (`Mark` frames) that the connection has sent so far. The stream counts its sent bytes from zero again after each
+   * ping.
    */
   isBulk(lap: number): boolean
   /** Writes one data frame, and the end frame after the last one. Returns true if the stream can send more. */
@@ -67,11 +68,17 @@ export interface SendSource {
  * the connection fails.
  */
 const MAX_CONTROLS = 16_384
-/** Maximum number of bytes that a stream writes at a time: one data frame and an end frame. */
+/**
+ * Maximum number of bytes that one stream adds to a batch of frames before the next stream gets its turn: one data
+ * frame and an end frame.
+ */
 const TURN_BYTES: number = MUX_HEADER_BYTES + MAX_DATA_BYTES + MUX_HEADER_BYTES
 /** Capacity of a batch of frames, bytes: four stream writes of the maximum size, plus one ping (`Mark` frame). */
 const BATCH_BYTES: number = 4 * TURN_BYTES + MUX_HEADER_BYTES
-/** Size up to which a batch is copied before it is written, so that its buffer can be reused at once. */
+/**
+ * Size up to which a batch of frames is copied before it is written, bytes. The copy lets the batch's buffer be reused
+ * at once.
+ */
 const SMALL_BYTES = 4096
 /** Maximum number of batch buffers that are pooled for reuse by all connections of the process. */
 const MAX_SPARE = 8

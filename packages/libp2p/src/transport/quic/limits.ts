@@ -25,13 +25,13 @@ export interface QuicLimits {
   /** Kernel buffers of a socket, bytes. */
   readonly socketBytes: number
   /**
-   * Number of spare accept calls that a listener keeps pending for new handshakes, in addition to one for each
-   * handshake in progress.
+   * Number of spare accept calls that a listener keeps pending on the native binding. Each call can serve one new
+   * handshake. The listener also keeps one call pending for each handshake in progress.
    */
   readonly handshakes: number
   /**
-   * Maximum number of half-open handshakes per listener. Beyond it, a new one waits until an old one ends, after
-   * `idleMs` at the latest.
+   * Maximum number of half-open handshakes per listener. Beyond it, a new handshake waits until an old one ends, which
+   * takes at most `idleMs`.
    */
   readonly maxHandshakes: number
 }

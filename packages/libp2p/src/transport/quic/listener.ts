@@ -16,8 +16,8 @@ export interface ListenerInit {
 }
 
 /**
- * Intervals at which a listener polls the number of its unfinished handshakes, ms. The first applies while there are
- * any, and the second while there are none.
+ * Intervals at which a listener polls the number of its unfinished handshakes, ms. `POLL_MS` applies while some
+ * handshakes are unfinished, and `IDLE_POLL_MS` otherwise.
  */
 const POLL_MS = 100
 const IDLE_POLL_MS = 500

@@ -51,7 +51,7 @@ export function isOwnQuic(transport: Transport): transport is Transport & OwnQui
 const MAX_ADDRESSES = 8
 const STAGGER_MS = 100
 /**
- * Text by which the native binding's error is recognized when a listener refuses a dial during a burst. Such a dial is
+ * Part of the error message that the native binding gives when an overloaded listener refuses a dial. Such a dial is
  * retried up to `REFUSALS` times, with pauses that double and total about 2 s.
  */
 const REFUSED = 'refused to accept a new connection'

@@ -4,19 +4,19 @@ import { toNextTick } from '../../timers.ts'
 /** Interval at which a quiet connection is checked, ms. */
 const QUIET_MS = 1000
 /**
- * Shortest interval at which a busy connection is checked for silence, ms. All intervals divide `QUIET_MS`, so that the
- * timers of different connections fire together.
+ * Shortest interval at which a busy connection is checked for silence, ms. Every possible interval is a divisor of
+ * `QUIET_MS`, so that the timers of different connections fire together.
  */
 const BUSY_MS = QUIET_MS / 64
 /**
- * Traffic thresholds, in reads and writes per check interval. With at least `MANY` the interval is halved, and with
- * fewer than `FEW` it is doubled.
+ * Traffic thresholds, in reads and writes per check interval. The interval is halved after at least `MANY` reads and
+ * writes, and doubled after fewer than `FEW`.
  */
 const [MANY, FEW] = [16, 4]
 
 /**
- * Adapts the check interval to the traffic. The result is how long the peer may be silent before it is pinged, ms. It
- * is long enough for several messages to pass, so that pings add little traffic.
+ * Returns the next check interval for the given traffic, ms. The peer is pinged when it has been silent for one
+ * interval. The interval is long enough for several messages to pass, so that pings add little traffic.
  */
 function nextInterval(interval: number, traffic: number): number {
   if (traffic < FEW) return Math.min(QUIET_MS, interval * 2)
@@ -31,8 +31,8 @@ const SILENT_MS = 2000
 export interface KeepAliveInit {
   readonly clock: Pick<Clock, 'after' | 'monotonic'>
   /**
-   * True on the side that dialled. On a connection with little traffic, only that side sends pings. If both sides did,
-   * each reply would trigger another ping.
+   * True on the side that dialled. On a connection with little traffic, only the dialer sends pings. If both sides sent
+   * pings, each reply would trigger another ping.
    */
   readonly isDialer: boolean
   /** Pings the peer's process. */
@@ -98,7 +98,8 @@ export class KeepAlive {
   #count(): void {
     this.#traffic++
     if (this.#cancel !== undefined) return
-    this.#hasReceived = true // The first, partial interval does not count as silence.
+    // The first check comes after less than a full interval, so that time must not count as silence of the peer.
+    this.#hasReceived = true
     this.#arm()
   }
 

@@ -125,9 +125,9 @@ function expectSoon(socket: Socket): void {
   const check = (): void => {
     if (socket.connecting) socket.destroy(new Error(`no answer over TCP within ${NEAR_MS} ms`))
   }
-  // If this process was busy, the connection may have succeeded without being noticed yet. Node notices before the next
-  // `setImmediate` callback, but Deno needs more event-loop iterations. So the timeout is counted in short steps, and a
-  // long busy period uses up only one step.
+  // Count the timeout in short steps, so that a long busy period of this process uses up only one step. During such a
+  // period the connection may succeed unnoticed. Node notices before the next `setImmediate` callback, but Deno needs
+  // more event-loop iterations.
   let steps = 0
   const timer = setInterval(() => ++steps === NEAR_STEPS && setImmediate(check), STEP_MS)
   socket.once('connect', () => clearInterval(timer)).once('close', () => clearInterval(timer))

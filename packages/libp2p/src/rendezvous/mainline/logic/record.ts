@@ -5,8 +5,8 @@ import type { PeerId } from '@mosaik/core'
 const TEXT_LENGTH = 960
 const MAX_ADDRESSES = 8
 /**
- * Age at which a record is renewed or replaced, ms. The DHT would keep it for about two hours, but renewing sooner
- * means that the network's shared DHT keys usually list peers that are still running.
+ * Age at which a record in the Mainline DHT is renewed or replaced, ms. The DHT would keep a record for about two
+ * hours. Renewing sooner means that the records usually name peers that are still running.
  */
 export const RECORD_RENEWAL_MS: number = 20 * 60_000
 
