@@ -66,7 +66,7 @@ describeInLab('a node whose machine gets another address', () => {
       const [mover, still] = first === 'mover' ? [listening, dialling] : [dialling, listening]
       lab.renumber('mover')
       const began = performance.now()
-      const lost = (lines: readonly string[]): number => lines.findIndex((line) => line.startsWith(`lost ${still.id}`))
+      const lost = (lines: readonly string[]): number => lines.findIndex((line) => line.startsWith(`lost the connection to ${still.id}`))
       await mover.until('a word after the move', ({ lines }) => lost(lines) !== -1 && lines.includes(`hears ${still.id}`, lost(lines)))
       latencyBound(performance.now() - began, 1_000)
       for (const { lines } of [still, mover]) expect(lines.filter((line) => line.startsWith('missed'))).toEqual([])
