@@ -68,6 +68,8 @@ export class Runner {
   readonly #withdrawn = new Set<Event>()
   #scheduled = false
   #running = false
+  /** Time at which this event-loop iteration handled its first append. */
+  #firstAppendAt: number | undefined
   #stopped = false
   /**
    * Whether the member is closing. A closing member may be stopped after any event-loop iteration, so its events are
@@ -173,7 +175,7 @@ export class Runner {
    * pause.
    */
   #run(deferred?: readonly Effect[]): void {
-    let firstAppendAt: number | undefined
+    if (deferred === undefined) this.#firstAppendAt = undefined
     this.#running = true
     try {
       if (deferred !== undefined) for (const effect of deferred) this.#dispatch(effect)
@@ -187,7 +189,7 @@ export class Runner {
           if (this.#withdrawn.has(event)) continue
           if (event.type === 'message' && event.message.type === 'append' && events.length <= MAX_POSTPONED && !this.#isClosing) {
             const now = this.#init.clock.monotonic()
-            if (now - (firstAppendAt ??= now) >= APPEND_MS) return this.#postpone(events.slice(i))
+            if (now - (this.#firstAppendAt ??= now) >= APPEND_MS) return this.#postpone(events.slice(i))
           }
           const effects = this.#step(event)
           if (deferred === undefined && effects.some(isApply)) return this.#deferApply(effects, events.slice(i + 1))

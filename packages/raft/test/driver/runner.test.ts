@@ -146,3 +146,23 @@ test('messages leave before the machine applies, and all other effects and event
 test('a leader announces the commit index before a long apply', () => {
   expect(turnThatApplies(32).slice(2, 6)).toEqual(['read-answer', 'heartbeat', 'links write', 'apply'])
 })
+
+test('the time of a deferred apply counts against the appends of its event-loop iteration', () => {
+  const [turns, deferred]: [(() => void)[], (() => void)[]] = [[], []]
+  let [now, steps] = [0, 0]
+  const runner = new Runner({
+    core: { step: () => (steps++, [{ type: 'apply', entries: [] }]) },
+    clock: { turn: (task: () => void) => void turns.push(task), monotonic: () => now } as Clock,
+    send: () => {},
+    afterSends: (task) => void deferred.push(task),
+    perform: () => void (now += 5),
+    onError: (error) => expect(error).toBeUndefined(),
+  })
+  for (let i = 0; i < 3; i++) runner.submit({ type: 'message', message: { type: 'append' } } as Event)
+  const iteration = (): number => {
+    for (const task of turns.splice(0)) task()
+    for (const task of deferred.splice(0)) task()
+    return steps
+  }
+  expect([iteration(), iteration(), iteration()]).toEqual([1, 2, 3])
+})
