@@ -39,7 +39,7 @@ export function drawLimits(sim: MembersSim, draw: Draw): CallConditions {
   const timeout = draw.chance(0.1) ? draw.int(20, 400) : CALL_MS
   if (!draw.chance(0.06)) return { timeout, signal: undefined }
   const controller = new AbortController()
-  void elapse(sim, draw.float(0, 150)).then(() => controller.abort(new Error('given up')))
+  void elapse(sim, draw.float(0, 150)).then(() => controller.abort(new Error('the simulated client aborted the call')))
   return { timeout, signal: controller.signal }
 }
 
