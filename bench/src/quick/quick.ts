@@ -9,13 +9,13 @@ import type { Settings, Table } from '../table.ts'
 import { callOptions, hundredGroups, inMemory, mapInserts, onDisk, ownSignals, queueInserts } from './calls.ts'
 import { failover, firstWrite, manyNodes, nodeStart } from './lifecycle.ts'
 import { lateReader, localReads } from './readers.ts'
-import { RELEASE, repeated } from './section.ts'
+import { RELEASE, RELEASE_COMMIT, repeated } from './section.ts'
 import type { Row, Section } from './section.ts'
 import { fanOut, oneToOne } from './streams.ts'
 
 const SECTIONS: readonly Section[] = [
   ...[inMemory, callOptions, ownSignals, onDisk],
-  ...[hundredGroups, mapInserts, queueInserts, oneToOne, fanOut].map(repeated),
+  ...[repeated(hundredGroups), mapInserts, repeated(queueInserts), oneToOne, fanOut],
   ...[localReads, lateReader, nodeStart, firstWrite, failover, manyNodes],
 ]
 
@@ -32,7 +32,7 @@ export async function quick({ runs, ms, only }: Settings, nats: NatsServer | und
   if (!canMakeMachines) progress('network namespaces need root on Linux: the rows of 200 nodes and of a vanishing machine are left out')
   const current = await buildCurrent()
   const needsRelease = selected.some(({ rows }) => rows.some(({ name }) => name.includes(RELEASE)))
-  const release = needsRelease ? await buildRelease(RELEASE).catch((error: unknown) => (failed(error), undefined)) : undefined
+  const release = needsRelease ? await buildRelease(RELEASE_COMMIT).catch((error: unknown) => (failed(error), undefined)) : undefined
   const lines: string[][] = []
   for (const { section, rows } of selected) {
     progress(`${section.title} (at ${process.uptime().toFixed(0)} s)`)

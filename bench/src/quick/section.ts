@@ -2,7 +2,9 @@ import type { Build } from '../builds.ts'
 import type { NatsServer } from '../nats-server.ts'
 import type { Figures } from '../rows/alternate.ts'
 
-export const RELEASE = '5ff6c4d'
+/** The earlier release that some rows compare against, and the commit from which it is built. */
+export const RELEASE = '0.2.0'
+export const RELEASE_COMMIT = '5ff6c4d'
 
 /** One line of the table. `ours` and `peer` name the trials whose figures it compares. */
 export interface Row {
