@@ -82,9 +82,9 @@ export interface ServiceHost {
   learn(peer: PeerId, addresses: readonly string[]): void
   /** See `Endpoint.departed`. */
   departed(peer: PeerId): void
-  /** See `PeerRecords.retain`. */
+  /** Keeps the records of disconnected peers in libp2p's peer store, for a DHT. See `PeerRecords.retain`. */
   retainRecords(isRouted: (peer: Libp2pPeerId) => Promise<boolean>): () => void
-  /** See `PeerRecords.recordProtocols`. */
+  /** Starts recording protocol names in libp2p's peer store. See `PeerRecords.recordProtocols`. */
   recordProtocols(): Promise<void>
   /** Returns a peer's addresses from the address book. */
   known(peer: PeerId): readonly string[]
@@ -98,9 +98,9 @@ export interface ServiceHost {
    */
   upgrade(peer: PeerId, addresses: readonly string[], options?: WaitOptions & { readonly isEphemeral?: boolean }): Promise<void>
   /**
-   * Registers a predicate that exempts peers from the handshake: connections to a peer for which `tolerated` returns
-   * true stay open without a successful hello. This is for relays and DHT servers outside this network. Streams of
-   * Mosaik's protocols are still refused on these connections. Returns a function that removes the predicate.
+   * Keeps connections to some peers open even without a successful handshake. This is for relays and DHT servers
+   * outside this network; `tolerated` returns true for them. Streams of Mosaik's protocols are still refused on these
+   * connections. Returns a function that ends the exemption.
    */
   tolerate(tolerated: (peer: PeerId) => boolean): () => void
 }

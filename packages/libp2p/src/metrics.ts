@@ -10,8 +10,8 @@ export interface NetworkMetrics {
   readonly suspects: Counter
   readonly dialFailures: Counter
   /**
-   * Counts the dials that did not fail but were abandoned, because they were cancelled or another connection to the
-   * peer was used instead.
+   * Counts the dials that were abandoned before they could succeed or fail. Either the dial was cancelled, or another
+   * connection to the peer was used instead.
    */
   dialsAbandoned(reason: 'cancelled' | 'crossed' | 'superseded'): Counter
   /** Connections that were closed without being verified, by reason. */

@@ -35,9 +35,9 @@ export interface EndpointOptions {
   /** Identity of the endpoint. Default: a random key, so a new peer id at each start. */
   secretKey?: SecretKey
   /**
-   * Network secret: only nodes with a secret in common can connect. Pass text or bytes with at least 16 random bytes,
-   * or a list of two secrets during a rotation. `[secret, false]` also admits nodes without a secret. An empty or
-   * `undefined` value is an error. Default: none, so knowing the network's name is enough to join.
+   * Network secret: only nodes with a secret in common can connect. Pass a string or a byte array that contains at
+   * least 16 random bytes. During a rotation, pass a list of two secrets. `[secret, false]` also admits nodes without a
+   * secret. An empty or `undefined` value is an error. Default: none, so knowing the network's name is enough to join.
    */
   secret?: NetworkSecret
   /**

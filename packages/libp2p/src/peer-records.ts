@@ -16,7 +16,10 @@ const GRACE_MS = 1000
 /** Returns true for a peer in the routing table of a DHT. */
 export type IsRouted = (peer: PeerId) => Promise<boolean>
 
-/** Deletes the records of disconnected peers from libp2p's peer store, which would keep one for every peer that it has ever seen. */
+/**
+ * Deletes the records of disconnected peers from libp2p's peer store. Otherwise the store would keep a record for every
+ * peer that it has ever seen.
+ */
 export class PeerRecords {
   readonly #libp2p: Libp2p
   readonly #tables = new Set<IsRouted>()
@@ -42,8 +45,8 @@ export class PeerRecords {
     const put = datastore.put.bind(datastore)
     datastore.put = (key, value, options) => put(key, new Uint8Array(value), options)
 
-    // libp2p rewrites a peer record for every new handler and stream, only to add the protocol name to the record, and
-    // ignores the outcome of the write. Skip these writes until `recordProtocols` is called.
+    // Skip needless writes to the peer store until `recordProtocols` is called. libp2p rewrites a peer record for every
+    // new handler and stream, only to add the protocol name. It ignores the outcome of the write.
     const { peerStore } = libp2p
     const merge = peerStore.merge.bind(peerStore)
     peerStore.merge = (peer, data, options) =>

@@ -62,8 +62,8 @@ export interface Ack {
   readonly proof: UniqueId
   readonly incarnation: string
   /**
-   * Sequence number of the last hello that the acceptor itself has sent. If both nodes dialled each other at once, the
-   * node that receives this ack ignores the acceptor's hellos up to this number.
+   * Sequence number of the acceptor's own latest hello frame. It matters when both nodes dial each other at once: the
+   * receiver of this ack then ignores the acceptor's hellos up to this number.
    */
   readonly crossing: number
 }

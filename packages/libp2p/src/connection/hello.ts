@@ -49,8 +49,8 @@ export interface HelloExchangeInit {
 }
 
 /**
- * The ways in which network secrets can mismatch, keyed by the detail text of the refusal (code 101). Each value
- * describes the mismatch from both sides: the acceptor that refuses, and the dialer that is refused.
+ * Describes each way in which the network secrets of two nodes can differ. The key is the detail text of the refusal
+ * (code 101). The value has one description for the acceptor, which refuses, and one for the dialer.
  */
 const MISMATCHES = {
   SecretRequired: { acceptor: 'missing-on-peer', dialer: 'missing-on-this-node' },
@@ -61,8 +61,8 @@ const MISMATCHES = {
 const OTHER_NETWORK: HelloRefusal = { reason: CloseReasons.DifferentNetwork, label: 'network', detail: CloseReasons.DifferentNetwork.name }
 
 export function createHelloExchange({ id, networkId, secrets, keys }: HelloExchangeInit, incarnation: string): HelloExchange {
-  // A node that requires a secret proves the network name with this derived id instead of the network id. Releases
-  // without support for secrets cannot verify such a proof, so they refuse the connection.
+  // Makes releases without support for secrets refuse a node that requires one. Such a node proves the network name
+  // with this derived id instead of the network id, and those releases cannot verify that proof.
   const closedId = deriveId(networkId, 'closed')
   const fields = (proof: UniqueId): AckFields => ({ version: CONTROL_VERSION, proof, incarnation })
   const provesName = (network: UniqueId, peer: PeerId, proof: UniqueId): boolean =>

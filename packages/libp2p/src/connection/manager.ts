@@ -66,8 +66,8 @@ const MAX_UNVERIFIED = 512
 export const GOODBYE_MS = 1500
 
 /**
- * Time for which a disconnected peer's incarnation ids are remembered, ms. A peer gets a new id at each restart, and
- * the old ids are used to detect two nodes with the same secret key.
+ * Time for which a disconnected peer's incarnation ids are remembered, ms. A peer gets a new incarnation id at each
+ * restart. The old ids help to detect two nodes with the same secret key.
  */
 const INCARNATION_RETENTION_MS = 60_000
 
@@ -138,8 +138,8 @@ export class ConnectionManager {
   }
 
   /**
-   * Resolves when the peer of a new connection has passed the handshake, either on this connection or on another one to
-   * the same peer. Rejects with the cause if the handshake fails.
+   * Waits for the handshake of a new connection. It also resolves if the same peer passes the handshake on another
+   * connection. Rejects with the cause if the handshake fails.
    */
   async settled(connection: Connection, signal: AbortSignal): Promise<PeerConnection> {
     const conn = this.#byConnection.get(connection)
@@ -230,8 +230,8 @@ export class ConnectionManager {
   }
 
   /**
-   * Closes a connection that has been replaced (`retired`) or whose peer has said goodbye (`leaving`), once its streams
-   * have finished. Called whenever a stream closes or its reader reaches the end.
+   * Closes an outdated connection once its streams have finished. A connection is outdated if another has replaced it
+   * (`retired`) or its peer is closing it (`leaving`). Called whenever a stream closes or is read to the end.
    */
   onStreamProgress(conn: PeerConnection): void {
     if (conn.state === 'retired' && conn.streams.size === 0) this.#hangUp(conn)
@@ -306,8 +306,8 @@ export class ConnectionManager {
   }
 
   /**
-   * Opens the control stream of an outbound connection and sends the hello frame. If the peer offers TLS ports and
-   * dialling them succeeds, the TLS connection replaces this one and no hello is sent here.
+   * Opens the control stream of an outbound connection and sends the hello frame. If the peer offers TLS ports, they
+   * are dialled first. A successful TLS connection replaces this one, and then no hello is sent here.
    */
   async #sendHello(conn: PeerConnection, { attempt, upgrade }: Dialled): Promise<void> {
     const { selector } = this.#init
@@ -387,7 +387,7 @@ export class ConnectionManager {
     this.#step(peer, { type: 'acked', key, incarnation: ack.incarnation, crossing: ack.crossing })
   }
 
-  /** Logs a warning, once, if the close code means that the peer has seen another node with this node's secret key. */
+  /** Warns, once, that another node uses this node's secret key, if the peer's close code says so. */
   #warnIfDuplicateKey(peer: PeerId, code: number): void {
     if (code !== DUPLICATE_KEY.code || this.#hasWarnedOfDuplicateKey) return
     this.#hasWarnedOfDuplicateKey = true
@@ -433,9 +433,9 @@ export class ConnectionManager {
   }
 
   /**
-   * Keeps a connection open although it failed the handshake, if a service needs its peer (a relay or DHT server
-   * outside this network). Such a connection carries none of Mosaik's streams, and at most one is kept per peer.
-   * Returns true if the connection is kept.
+   * Keeps a connection open after a failed handshake if its peer is a relay or DHT server that this node needs. Such
+   * servers may be outside this network. The connection carries none of Mosaik's streams, and at most one is kept per
+   * peer. Returns true if the connection is kept.
    */
   #keepForeign(conn: PeerConnection, error: MosaikError): boolean {
     if (!this.#isTolerated(conn)) return false

@@ -10,17 +10,17 @@ const POLL_MS = 500
 /** Time within which a working connection responds to a probe, ms. */
 const PROBE_MS = 1500
 /**
- * Threshold for detecting system sleep, ms. The machine is assumed to have slept if, between two checks, the wall clock
- * advances this much more than the monotonic clock.
+ * Threshold for detecting system sleep, ms. Each check compares how far the wall clock and the monotonic clock have
+ * advanced. If the wall clock has gained this much, the machine is assumed to have slept.
  */
 const SLEPT_MS = 2000
 /** Protocol that no node serves, used as a probe: if the peer refuses it, the connection works. */
 const PROBE_PROTOCOL = '/mosaik/probe/1.0'
 
 /**
- * Probes every connection after the machine has lost an address or has slept, and closes those that do not respond.
- * That is faster than waiting for missed heartbeats. A connection whose local address has been replaced is closed at
- * once. Returns a function that stops watching.
+ * Detects dead connections after the machine has lost an IP address or has slept, sooner than missed heartbeats would.
+ * It probes every connection and closes those that do not respond. A connection whose local address has been replaced
+ * is closed at once. Returns a function that stops watching.
  */
 export function watchNetworkChanges(
   { clock, logger, metrics, conns }: HeartbeatInit,

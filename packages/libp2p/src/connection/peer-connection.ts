@@ -38,8 +38,8 @@ export class PeerConnection {
   /** True once the peer has sent its hello. */
   hasHello = false
   /**
-   * The ack frame with which this node will accept the peer's hello. Sending it may be delayed until this node's own
-   * hello to the same peer gets a reply.
+   * The ack frame that accepts the peer's hello. If this node has also sent a hello to that peer, the ack may be held
+   * back until that hello gets a reply.
    */
   ack: AckFields | undefined
   /** The TLS ports that the peer has offered. Empty if the connection ended before the offer. */

@@ -35,9 +35,9 @@ export interface QuicFallbackInit {
 }
 
 /**
- * Replaces a silent TCP connection with a QUIC connection if the peer responds over QUIC but still not over TCP. This
- * happens on a path that drops large packets, where TCP connects but then carries no data. A peer that is merely busy
- * responds over neither, so its connection is kept.
+ * Recovers from a network path that drops large packets, where TCP connects but then carries no data. It probes the
+ * silent peer over QUIC and over TCP. If only QUIC responds, a QUIC connection replaces the TCP one. A peer that is
+ * merely busy responds to neither probe, so its connection is kept.
  */
 export async function fallBackToQuic(conn: PeerConnection, init: QuicFallbackInit): Promise<void> {
   const { clock, logger, signal } = init

@@ -34,9 +34,9 @@ export interface GateInit {
  * libp2p service learns of the connection.
  */
 export function gateConnection(connection: Connection, init: GateInit): void {
-  // A node that also admits peers without a secret does not restrict streams. On a connection that it has dialled, it
-  // only delays its own streams until the handshake ends, because a peer that requires a secret would refuse earlier
-  // streams.
+  // With `isOpen`, this node also admits peers without a secret, so it restricts no streams. On an outbound connection
+  // it still delays its own streams until the handshake ends. A peer that requires a secret would refuse them before
+  // then.
   if (init.isOpen && connection.direction === 'inbound') return
   gateOutboundStreams(connection, init)
   if (init.isOpen) return
@@ -46,8 +46,7 @@ export function gateConnection(connection: Connection, init: GateInit): void {
 
 /** Resolves when the handshake on this connection has succeeded or failed. */
 async function handshakeEnd(connection: Connection, connections: ConnectionManager): Promise<void> {
-  // Wait until the connection manager, whose `connection:open` listener runs after this one, has created the
-  // `PeerConnection`.
+  // Wait for the connection manager to create the `PeerConnection`. Its `connection:open` listener runs after this one.
   await Promise.resolve()
   await connections.peerConnectionOf(connection)?.outcome.promise.catch(() => undefined)
 }
@@ -71,8 +70,8 @@ function gateOutboundStreams(connection: Connection, { connections, isOpen }: Ga
 function restrictProtocols(connection: Connection, { connections }: GateInit): void {
   const isServed = (protocol: string): boolean => {
     if (connections.peerConnectionOf(connection)?.isProven === true) return true
-    // One protocol is allowed without a handshake: a peer that is verified on another connection may ask at which
-    // address this node sees that peer.
+    // Allow one protocol without a handshake: the query for the peer's own address, as this node sees it. The peer must
+    // already be verified on another connection.
     if (protocol === OBSERVED_ADDRESS_PROTOCOL) return connections.current(connection.remotePeer.toString() as PeerId) !== undefined
     return HANDSHAKE.includes(protocol)
   }

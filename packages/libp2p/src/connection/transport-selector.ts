@@ -18,7 +18,9 @@ import { NEAR_MS } from '../transport/tls/transport.ts'
 const TLS_DIAL_MS = 1000
 /** Time for which a TLS address is skipped after it has failed, ms. */
 const FAILED_ADDRESS_MS = 60_000
-/** Time for which TCP is avoided for a peer after a TCP connection to that peer stopped carrying data, ms. */
+/**
+ * Time for which this node avoids TCP to a peer, ms. It starts when a TCP connection to that peer stops carrying data.
+ */
 const AVOID_TCP_MS = 3_600_000
 const MAX_REMEMBERED = 1024
 

@@ -43,7 +43,7 @@ export interface DialerInit {
   readonly seek?: (peer: PeerId) => Promise<void>
 }
 
-/** A dial to one peer or address that is shared by all callers who wait for it. */
+/** A dial to one peer or address. All callers that want to connect to that target share it. */
 interface SharedDial {
   readonly race: HappyEyeballs
   readonly controller: AbortController
@@ -215,9 +215,9 @@ export class Dialer {
       if (isPeerId(found) && upgrade?.isEphemeral !== true) book.learn(found, [splitAddress(address).address])
       return conn
     } catch (error) {
-      // A cancelled dial closes its connection. The exception is a dial that was meant to replace an existing
-      // connection (an upgrade): the peer may already have switched to the new connection and closed the old one, and
-      // the peer's ack is about to arrive.
+      // Close the connection of a cancelled dial, unless the dial is an upgrade (it replaces an existing connection).
+      // During an upgrade, the peer may already have switched to the new connection and closed the old one. Its ack
+      // frame is then about to arrive.
       const isUnwanted = upgrade === undefined && connections.current(found as PeerId)?.connection !== connection
       // If the caller timed out during a shared TLS handshake, the connection stays open for the next caller to reuse.
       const isAwaited = isSharedHandshake(target) && isTimeout(signal.reason)

@@ -101,8 +101,8 @@ export async function askDns<Answer>(ask: (resolver: Resolver) => Promise<Answer
 }
 
 /**
- * Rejects if no DNS server responds to a query for the name in `address`. Call this before `dns.lookup`, which cannot
- * be cancelled and would keep the process alive until it times out.
+ * Checks that DNS works, by querying the name in `address`. Rejects if no DNS server responds. Call this before
+ * `dns.lookup`, which cannot be cancelled and would keep the process alive until it times out.
  */
 export async function dnsAnswers(address: Multiaddr, signal?: AbortSignal): Promise<void> {
   const [{ name: kind, value: name = '' } = { name: '' }] = address.getComponents()
@@ -119,8 +119,8 @@ export async function dnsAnswers(address: Multiaddr, signal?: AbortSignal): Prom
 }
 
 /**
- * Returns the error for a name that did not resolve: `ERR_TIMEOUT` if the lookup itself failed (the name may still
- * exist), or `ERR_UNREACHABLE` if the resolver reported that the name has no address.
+ * Returns the error for a name that did not resolve. The code is `ERR_TIMEOUT` if the lookup itself failed, so the name
+ * may still exist. It is `ERR_UNREACHABLE` if the resolver reported that the name has no address.
  */
 function resolveError(address: string, cause: Error): MosaikError {
   const { code = '' } = (cause.cause ?? cause) as NodeJS.ErrnoException

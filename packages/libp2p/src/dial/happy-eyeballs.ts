@@ -15,8 +15,8 @@ export interface HappyEyeballsInit {
 }
 
 /**
- * Dials a peer's addresses with staggered starts ("happy eyeballs") until one attempt, or an inbound connection from
- * the peer, yields a verified connection.
+ * Dials a peer's addresses with staggered starts ("happy eyeballs"). The first verified connection wins, even if it is
+ * an inbound connection from that peer.
  */
 export class HappyEyeballs {
   readonly result: Promise<PeerConnection>

@@ -5,8 +5,8 @@ import { Expiry } from '../timers.ts'
 import { hostOf, isNearTls } from './logic/dial-order.ts'
 
 /**
- * Timeout of a TLS handshake with a busy peer on this machine or in a private network, ms. The timeout is long because
- * a bootstrap node that many peers dial at once accepts only one connection per event-loop iteration.
+ * Timeout of a TLS handshake with a busy peer on this machine or in a private network, ms. It is long because many
+ * peers may dial one bootstrap node at once. That node accepts only one connection per event-loop iteration.
  */
 export const BUSY_PEER_MS = 60_000
 /**
@@ -42,21 +42,21 @@ interface Handshake {
 }
 
 /**
- * Lets dials to the same TLS address on this machine or in a private network share one handshake, until the peer has
- * replied to the hello frame.
+ * Avoids overloading a busy peer with repeated TLS handshakes. Dials to the same TLS address share one handshake until
+ * the peer has replied to the hello frame. This applies only on this machine and in private networks.
  *
- * On such a path TCP connects within 250 ms or fails. A slower handshake therefore usually means that the peer is busy,
- * and a second one would only add to its load. So a handshake continues after its callers time out, the next caller
- * reuses it, and dials to the same host over other transports wait for it.
+ * On such a path, TCP connects within 250 ms or fails. A slower handshake usually means that the peer is busy, and a
+ * second one would only add to its load. So a handshake continues after its callers time out, and the next caller
+ * reuses it. Dials to the same host over other transports wait for it.
  */
 export class PendingHandshakes {
   readonly #init: PendingHandshakesInit
   /** Pending handshakes, keyed by the full address (with `/p2p/<peer id>`). */
   readonly #pending = new Map<string, Handshake>()
   /**
-   * Addresses at which a handshake failed even though it was allowed to continue after its callers had timed out.
-   * Handshakes with these addresses are not shared, because waiting is pointless. For example, a proxy may accept TCP
-   * for a peer that is reachable only over QUIC.
+   * Addresses whose handshakes are no longer shared, because waiting for them is pointless. An earlier handshake there
+   * was allowed to outlast its callers' timeouts, and still failed. For example, a proxy may accept TCP for a peer that
+   * is reachable only over QUIC.
    */
   readonly #unresponsive = new Set<string>()
   readonly #unresponsiveExpiry: Expiry<string>
@@ -83,8 +83,8 @@ export class PendingHandshakes {
   }
 
   /**
-   * Returns a promise that resolves when all TLS handshakes with the peer and host of `address` have ended or stalled.
-   * Returns undefined if a dial of `address` need not wait.
+   * Lets a dial of `address` wait for pending TLS handshakes with the same peer and host. The promise resolves when
+   * they have all ended or stalled. Returns undefined if the dial need not wait.
    */
   released(address: string): Promise<unknown> | undefined {
     if (isNearTls(address)) return undefined
@@ -121,8 +121,8 @@ export class PendingHandshakes {
     }
     const onEnd = (): void => {
       this.#forget(address, handshake)
-      // Release the dials that wait for this handshake one event-loop iteration later, so that those that are no longer
-      // needed are cancelled first.
+      // Other dials may be waiting for this handshake. Release them one event-loop iteration later, so that the
+      // unneeded ones are cancelled first.
       clock.turn(resolve)
     }
     void connection.then(hello).catch(onFailure).then(onEnd)

@@ -221,8 +221,8 @@ class GossipOverRouter implements Gossip {
         `a gossip message may have at most ${MAX_GOSSIP_BYTES} bytes, not ${data.byteLength}; send a digest and let peers pull the rest`,
       )
     }
-    // Do not publish while no connected peer subscribes to the topic. The router would mark the message as seen, and
-    // would drop it when it is published again later.
+    // Do not publish until a connected peer subscribes to the topic. Otherwise the router would mark the message as
+    // seen, and would drop a later attempt to publish it.
     if (this.#topics.get(name) !== topic || topic.neighbours.value.size === 0) {
       this.#counters.unheard.add()
       return

@@ -12,15 +12,14 @@ export const QUIET_MS = 10_000
  */
 const SETTLING_MS = 30_000
 /**
- * Number of messages between two heartbeats above which the router keeps the short heartbeat interval (`BUSY_MS`). A
- * busy router needs frequent heartbeats, because only they empty its message caches.
+ * Threshold for a busy router, in messages between two heartbeats. Above it, the router keeps the short heartbeat
+ * interval (`BUSY_MS`), because only heartbeats empty its message caches.
  */
 const FEW_MESSAGES = 64
 
 /**
- * Chooses the interval of the gossip router's heartbeat. Peers are grafted as they join and messages are pushed at
- * once, so a router with a complete mesh has nothing to do between changes. Frequent heartbeats would only cost CPU on
- * idle nodes.
+ * Chooses the interval of the gossip router's heartbeat, to save CPU on idle nodes. A router with a complete mesh has
+ * nothing to do between changes: it grafts peers as they join, and pushes messages at once.
  */
 export class HeartbeatSchedule {
   #changedAt: number
@@ -151,8 +150,9 @@ const BATCH_BYTES = 4 * MAX_GOSSIP_BYTES
 const BATCH_MESSAGES = 256
 
 /**
- * Makes the router combine all messages for one peer within an event-loop iteration into a single RPC. Many nodes renew
+ * Makes the router send each peer a single RPC with all the messages of one event-loop iteration. Many nodes renew
  * their catalog entries at the same time, and each message would otherwise be framed, sent and parsed separately.
+ * `turn` schedules a task for the next iteration.
  */
 export function batchMessages(router: GossipSub, turn: (task: () => void) => void): void {
   const inner = internals(router)

@@ -41,9 +41,9 @@ interface Parked {
 }
 
 /**
- * Manages the gossip router's streams, and stands in for libp2p's registrar. The router sees only verified peers, and
- * gets streams that are already open, so that one slow peer delays no other. A stream that ends while its peer stays
- * connected is reopened, and the router then sends its subscriptions again.
+ * Manages the gossip router's streams, and stands in for libp2p's registrar. The router sees only verified peers. It
+ * gets streams that are already open, so that one slow peer delays no other. If a stream ends while its peer stays
+ * connected, this class reopens it, and the router sends its subscriptions again.
  */
 export class GossipStreams {
   /** The registrar to give to the router instead of libp2p's. */
@@ -240,8 +240,7 @@ interface PeerStreams {
   outbound: Stream | undefined
   /**
    * True once the router has taken the outbound stream and can respond to the peer. Inbound streams are held back until
-   * then, so that the router adds the peer to the mesh as soon as the peer's subscription arrives, instead of a second
-   * later.
+   * then. That way the router adds the peer to the mesh as soon as its subscription arrives, instead of a second later.
    */
   ready: boolean
   /** The stream on which the peer writes. */

@@ -8,7 +8,10 @@ import { framed } from './frames.ts'
 import { observedAddress } from './observed-address.ts'
 import { publicHost } from './public-ip-ranges.ts'
 
-/** Protocol in which a node asks a peer to dial it back on some ports, at the IP address that the peer observes. */
+/**
+ * Protocol for testing whether a node is reachable. The node sends a list of ports, and the peer dials them at the IP
+ * address that the request came from.
+ */
 export const DIAL_BACK_PROTOCOL = '/mosaik/reach/1.0'
 /** Maximum number of ports in a dial-back request. */
 const MAX_PORTS = 4
@@ -20,8 +23,8 @@ const CHECK_TIMEOUT = 10_000
  */
 const ASK_INTERVAL = 10_000
 /**
- * Interval at which this node asks a peer to dial it back while its public IP address stays the same, ms. After a
- * failure, `RETRY_INTERVAL` applies instead.
+ * Interval between this node's requests to be dialled back, ms. It applies while the node's public IP address stays the
+ * same. After a failure, `RETRY_INTERVAL` applies instead.
  */
 const CHECK_INTERVAL = 30 * 60_000
 const RETRY_INTERVAL = 90_000
@@ -45,9 +48,9 @@ interface Observation {
 const NONE_REACHED: Reached = new Map()
 
 /**
- * Discovers public addresses at which this node can be dialled although no local interface has them, as behind a
- * cloud's 1:1 NAT or in a container with a published port. The node asks a verified peer on the internet at which IP
- * address the peer sees it, and asks the peer to dial it back there. It then announces the addresses that the peer
+ * Discovers public addresses that lead to this node but belong to no local interface. Examples are a cloud's 1:1 NAT
+ * and a container with a published port. The node asks a verified peer on the internet which IP address its connection
+ * comes from. The peer then dials the node back at that address. The node announces the addresses that the peer
  * reached.
  */
 export async function createDialBack(host: ServiceHost): Promise<{ close(): Promise<void> }> {
@@ -126,7 +129,7 @@ class DialBack {
   }
 
   /**
-   * Asks the peer at which public IP address the peer sees this node. If that address is new or is due for another
+   * Asks the peer for this node's public IP address, as the peer sees it. If that address is new or is due for another
    * check, also asks the peer to dial this node back. Returns the delay until the next check, ms.
    */
   async #ask(connection: Connection, signal: AbortSignal): Promise<number> {
@@ -254,10 +257,7 @@ export function readPorts(value: CanonicalValue): readonly string[] {
   return value as readonly string[]
 }
 
-/**
- * The addresses at which a dial-back to this node has succeeded, each with the number of checks that have failed since
- * that success.
- */
+/** Maps each address that a dial-back has confirmed to the number of checks that have failed since. */
 export type Reached = ReadonlyMap<string, number>
 
 /** Number of consecutive failed checks after which an address is withdrawn. */

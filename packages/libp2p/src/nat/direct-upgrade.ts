@@ -19,8 +19,9 @@ export const OLD_UPGRADE_PROTOCOL = '/mosaik/upgrade/1.0'
 const EXCHANGE_TIMEOUT = 15_000
 const DIAL_TIMEOUT = 2_000
 /**
- * Delay between dialling the peer's advertised addresses and dialling its hole-punched port, ms. Two nodes behind the
- * same router must connect at the advertised addresses, because few routers support hairpinning.
+ * Delay between dialling the peer's advertised addresses and dialling its hole-punched port, ms. The advertised
+ * addresses go first for the sake of two nodes behind the same router. Those cannot rely on the punched port, because
+ * few routers support hairpinning.
  */
 const PUNCHED_PORT_DELAY = 250
 /**
@@ -31,9 +32,9 @@ const RETRY = { initial: 40_000, factor: 2, max: 10 * 60_000, jitter: 0.25 } as 
 const MAX_STREAMS = 4
 
 /**
- * Replaces relayed connections with direct ones. The node that dialled the relayed connection starts the exchange of
- * addresses, and dials the peer's addresses and its hole-punched port. If that fails, the peer dials in the other
- * direction.
+ * Replaces relayed connections with direct ones. The node that dialled the relayed connection starts an exchange of
+ * addresses. It then dials the peer's addresses and the peer's hole-punched port. If that fails, the peer dials in the
+ * other direction.
  */
 export async function createDirectUpgrades(host: ServiceHost): Promise<{ close(): Promise<void> }> {
   const upgrades = new DirectUpgrades(host)

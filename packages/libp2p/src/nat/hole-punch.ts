@@ -14,8 +14,8 @@ import { observedAddressAt, quicOf } from './observed-address.ts'
 /** Maximum number of punched ports that a node has open. Further peers stay on their relay. */
 const MAX_PUNCH_PORTS = 64
 /**
- * Maximum number of concurrent hole punches. Further punches wait in a queue, until their turn comes or their attempt
- * to connect directly times out.
+ * Maximum number of concurrent hole punches. Further punches are queued, and give up if their attempt to connect
+ * directly times out first.
  */
 const LANES = 4
 /** Timeout for asking the relay which public address it sees for a local UDP port, ms. */
@@ -27,7 +27,9 @@ export interface PunchedPort {
   readonly listener: PunchPort
 }
 
-/** The public address from which this node's dials come, as a relay observes it, or the reason why it is unknown. */
+/**
+ * This node's public address as a relay sees it on outbound dials (`from`), or the reason why it is unknown (`why`).
+ */
 export type Origin = { readonly from: string; readonly why?: undefined } | { readonly from?: undefined; readonly why: string }
 
 /** Punches holes in this node's NAT. Each hole is a UDP port on which one peer may connect over QUIC. */
@@ -55,10 +57,7 @@ export class HolePuncher {
     for (const port of [...this.#open]) if (!port.isTaken) port.close()
   }
 
-  /**
-   * Asks the relay that carries a connection for this node's public address, that is, the address from which the relay
-   * sees this node's dials come.
-   */
+  /** Asks the relay of a relayed connection which public address this node's dials come from. */
   async origin(relayed: Connection, outer: AbortSignal): Promise<Origin> {
     const quic = quicOf(this.#host.libp2p)
     const [relay] = this.#relays(relayed)
@@ -153,8 +152,8 @@ export class HolePuncher {
     const { libp2p, addresses, known } = this.#host
     const id = relayOf(relayed)
     const dialled = libp2p.getConnections().filter((each) => each.remotePeer.toString() === id && each.direction === 'outbound')
-    // Look for further addresses of the relay in both peers' relayed addresses, each of which begins with an address of
-    // the relay. Such an address may be in another IP family (IPv4 or IPv6) than the one in use.
+    // Collect further addresses of the relay, which may be in the other IP family (IPv4 or IPv6). They are taken from
+    // both peers' relayed addresses, since each of those begins with an address of its relay.
     const through = [...addresses.value, ...known(relayed.remotePeer.toString() as PeerId)]
     return [
       ...[...dialled, relayed].map(({ remoteAddr }) => remoteAddr.toString()),
@@ -176,8 +175,8 @@ interface PunchRoute {
 const relayOf = ({ remoteAddr }: Connection): string => /\/p2p\/([^/]+)\/p2p-circuit/.exec(remoteAddr.toString())?.[1] ?? ''
 
 /**
- * Makes `socket` proxy datagrams between the relay and this process's QUIC client, so that the relay observes the
- * socket's port.
+ * Lets the relay observe the public port of `socket`. To do so, the socket proxies datagrams between the relay and this
+ * process's QUIC client.
  */
 function forward(socket: Socket, relay: UdpAddress, logger: Logger): void {
   let inner: RemoteInfo | undefined

@@ -42,11 +42,11 @@ export function quicOf(libp2p: Libp2p): OwnQuic | undefined {
 }
 
 /**
- * Asks the peer of a connection at which address the peer sees this node.
+ * Asks the peer of a connection for this node's address, as the peer sees it.
  *
- * Over QUIC, the request uses a new connection from the socket that all dials share, because a connection that has
- * survived an address change still reports the old address. If the new connection fails, the existing one is used. Such
- * a failure happens when the peer is at a hole-punched port, or when several nodes share the peer's address.
+ * Over QUIC, the request uses a new connection from the socket that all dials share. The existing connection would
+ * still report the old address after an address change, so it is only the fallback. The new connection fails if the
+ * peer is at a hole-punched port, or if several nodes share the peer's address.
  */
 export async function observedAddress(libp2p: Libp2p, connection: Connection, signal: AbortSignal): Promise<string> {
   const udpAddress = publicUdpAddress(connection.remoteAddr.toString())

@@ -84,8 +84,8 @@ const RELAYS = 2
 const CHECK_MS = 3_000
 
 /**
- * Finds relays for a node behind a NAT that has `zeroConfig: 'internet'` and no configured relay. The node requests a
- * reservation from peers of its network that it has dialled at a public address.
+ * Finds relays for a node behind a NAT. It is used with `zeroConfig: 'internet'` when no relay is configured. The
+ * candidates are peers of the same network that this node has dialled at a public address.
  */
 export function createRelayFinder(host: ServiceHost): { close(): Promise<void> } {
   const closed = new AbortController()

@@ -90,8 +90,8 @@ interface Slots {
 }
 
 /**
- * Creates a reservation store without timers. libp2p's own store fails to cancel some timers, which then end renewed
- * reservations and every stream through them.
+ * Creates a reservation store without timers. libp2p's own store fails to cancel some of its timers. When those fire,
+ * they end reservations that have been renewed, and every stream that uses them.
  */
 function createSlots(max: number): Slots {
   const holders = new Set<string>()

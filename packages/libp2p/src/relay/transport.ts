@@ -5,7 +5,10 @@ import type { Components } from '../host.ts'
 
 /** Maximum number of relayed connections that a node may have through one relay, in each direction. */
 export const MAX_RELAYED = 1_024
-/** Protocol of the stream that a relay opens to the holder of a reservation for each relayed connection. */
+/**
+ * Protocol by which a relay delivers an inbound connection to a node with a reservation. The relay opens one stream per
+ * connection.
+ */
 export const STOP_PROTOCOL = '/libp2p/circuit/relay/0.2.0/stop'
 
 /** libp2p's relay transport, including the members that its interface does not declare. */

@@ -8,9 +8,9 @@ const MAX_PEERS = 4096
  */
 const MAX_FORMER = 3
 /**
- * Maximum number of times that a peer may reconnect with an earlier incarnation id, and so replace its current
- * incarnation. Further attempts are refused. One such return does not prove that two nodes share a key. The second and
- * third returns are allowed so that each of the two nodes can be notified.
+ * Maximum number of returns per peer; further ones are refused. In a return, a connected peer connects again with an
+ * incarnation id that a newer id had replaced. One return does not prove that two nodes share a key. The second and
+ * third are allowed so that both nodes can be notified.
  */
 const MAX_RETURNS = 3
 
@@ -30,8 +30,9 @@ export class DuplicateKeyDetector {
   readonly #peers = new Map<PeerId, Incarnations>()
 
   /**
-   * Records a connection attempt by one incarnation of a peer, and returns whether to accept it. The attempt is refused
-   * if another node with the same key is connected and both nodes have already been notified of the duplicate.
+   * Records a connection attempt by a peer, and returns whether to accept it. `incarnation` is the random id that the
+   * peer chose at startup. `isConnected` is true if this peer id already has a connection. If two nodes share the key,
+   * the one that is not connected is refused once both have been notified.
    */
   admits(peer: PeerId, incarnation: string, isConnected: boolean): boolean {
     const seen = this.#peers.get(peer) ?? { current: incarnation, former: [], returns: 0 }

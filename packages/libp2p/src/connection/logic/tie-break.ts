@@ -28,9 +28,7 @@ export interface TieBreakState {
 export interface Current {
   readonly key: ConnectionKey
   readonly incarnation: string
-  /**
-   * The peer's hello frames with a sequence number up to this one are obsolete. Some of them may still be in flight.
-   */
+  /** Sequence number up to which the peer's hello frames are obsolete. Some of those frames may still be in flight. */
   readonly floor: number
 }
 
@@ -117,8 +115,8 @@ function onAcked(state: TieBreakState, { key, incarnation, crossing }: TieBreakE
 }
 
 /**
- * Makes `current` the verified connection to the peer. Every other connection to that peer is closed, either at once or
- * after its streams have ended.
+ * Makes `current` the verified connection to the peer, and closes all others. If `gentle` is true and the peer has not
+ * restarted, the previous connection stays open until its streams have ended.
  */
 function settle(state: TieBreakState, current: Current, gentle: boolean, effects: TieBreakEffect[]): Step {
   const before = state.current
@@ -138,8 +136,9 @@ function onGone(state: TieBreakState, key: ConnectionKey): Step {
 }
 
 /**
- * Continues with the next candidate connection, unless this node is waiting for the reply to a hello. Accepts the
- * peer's latest unanswered hello if there is one, and otherwise sends a hello on the next waiting outbound connection.
+ * Moves on to the next candidate connection to the peer. If the peer has sent hello frames that are still unanswered,
+ * it accepts the latest one. Otherwise it sends a hello on the next waiting outbound connection. Does nothing while
+ * this node's own hello awaits a reply.
  */
 function next(state: TieBreakState, effects: TieBreakEffect[]): Step {
   if (state.pendingHello !== undefined) return [state, effects]

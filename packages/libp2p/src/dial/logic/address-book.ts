@@ -12,8 +12,8 @@ export const MAX_BOOK_PEERS = 16_384
  */
 export const MAX_BOOK_ADDRESSES = 16
 /**
- * Maximum number of peers whose addresses are kept after they have left, since a peer may restart at the same address.
- * Beyond it, the peer that left first is evicted.
+ * Maximum number of departed peers whose addresses are kept. They are kept because a peer may restart at the same
+ * address. Beyond the limit, the peer that left first is evicted.
  */
 export const MAX_BOOK_DEPARTED = 128
 

@@ -75,8 +75,8 @@ function preference(address: string): number {
 const PAUSES_MS = { local: 25, private: 100, public: 250, relay: 250 } as const
 
 /**
- * Delay between dialling a peer's TLS address and dialling that peer over another transport, ms. The first connection
- * to succeed is kept, so this delay is longer than usual to give TLS a head start.
+ * Head start that a peer's TLS address gets before another transport is dialled, ms. It is longer than the usual delay
+ * between dials, because TLS is preferred and the first connection to succeed is kept.
  */
 const TLS_PAUSE_MS = 250
 

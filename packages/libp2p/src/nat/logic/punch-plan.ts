@@ -3,9 +3,9 @@ import type { PeerId } from '@mosaik/core'
 /** Time after an unsuccessful hole punch before the next one for the same peer, ms. */
 export const PUNCH_INTERVAL = 30_000
 /**
- * Hop limits (TTL) of the hole-punching datagram; successive attempts alternate between them. The datagram should open
- * this node's NAT without reaching the peer's NAT, because some gateways remember an unsolicited datagram and then map
- * the reply to another port. The higher limit is for nodes behind many routers.
+ * Hop limits (TTL) of the hole-punching datagram; successive attempts alternate between them. The low limit should open
+ * this node's NAT without reaching the peer's NAT. That matters because some gateways remember an unsolicited datagram
+ * and then map the reply to another port. The high limit is for nodes behind many routers.
  */
 const HOPS = [5, 64] as const
 /** If a punched connection breaks twice within `FLAP_WINDOW_MS`, the peer stays on its relay for `COOLDOWN_MS`. */
@@ -42,8 +42,8 @@ export interface PunchPlan {
    */
   cooldown(peer: PeerId, now: number): number
   /**
-   * Returns true the first time that `why`, a reason for staying on the relay, is given for this peer, so that each
-   * reason is logged once.
+   * Returns true if the reason `why` has not been given for this peer before. It ensures that each reason for staying
+   * on the relay is logged only once.
    */
   isNewReason(peer: PeerId, why: string): boolean
   has(peer: PeerId): boolean
