@@ -197,8 +197,9 @@ class NodeCollections implements Collections {
   }
 
   /**
-   * Returns this node's existing replica of the collection, or undefined if a new one is needed. If the replica exists,
-   * `group` is a second handle on the same group member, and is closed here.
+   * Lets handles of the same collection share one replica. Returns this node's existing replica, or undefined if a new
+   * one is needed. If the replica exists, the newly joined `group` is a duplicate handle on its group member, and is
+   * closed here.
    */
   #share({ types }: Parts, group: Joined): Shared | undefined {
     const shared = this.#shared.get(group.id)
@@ -209,7 +210,7 @@ class NodeCollections implements Collections {
         shared.replica.publicName,
       )
     }
-    void group.close() // closes only the duplicate handle; the shared group member keeps the leadership preference that this handle asked for
+    void group.close() // Close only the duplicate group handle. The shared member keeps the `preference` that was passed when joining.
     return shared
   }
 
@@ -256,8 +257,8 @@ const DEFINITION: OptionNames = optionNames<CollectionOptions & { capacity?: num
 })
 
 /**
- * The names allowed in the second argument of `defineMap` and `definePriorityQueue`, which holds the types. Callers
- * often put options there by mistake, so the warning for an option's name points to the third argument.
+ * The property names allowed in the second argument of `defineMap` and `definePriorityQueue`, which holds the types.
+ * Callers often put an option there by mistake. The warning then tells them to move it to the third argument.
  */
 const TYPES: OptionNames = optionNames<{ priority?: unknown; key?: unknown; value?: unknown }>(
   'an object of types',

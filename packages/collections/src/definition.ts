@@ -31,11 +31,13 @@ export type WriterOf<D> = D extends Definition<unknown, infer W> ? W : never
 
 /** Creates the state machine and the handles of one kind of collection. */
 export interface KindFactory<State, Reader, Writer> {
-  /** The schemas or codecs of the priority, key and value, for those that this kind of collection has. */
+  /**
+   * The schemas or codecs of the collection's priority, key and value. Only the parts that this kind has are listed.
+   */
   readonly types: readonly unknown[]
   /**
-   * The `{ priority, key, value }` object of types that the caller passed for a Map or PriorityQueue. It is kept to
-   * detect options that were put into it by mistake.
+   * The `{ priority, key, value }` argument that the caller passed to define a Map or PriorityQueue. It is kept to
+   * detect options that the caller put there by mistake.
    */
   readonly named?: object | undefined
   machine(options: MachineOptions): CollectionMachine<State>
@@ -105,8 +107,8 @@ function misplaced(guard: string): MosaikError {
 }
 
 /**
- * Derives the group key from the collection's id and secret. Collections that share a secret must still get different
- * keys, because nodes report a configuration mismatch when they see one key with two group ids.
+ * Derives the group key from the collection's id and secret. The id is included so that collections with the same
+ * secret get different keys. Otherwise nodes would see one key with two group ids, and report a configuration mismatch.
  */
 function keyOf(id: StoreId, secret: string | undefined): GroupKey {
   if (secret === undefined) return groupKey(deriveId(id, 'collection'))

@@ -36,8 +36,8 @@ export interface DisplacedSummary {
 }
 
 /**
- * Logs a warning when a merge displaces values, and remembers the latest ones. Other nodes can read the warning and the
- * summary through the inspect service, so keys and values are omitted for a collection with a secret or tickets.
+ * Logs a warning when a merge displaces values, and keeps the latest ones for a summary. Keys and values are omitted if
+ * the collection has a secret or tickets, because other nodes can read both outputs through the inspect service.
  */
 export class DisplacedLog {
   summary: DisplacedSummary | undefined
@@ -56,8 +56,8 @@ export class DisplacedLog {
     const shown = this.#isProtected ? [] : displaced.slice(-MAX_SHOWN).map((copy) => textsOf(copy()))
     const { count = 0, latest = [] } = this.summary ?? {}
     this.summary = { count: count + displaced.length, latest: [...latest, ...shown].slice(-MAX_SHOWN) }
-    // The keys go on a second line. The inspect service shows other nodes the first line of every warning, even if this
-    // node is configured to hide names.
+    // Put the keys on the warning's second line, so that they stay private. The inspect service shows the first line to
+    // other nodes, even if this node is configured to hide names.
     const keys = shown.flatMap(({ key }) => key ?? [])
     this.#logger.warn(
       'collection %s: a merge displaced %d of its values, which lost to conflicting writes; the `reset` event of changes() lists them; set `quorum` to prevent conflicting writes%s',
@@ -73,6 +73,6 @@ function textsOf({ key, kept, value }: Displaced): DisplacedText {
 }
 
 function textOf(value: unknown): string {
-  const text = inspect(value, { ...FORMAT, customInspect: false }) // a value's custom inspect method could throw during the merge
+  const text = inspect(value, { ...FORMAT, customInspect: false }) // disable custom inspect methods, because one could throw in the middle of the merge
   return text.length <= MAX_TEXT ? text : `${text.slice(0, MAX_TEXT - 1).toWellFormed()}…`
 }

@@ -76,7 +76,7 @@ export class CollectionReplica<State> {
     this.#wakeups.until(() => false).catch((error: unknown) => this.#end(error as Error))
     init.machine.observe(this.#observer)
     void this.#followLineages(init.group.events())
-    this.#keepCurrent(this.#ending.signal).catch(() => {}) // `#keepCurrent` rejects when the group ends. Ignore that here, because `#end` reports it.
+    this.#keepCurrent(this.#ending.signal).catch(() => {}) // The background task rejects when the group ends. Ignore that error here, because `#end` passes it to waiting callers.
   }
 
   get version(): Version {
@@ -132,7 +132,8 @@ export class CollectionReplica<State> {
   }
 
   /**
-   * Subscribes to all future changes. The subscriber must call the returned `left` function once when it stops reading.
+   * Subscribes to all future changes. Returns an iterator, `changes`, and a cleanup function, `left`. The subscriber
+   * must call `left` once when it stops reading.
    */
   changes(wait?: WaitOptions): { readonly changes: AsyncIterableIterator<(() => Change) | Lagged>; readonly left: () => void } {
     if (++this.#readers === 1) this.#observer.applied = (write, context) => this.#onApplied(write, context)
@@ -149,7 +150,7 @@ export class CollectionReplica<State> {
   }
 
   #onApplied(write: () => AppliedWrite, { index }: ApplyContext): void {
-    if (index <= this.group.position.value.index) return // This write was already published as a change. A member applies log entries again after it has fetched merge metadata (stamps).
+    if (index <= this.group.position.value.index) return // Skip a write that was already published. A member replays log entries after it has fetched the metadata for merges.
     this.#publishReset()
     const lineage = this.group.lineage ?? NO_LINEAGE
     this.#changes.publish(() => ({ type: 'write', version: { lineage, index }, ...write() }))
@@ -207,8 +208,9 @@ export class CollectionReplica<State> {
   }
 
   /**
-   * Keeps `#isCaughtUp` up to date. A new member may know the leader long before it has the group's state, so it counts
-   * as caught up only after a strong (linearizable) read has succeeded.
+   * Tracks whether this replica has caught up with the group, for as long as the replica runs. A new member may know
+   * the leader long before it has the group's state. It therefore counts as caught up only after a strong
+   * (linearizable) read has succeeded.
    */
   async #keepCurrent(signal: AbortSignal): Promise<void> {
     const { group, clock } = this.#init

@@ -2,9 +2,9 @@
 const WRITES = /^(?:add|clear|compareExchange|delete|extend|insert|pop|push|put|remove|set|shift|swap|truncate|unshift|update|write)/
 
 /**
- * Calls `report` when a program looks up a write method that a handle does not have. Node runs TypeScript without
- * checking types, and "is not a function" does not say what to do. The handle still lacks the method, so programs that
- * test for it continue to work.
+ * Detects attempts to use a write method that a handle does not have, and calls `report` so that advice can be given.
+ * Node runs TypeScript without checking types, and its error "is not a function" does not say what to do. The method
+ * stays undefined, so programs can still test whether it exists.
  */
 export function watchMissingWrites<Handle>(prototype: object, report: (handle: Handle, method: string) => void): void {
   const get = (target: object, key: string | symbol, handle: Handle): unknown => {
@@ -15,8 +15,8 @@ export function watchMissingWrites<Handle>(prototype: object, report: (handle: H
 }
 
 /**
- * Returns advice for a program that has called a write method that does not exist. To list the valid ones, it assumes
- * that every method declared directly on a writer's class is a write method.
+ * Returns advice for a program that has called a nonexistent write method. The advice can list the valid write methods:
+ * these are taken to be all methods declared directly on the writer's class.
  */
 export function missingWriteHint(handle: object, isWriter: boolean): string {
   if (!isWriter) return 'a reader cannot write, so open the collection with collections.writer()'

@@ -1,13 +1,15 @@
 import { MosaikError } from '@mosaik/core'
 
 /**
- * Maps an error to the fixed text that goes into the replicated reply, if that text differs from the error's message.
+ * For each error, the fixed text with which members refuse a command that causes it. An error is listed only if that
+ * text differs from its message.
  */
 const codes = new WeakMap<object, string>()
 
 /**
- * Creates an `ERR_INVALID_DATUM` error. If the error can make members refuse a replicated command, pass a fixed text
- * from `REFUSALS` as `refusal`. That text goes into the command's reply; it defaults to `message`.
+ * Creates an `ERR_INVALID_DATUM` error. `refusal` is the text of the reply if members refuse a command because of this
+ * error; it defaults to `message`. Replies are replicated, so pass a fixed text from `REFUSALS` whenever such a refusal
+ * is possible.
  */
 export function invalidDatum(message: string, datum: unknown, refusal: string = message): MosaikError {
   const error = new MosaikError('ERR_INVALID_DATUM', message, { datum })

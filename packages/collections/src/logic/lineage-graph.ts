@@ -14,8 +14,8 @@ interface Origin {
 }
 
 /**
- * The lineages that a replica has been in, each with its parent. They determine whether the replica's state includes a
- * given version.
+ * Remembers the lineages that a replica has been in, and the parent of each. This ancestry is used to check whether the
+ * replica's state includes a given version.
  */
 export class LineageGraph {
   /** The parent and fork index of each known lineage. The value is undefined if the parent is unknown. */
@@ -33,8 +33,8 @@ export class LineageGraph {
   }
 
   /**
-   * Tells whether a replica at `here` includes the version `wanted`: `reached` if it does, `ahead` if it may later, and
-   * `never` if the current lineage does not continue from that version.
+   * Checks whether a replica at the log position `here` includes the version `wanted`. Returns `reached` if it does,
+   * and `ahead` if it may do so later. Returns `never` if the replica's lineage does not continue from that version.
    */
   compare(wanted: Version, here: { readonly lineage: LineageId | undefined; readonly index: Index }): 'reached' | 'ahead' | 'never' {
     if (wanted.index <= 0) return 'reached'

@@ -13,8 +13,8 @@ export interface CollectionCommand {
 }
 
 /**
- * The outcome of a write: its result, or in `refused` the reason why the command was invalid. A refused command changes
- * no member's state. A schema mismatch never causes a refusal.
+ * The outcome of a write. It holds either the `result`, or in `refused` the reason why the command was invalid. A
+ * refused command changes no member's state. A schema mismatch never causes a refusal.
  */
 export type WriteOutcome = { readonly result: unknown } | { readonly refused: string }
 
@@ -56,8 +56,8 @@ export type CollectionKind = 'map' | 'vec' | 'set' | 'cell' | 'once' | 'priority
 
 /**
  * The state machine of one replica. Its command codec throws `ERR_INVALID_DATUM` for invalid arguments before anything
- * is sent. A malformed command that arrives gets the reply `refused` and never makes the machine throw. Schemas have no
- * influence on how a command is applied.
+ * is sent. If a malformed command arrives anyway, the machine replies with `refused` and does not throw. Schemas have
+ * no influence on how a command is applied.
  */
 export interface CollectionMachine<State> extends MergingStateMachine<CollectionCommand, unknown, unknown, CollectionReply> {
   readonly kind: CollectionKind

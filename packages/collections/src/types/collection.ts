@@ -44,7 +44,10 @@ export interface Committed<R> {
 
 export type Write<R> = Promise<Committed<R>>
 
-/** A collection's group without the methods to write, query or close it, which the collection provides. */
+/**
+ * A restricted view of a collection's group. It cannot write, query or close; use the collection's own methods for
+ * that.
+ */
 export type CollectionGroup = Omit<
   Group<unknown, unknown, unknown, unknown>,
   'execute' | 'executeMany' | 'feed' | 'feedMany' | 'query' | 'close' | typeof Symbol.asyncDispose
@@ -61,9 +64,11 @@ export interface CollectionConditions {
   /** Resolves when `version` next changes. */
   updated(options?: WaitOptions): Promise<void>
   /**
-   * Resolves when this replica includes every write up to `version`. If `version` belongs to an earlier lineage, the
-   * current lineage must have forked from that lineage at or after the version's index. If it did not, or if the
-   * version's lineage was superseded in a merge, the call rejects with `ERR_SUPERSEDED`.
+   * Resolves when this replica includes every write up to `version`.
+   *
+   * A version from an earlier lineage counts only if the current lineage forked from that lineage at or after the
+   * version's index. Otherwise the call rejects with `ERR_SUPERSEDED`. It also does so if the version's lineage was
+   * superseded in a merge.
    */
   reaches(version: Version | Committed<unknown> | Write<unknown>, options?: WaitOptions): Promise<void>
 }

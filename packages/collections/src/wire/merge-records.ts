@@ -147,8 +147,8 @@ class RecordReader {
 }
 
 /**
- * Hashes an entry to the number that identifies it when its originating write is unknown (a *content stamp*). The
- * number is the first 53 bits of the SHA-256 of the key's length (u32), the key and the value.
+ * Computes a *content stamp*: a number that identifies an entry when it is unknown which write stored it. The hash
+ * input is the key's length (u32), the key and the value. The number is the first 53 bits of the SHA-256.
  */
 export function contentNumber(key: Uint8Array, value: Uint8Array): number {
   const bytes = Buffer.allocUnsafe(4 + key.length + value.length)

@@ -5,8 +5,8 @@ import { firstIndex, indexKey } from './index-key.ts'
 import { contentNumber, readMergeRecord, type RecordEntry, RecordWriter } from './merge-records.ts'
 
 /**
- * Number of entries whose stamps (write ids) are stored together in one snapshot item. Such an item usually takes 6
- * KiB, or 80 KiB if every entry was written by a different client session.
+ * Number of stamps (write ids) per snapshot item; each entry of the collection has one stamp. Such an item usually
+ * takes 6 KiB, or 80 KiB if every entry was written by a different client session.
  */
 const STAMPS_PER_ITEM = 1_024
 const RECORD_BYTES = 64 * 1024
@@ -55,7 +55,10 @@ function entryAt({ stamp, swap }: LeafCursor<unknown>, table: StampTable, key?: 
  */
 export class StampReader {
   readonly table: StampTable = new StampTable()
-  /** Id of the write that last swapped the Vec element most recently passed to `next`, or `NO_STAMP`. */
+  /**
+   * Id of the write that last swapped the current Vec element, or `NO_STAMP` if none did. Each call of `next` updates
+   * it.
+   */
   swap: PackedStamp = NO_STAMP
   /**
    * Number of snapshot items with stamps (write ids) that were malformed or missing. The affected entries are

@@ -6,13 +6,13 @@ import { numberOfText, numberText } from './order.ts'
 import type { SortedTree } from '../structures/sorted-tree.ts'
 import { prefixedBytes, bytesOfLatin1, latin1, utf8Latin1, utf8OfLatin1 } from './latin1.ts'
 
-// A "key text" is a collection key encoded as a string, which the trees use to compare and order keys. Each character
+// A "key text" is a collection key encoded as a string, so that the trees can compare and order keys. Each character
 // holds one byte (latin1).
 //
-// In a snapshot, a key's bytes start with a letter that gives its type, and they sort in the same order as key texts.
-// In memory, an ordinary string key omits that letter, because adding it would cost as much as the lookup. Keys of
-// other types start with `MARK` and then the letter, so they sort before the strings. A string that is empty or starts
-// with `MARK` is encoded in that way too.
+// In a snapshot, every key starts with a letter that gives its type. In memory, ordinary string keys omit that letter,
+// because adding it would cost as much as the lookup. All other keys start with a zero byte (`MARK`) and then the
+// letter, so they sort before the ordinary strings. That includes strings that are empty or start with a zero byte.
+// Keys sort in the same order in memory and in a snapshot.
 const TEXT = 't'
 const NUMBER = 'n'
 const OTHER = 'c'
@@ -54,8 +54,8 @@ export function bytesOfKeyText(text: string): Uint8Array {
 }
 
 /**
- * Writes the bytes that `bytesOfKeyText` would return into `target`, dropping any that do not fit. Returns the end
- * offset, which is beyond the end of `target` in that case.
+ * Like `bytesOfKeyText`, but writes the bytes into `target` and returns the end offset. Bytes that do not fit are
+ * dropped; the returned offset then lies beyond the end of `target`.
  */
 export function writeKeyText(text: string, target: Uint8Array, offset: number): number {
   const skipped = isPlain(text) ? 0 : MARK.length
@@ -66,8 +66,8 @@ export function writeKeyText(text: string, target: Uint8Array, offset: number): 
 }
 
 /**
- * The inverse of `bytesOfKeyText`. If the bytes are not a valid key, the result still sorts at the same position among
- * the keys as the bytes do.
+ * The inverse of `bytesOfKeyText`. It also accepts bytes that are not a valid key, and preserves their sort order
+ * relative to valid keys.
  */
 export function keyTextOfBytes(bytes: Uint8Array): string {
   return keyTextAt(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length), 0, bytes.length)
@@ -82,8 +82,9 @@ export function keyTextAt(bytes: Buffer, start: number, end: number): string {
 }
 
 /**
- * Returns the encoded key that a read should look up. It uses the key as given if `keys` contains it. Otherwise it
- * first passes the key through the schema, as a write does. Returns undefined for a value that cannot be a key.
+ * Encodes a caller's key for a lookup in `keys`, the set of stored keys. If the key is stored exactly as given, it is
+ * used unchanged. Otherwise it is first passed through the schema, as in a write. Returns undefined for a value that
+ * cannot be a key.
  */
 export function findKeyText<K>({ dataOf, schema }: Element<K>, key: K, keys: { has(text: string): boolean }): string | undefined {
   const text = tryKeyText(key, dataOf)
@@ -93,8 +94,8 @@ export function findKeyText<K>({ dataOf, schema }: Element<K>, key: K, keys: { h
 }
 
 /**
- * Returns the value stored under a key. Tries the key as given first, which takes only one tree search, and then the
- * schema's output for that key.
+ * Returns the value stored under a key. The key is first looked up as given, which takes only one tree search. If that
+ * fails, the key is passed through the schema and looked up again.
  */
 export function findValue<K, V>(element: Element<K>, key: K, tree: SortedTree<V>): V | undefined {
   const text = tryKeyText(key, element.dataOf)
@@ -105,8 +106,8 @@ export function findValue<K, V>(element: Element<K>, key: K, tree: SortedTree<V>
 }
 
 /**
- * Whether the tree contains a key. Tries the key as given first, which takes only one tree search, and then the
- * schema's output for that key.
+ * Whether the tree contains a key. The key is first looked up as given, which takes only one tree search. If that
+ * fails, the key is passed through the schema and looked up again.
  */
 export function hasKey<K, V>(element: Element<K>, key: K, tree: SortedTree<V>): boolean {
   const text = tryKeyText(key, element.dataOf)
@@ -133,7 +134,9 @@ export function tryKeyText<K>(key: K, dataOf?: (key: K) => CanonicalValue): stri
   }
 }
 
-/** Whether a string key is stored without the `MARK` prefix. True unless it is empty or itself starts with `MARK`. */
+/**
+ * Whether a string key can be stored without a type prefix. False if it is empty or starts with a zero byte (`MARK`).
+ */
 function isPlain(text: string): boolean {
-  return text.charCodeAt(0) > MARK_BYTE // the empty string gives NaN, so the result is false
+  return text.charCodeAt(0) > MARK_BYTE // for the empty string, `charCodeAt` returns NaN and the comparison is false
 }

@@ -65,8 +65,8 @@ export function afterPriority(value: unknown): string {
 }
 
 /**
- * Encodes a bigint as one byte for sign and length, followed by the magnitude's bytes, which are inverted if it is
- * negative.
+ * Encodes a bigint so that the strings sort numerically. The first byte holds the sign and length, and the rest hold
+ * the absolute value. For a negative number, those remaining bytes are inverted.
  */
 function bigintText(value: bigint): string {
   const isNegative = value < 0n

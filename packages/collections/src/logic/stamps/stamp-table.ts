@@ -5,8 +5,8 @@ export interface WriteId {
 }
 
 /**
- * A *stamp* records which write stored an entry. When two lineages merge and only one has an entry, the stamp shows
- * whether the entry is new or the other lineage removed it.
+ * A *stamp* records which write stored an entry. Merges need it when only one of the two lineages has the entry. The
+ * stamp then shows whether the entry is new, or was removed by the other lineage.
  */
 export interface EntryStamp extends WriteId {
   /** For a Vec, the element's position among the values added by the same command. Always 0 in other collections. */
@@ -32,29 +32,33 @@ export interface StampColumns {
 
 export const NO_STAMP: PackedStamp = 0
 /**
- * Placeholder session id for an entry whose originating write is unknown. Such an entry is identified by a hash of its
- * key and value instead, which is called a *content stamp*.
+ * The session id in the stamp of an entry when it is unknown which write stored that entry. Such a *content stamp*
+ * identifies the entry by a hash of its key and value instead.
  */
 export const CONTENT_SESSION = '='
 
-/** Number of bits in a packed stamp that hold the low part of the write's sequence number and the element's offset. */
+/**
+ * Number of bits that a packed stamp shares between two fields: the low bits of the write's sequence number, and the
+ * element's position within the write.
+ */
 const LOW_BITS = 28
 const BLOCK_RANGE = 2 ** (LOW_BITS + 1)
 /** Maximum value of `EntryStamp.offset`, an element's position within its command. No command can hold more values. */
 export const MAX_OFFSET: number = 2 ** LOW_BITS - 1
 /**
- * Number of unused `Block`s (ranges of write numbers) that a `StampTable` of any size may hold without being compacted.
+ * Number of unused blocks that a `StampTable` may always hold before it needs compaction. A block is a range of
+ * sequence numbers of one client session.
  */
 const SPARE_BLOCKS = 1_024
 /**
- * A `StampTable` tolerates one extra unused block per this many entries in the collection. Compaction scans all
- * entries, so large collections should compact less often.
+ * Lets large collections compact their `StampTable` less often, since compaction scans all entries. The table may hold
+ * one extra unused `Block` for every this many entries.
  */
 const ENTRIES_PER_SPARE_BLOCK = 256
 
 /**
- * A range of consecutive write numbers of one client session. A packed stamp refers to its block by id, and stores only
- * the low bits of the number.
+ * A range of consecutive sequence numbers of one client session. Blocks keep packed stamps small: a stamp stores only
+ * its block's id and the low bits of its sequence number.
  */
 interface Block {
   readonly id: number

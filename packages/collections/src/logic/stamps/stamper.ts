@@ -3,30 +3,30 @@ import type { KeyTree } from '../structures/key-tree.ts'
 import { NO_STAMP, type PackedStamp, type StampColumns, StampTable } from './stamp-table.ts'
 
 /**
- * Maximum number of content stamps that one command adds to the `Coverage`, the set of writes seen. A content stamp is
- * a hash that identifies an entry whose write is unknown, and is added when that entry is removed. Further ones are
- * skipped: each needs its own range in the `Coverage`, which keeps at most this many ranges.
+ * Maximum number of content stamps that one command records as seen; further ones are skipped. A content stamp is a
+ * hash that identifies an entry whose write is unknown. It is recorded when the entry is removed. Each one takes a
+ * whole range in the `Coverage` (the set of seen writes), which holds at most this many ranges.
  */
 const MAX_CONTENT_STAMPS = 65_536
 
 /**
- * Keeps the metadata for merges while a command is applied. Each entry that the command writes gets a *stamp*, the id
- * of that write. The stamp of each removed entry is added to the *coverage*, the set of writes that this state has
- * seen. Outside `begin` and `end`, entries get `NO_STAMP`.
+ * Records the metadata that later merges need, while a command is applied. Each entry that the command writes gets a
+ * *stamp*, the id of that write. The stamps of removed entries are added to the *coverage*, the set of writes that this
+ * state has seen. Entries written outside a `begin`/`end` pair get `NO_STAMP`.
  */
 export class Stamper {
   /** The table that packs and unpacks the write ids (stamps) stored in the current state. */
   table: StampTable = new StampTable()
   /**
-   * The set of writes that this state has seen, to which the current command is added. Undefined if the command has no
+   * The set of writes that this state has seen. The current command is added to it. Undefined if that command has no
    * write id, or was refused.
    */
   #coverage: Coverage | undefined
   #session = ''
   #number = 0
   /**
-   * Client session of the write that was last added to `#coverage`, kept to skip duplicates. Undefined until the
-   * current command itself has been added.
+   * The client session of the write most recently recorded as seen. It is kept to avoid recording the same write twice
+   * in a row. Undefined until the current command itself has been recorded.
    */
   #coveredSession: string | undefined
   #coveredNumber = 0
@@ -59,8 +59,8 @@ export class Stamper {
   }
 
   /**
-   * Records that this state has seen the write that stored a now removed or overwritten entry, so that a merge does not
-   * restore the entry.
+   * Stops later merges from restoring an entry that was removed or overwritten. `packed` is the id of the write that
+   * stored the entry; that write is recorded as seen.
    */
   drop(packed: PackedStamp): void {
     if (this.#coverage === undefined || packed === NO_STAMP) return

@@ -65,8 +65,9 @@ function firstText(from: Uint8Array | undefined): string | undefined {
 }
 
 /**
- * Builds a new tree from snapshot items, and passes it to `replace` on commit. `put` adds one item and throws if it is
- * malformed. A malformed item is counted and skipped, since a write with the same content would have been refused.
+ * Returns a receiver that builds a new tree from snapshot items, and passes it to `replace` on commit. The callback
+ * `put` adds one item, and throws if the item is malformed. Such items are counted and skipped, just as a write with
+ * the same content would have been refused.
  */
 export function treeReceiver<V>(
   put: (tree: KeyTree<V>, text: string, bytes: Uint8Array, stamp: PackedStamp) => void,

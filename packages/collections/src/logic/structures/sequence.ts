@@ -69,9 +69,7 @@ class Branch<T> {
   readonly children: readonly Node<T>[]
   /** For each child, the number of elements in it and all children before it. */
   readonly ends: readonly number[]
-  /**
-   * The children's `values` arrays, if the children are leaves. Reading them from here saves one cache miss per lookup.
-   */
+  /** If the children are leaves, a shortcut to their `values` arrays. It saves one cache miss per lookup. */
   readonly values: readonly (readonly T[])[] | undefined
 
   constructor(children: readonly Node<T>[]) {
@@ -256,8 +254,8 @@ function inGroups<S extends Slots<S>>(slots: S): S[] {
 }
 
 /**
- * Splits a node's elements or children in two if there are too many. If the node grew at either end, only the added
- * element or child is split off, so that repeated appends leave full nodes.
+ * Splits a node's elements or children in two if there are too many. `grownAt` is the position of the one just added.
+ * If that is at either end, only the added one is split off, so that repeated appends leave full nodes.
  */
 function split<S extends Slots<S>>(slots: S, grownAt: number): S[] {
   if (slots.length <= WIDTH) return [slots]

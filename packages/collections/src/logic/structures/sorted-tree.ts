@@ -82,7 +82,7 @@ export class SortedTree<V> {
     let root = this.#editable(this.#root)
     this.#take(root, key)
     while (root.children?.length === 1) root = root.children[0] as TreeNode<V>
-    this.#root = root.keys.length === 0 ? new TreeNode(this.#owner, [], []) : root // replace an empty root, whose cached key-prefix length is stale
+    this.#root = root.keys.length === 0 ? new TreeNode(this.#owner, [], []) : root // replace an empty root with a new node, because it still caches the common prefix length of its former keys
     this.#size--
     return previous
   }
@@ -143,8 +143,8 @@ export class SortedTree<V> {
   }
 
   /**
-   * Stores an entry in the subtree of `node`, which this tree must own. `key` is known to share its first `common`
-   * characters with all keys in that subtree. Returns the new right sibling if `node` was split.
+   * Stores an entry in the subtree of `node`, which must not be shared with another tree. The first `common` characters
+   * of `key` are known to match all keys in that subtree. Returns the new right sibling if `node` was split.
    */
   #put(node: TreeNode<V>, key: string, value: V, stamp: PackedStamp | undefined, common: number = 0): TreeNode<V> | undefined {
     node.widen(key, common)
@@ -169,7 +169,7 @@ export class SortedTree<V> {
     return node.split(at + 1)
   }
 
-  /** Removes a key from the subtree of `node`, which this tree must own. The key must be present. */
+  /** Removes a key from the subtree of `node`, which must not be shared with another tree. The key must be present. */
   #take(node: TreeNode<V>, key: string): void {
     const at = node.find(key)
     if (node.children === undefined) return node.remove(at)

@@ -10,9 +10,9 @@ const HEAD_LENGTH = 4
 const SIGN = 0x8000_0000
 
 /**
- * A node of a `SortedTree`. Strings are scattered in memory, so comparing them would dominate a search. Each key
- * therefore has a *head*: the four characters after the prefix that all keys below the node share, packed into an
- * integer.
+ * A node of a `SortedTree`. Comparing strings would dominate a search, because they are scattered in memory. The node
+ * therefore also stores an integer for each key, its *head*. The head packs the four characters that follow the common
+ * prefix of all keys in this subtree.
  *
  * In a branch, `keys[i]` is an upper bound of the keys in child `i`, and is below all keys in child `i + 1`.
  */
@@ -46,8 +46,8 @@ export class TreeNode<V> {
   }
 
   /**
-   * Returns the index of the first key that is greater than or equal to `key`. For speed, it skips the prefix that the
-   * node's keys share, so `key` must start with that prefix too; `widen` ensures that.
+   * Returns the index of the first key that is greater than or equal to `key`. For speed, the search skips the common
+   * prefix of the node's keys. `key` must therefore start with that prefix; call `widen` first to ensure this.
    */
   find(key: string): number {
     const { heads, keys } = this
@@ -77,8 +77,8 @@ export class TreeNode<V> {
   }
 
   /**
-   * Prepares for inserting `key`: shortens the prefix that this node's keys share, if `key` does not start with it. The
-   * first `common` characters are known to match.
+   * Prepares the node for inserting `key`. The node caches the length of its keys' common prefix, and this reduces that
+   * length if `key` does not share the whole prefix. The first `common` characters are known to match.
    */
   widen(key: string, common: number): void {
     if (common >= this.skip) return
@@ -194,8 +194,9 @@ export class TreeNode<V> {
   }
 
   /**
-   * After a split, lengthens the prefix that this node's keys share. This requires recomputing `heads` (four characters
-   * of each key, packed for fast comparison), so it is done only if the prefix grows by at least two characters.
+   * Speeds up searches after a split, by skipping the longer prefix that the remaining keys may share. This requires
+   * repacking the comparison integer of every key (`heads`). It is therefore done only if the prefix grows by at least
+   * two characters.
    */
   #narrow(): void {
     const common = this.#common()

@@ -105,8 +105,8 @@ export function hasBytes(value: unknown, test: (bytes: unknown) => boolean = () 
 }
 
 /**
- * Whether decoded data contains a Date or a byte array. A JSON round trip changes the type of such values, although
- * `isCopyOf` still accepts the result as a copy of the original.
+ * Whether decoded data contains a Date or a byte array. These matter because a JSON round trip changes their type. A
+ * schema may then reject the JSON copy, although `isCopyOf` treats it as equal to the original.
  */
 export function hasDatesOrBytes(data: unknown): boolean {
   if (typeof data !== 'object' || data === null) return false

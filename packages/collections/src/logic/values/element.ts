@@ -40,8 +40,9 @@ export interface Element<T> {
 }
 
 /**
- * Creates the `Element` for `datum`, which is a schema, a codec or undefined. Pass `isIdentity` for keys and
- * priorities, whose stored data identifies or orders entries. Throws `ERR_INVALID_OPTION` if `datum` is anything else.
+ * Creates the `Element` for `datum`, which must be a schema, a codec or undefined; otherwise throws
+ * `ERR_INVALID_OPTION`. Set `isIdentity` for keys and priorities, because their stored data identifies or orders the
+ * entries.
  */
 export function elementOf<T>(datum: Datum<T> | undefined, part: Part = 'value', isIdentity: boolean = false): Element<T> {
   if (datum === undefined) return unchecked as Element<T>

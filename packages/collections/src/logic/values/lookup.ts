@@ -36,8 +36,8 @@ export function keyToFind<K>(element: Element<K>, keys: Keys): Element<K> {
 }
 
 /**
- * Returns the converter for a key or priority that is only compared and never stored. It tolerates a value that the
- * schema rejects, since the caller may have read that value from a stored entry that does not fit the schema.
+ * Returns the converter for a key or priority that is only compared and never stored. It accepts values that the schema
+ * rejects, because the caller may have read such a value from the collection.
  */
 export function comparand<T>(element: Element<T>): Element<T> {
   const { schema } = element
@@ -59,9 +59,9 @@ export function keyToExchange<K>(element: Element<K>, keys: Keys): Argument<K> {
 }
 
 /**
- * Returns the converter for the `expected` argument of a compare-and-exchange. The callback `current` returns the value
- * that this replica holds now. It is passed a function that returns the command's encoded key, for use by collections
- * that have keys.
+ * Returns the converter for the `expected` argument of a compare-and-exchange. The callback `current` must return the
+ * value that this replica holds now. In a collection with keys, the callback can call `text()` to get the encoded key
+ * of the write.
  */
 export function expectedValue<T>(element: Element<T>, current: (text: () => string) => T | undefined): Argument<T> {
   const { schema } = element

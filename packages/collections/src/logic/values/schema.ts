@@ -12,17 +12,21 @@ import { completed, hasBytes, hasDatesOrBytes, isCopyOf, isSameData, unconverted
 export class Schema {
   readonly #schema: StandardSchemaV1
   /**
-   * Caches the result of `view` for each stored object. A default such as a random id must be the same in every read,
-   * or no `compareExchange` would succeed.
+   * Caches the value that readers see for each stored object. A schema default, such as a random id, must be the same
+   * in every read. Otherwise no `compareExchange` would succeed.
    */
   readonly #views = new WeakMap<object, unknown>()
   /**
-   * True once this member has stored a schema output that the same schema rejects as input. From then on, no schema
-   * mismatch is reported for stored data, since this member may have written that data itself.
+   * Suppresses false reports of schema mismatches. Some schemas reject their own output as input, and this becomes true
+   * once this member has stored such an output. From then on, rejected data is not reported, since this member may have
+   * written it.
    */
   #storesRejected = false
   #hasRejectedStored = false
-  /** True if a caller might pass back a value from a read (or its JSON copy) that the schema rejects. */
+  /**
+   * True if the schema might reject a value that a read has returned, or a JSON copy of that value. Callers may pass
+   * such values back as the `expected` argument of a compare-and-exchange.
+   */
   #mayRejectReads = false
 
   constructor(schema: StandardSchemaV1) {
@@ -92,9 +96,7 @@ export class Schema {
     return hasBytes(data) && hasBytes(this.parse(copyOf(data)), Buffer.isBuffer) ? withBuffers(data) : data
   }
 
-  /**
-   * Whether the caller's value `given` equals the stored `data`, or equals the value that a read returns for `data`.
-   */
+  /** Whether the caller's value `given` equals the stored `data`, either as stored or as a read returns it. */
   matches(data: unknown, given: unknown): boolean {
     const view = this.view(data)
     return isCopyOf(view, given) || (view !== data && isCopyOf(data, given))
@@ -103,22 +105,22 @@ export class Schema {
   /** Returns a predicate that does the same as `matches` for a fixed `given`, optimized for searching many values. */
   matcher(given: unknown): (data: unknown) => boolean {
     if (typeof given === 'object' || (typeof given === 'string' && isDateJson(given))) return (data) => this.matches(data, given)
-    // Fast path when `given` is a scalar: compare it directly with stored data of the same type, without running the
-    // schema. This is safe because a read either returns a stored scalar unchanged or converts it to another type.
-    // After such a conversion only a Date could still match `given`, and that case was handled above.
+    // Fast path for a scalar `given`: if the stored data has the same type, compare the two without running the schema.
+    // This is safe because a read either leaves a stored scalar unchanged or converts it to another type. A converted
+    // value could match `given` only if it is a Date, and the line above handles that case.
     return (data) => (typeof data === typeof given ? isSameData(data, given) : this.matches(data, given))
   }
 
   /**
-   * Translates the `expected` argument of a compare-and-exchange (`given`) into the data that members compare with
-   * their stored value. `current` is the value on this replica. Throws `ERR_INVALID_DATUM` if `given` does not fit the
-   * schema and cannot have come from a read, since no retry would succeed.
+   * Prepares a compare-and-exchange: converts the caller's expected value, `given`, to the data that members compare
+   * with their stored value. `current` is the value on this replica. Throws `ERR_INVALID_DATUM` if `given` neither fits
+   * the schema nor can have come from a read, because no retry would succeed.
    */
   expected(given: unknown, current: unknown): unknown {
     if (current !== undefined && this.matches(current, given)) return current
     const output = this.#mayRejectReads ? this.parse(given) : this.#output(given)
-    // `given` may come from an outdated read. Send it unchanged, so that the comparison simply fails: throwing would be
-    // wrong, and the schema's transform could turn it into a false match.
+    // `given` may come from an outdated read, so do not throw. Send it unchanged and let the comparison fail. Applying
+    // the schema's transform could turn it into a false match.
     if (output === undefined || !this.isSettled(output)) return given
     return current !== undefined && this.matches(current, output) ? current : this.#stored(given, output)
   }
@@ -150,9 +152,9 @@ export class Schema {
     const view = merged === data ? data : asData(merged)
     const again = view === data ? output : this.parse(copyOf(view))
     this.#mayRejectReads ||= again === undefined || hasDatesOrBytes(data) || (view !== data && hasDatesOrBytes(view))
-    // Return the stored data unchanged if `view` (the data with the schema's defaults and conversions) cannot be
-    // encoded, or if a second pass through the schema would change `view` again. A transform that wraps its input in an
-    // object does that.
+    // `view` is the data with the schema's defaults and conversions. Fall back to the stored data if `view` cannot be
+    // encoded. Also fall back if the schema would change `view` again, as with a transform that wraps its input in an
+    // object.
     if (view === undefined || (view !== data && completed(view, again) !== view)) return data
     return hasBytes(view) && hasBytes(output, Buffer.isBuffer) ? withBuffers(view) : view
   }

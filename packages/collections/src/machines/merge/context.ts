@@ -23,8 +23,8 @@ export interface Mergeable<V> {
   /** Returns, for each given entry, whether the current state holds the same value from the same write. */
   holds(entries: readonly RecordEntry[], table: StampTable): readonly boolean[]
   /**
-   * Prepares a merge incrementally, yielding between steps. The result's `commit` replaces only the entries;
-   * `mergingOf` updates the remaining state and notifies the observer.
+   * Prepares a merge incrementally, yielding between steps. Committing the result replaces only the collection's
+   * entries. The caller, `mergingOf`, updates the remaining state and notifies the observer.
    */
   merge(records: Iterable<Uint8Array>, merge: MergeContext): Steps<PreparedMerge>
 }
@@ -105,16 +105,16 @@ export class MergeContext {
   }
 
   /**
-   * Whether to keep a local entry that the incoming lineage does not have. It is dropped only if the incoming lineage
-   * has seen the entry's write, which means that it removed the entry later.
+   * Whether to keep a local entry that the incoming lineage lacks. `stamp` identifies the write that stored the entry.
+   * The entry is dropped only if the incoming lineage has seen that write, and so must have removed the entry later.
    */
   keepsLone(stamp: WriteId): boolean {
     return this.#isIncomplete || this.isNewToThem(stamp)
   }
 
   /**
-   * Records that the merged state has seen this write, although the entry that the write stored is not kept. This stops
-   * later merges from restoring the entry.
+   * Stops later merges from restoring an entry that this merge discards. It does so by recording the entry's write as
+   * seen by the merged state.
    */
   drop({ session, number }: WriteId): void {
     this.#coverages.merged.add(session, number)

@@ -61,9 +61,9 @@ function* restamp<T>(state: VecStorage<T>, element: Element<T>): Steps<void> {
 }
 
 /**
- * Finds out which of the given elements a Vec lacks; elements are identified by their stamps (write ids). There is no
- * index, so it scans the Vec, which takes a few milliseconds per million elements. Queries arrive in the Vec's order,
- * so each scan starts where the last one ended, and usually finishes early.
+ * Finds out which of the given elements a Vec lacks. Elements are identified by their stamps (write ids). Each query
+ * scans the Vec, which takes a few milliseconds per million elements. Queries arrive in the Vec's order, so a scan
+ * starts where the previous one ended and usually finishes early.
  */
 class Finder {
   #start = 0
@@ -118,12 +118,15 @@ class VecMerge<T> {
    */
   readonly #placed = new SequenceBuilder<T>()
   /**
-   * The positions in the local Vec at which the incoming elements in `#placed` are inserted, in ascending order.
-   * Elements of `#placed` that no run covers are appended.
+   * The insertion points in the local Vec, in ascending order. Each takes the next `length` incoming elements from
+   * `#placed`. Any incoming elements left over are appended.
    */
   readonly #runs: Run[] = []
   #inRuns = 0
-  /** One past the highest local index of any element that has so far been found in both lineages. */
+  /**
+   * The position in the local Vec at which the next incoming elements are inserted. It is just after the furthest
+   * element found in both lineages so far.
+   */
   #reached = 0
 
   constructor(state: VecStorage<T>, element: Element<T>, merge: MergeContext) {
