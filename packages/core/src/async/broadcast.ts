@@ -1,9 +1,7 @@
 import { check } from '../check/options.ts'
 import type { WaitOptions } from './watch.ts'
 
-/**
- * The notice that a slow reader receives in place of the events that it missed. `missed` is the number of those events.
- */
+/** Tells a slow reader that it has missed events. `missed` is the number of events that were skipped. */
 export type Lagged = {
   readonly type: 'lagged'
   readonly missed: number

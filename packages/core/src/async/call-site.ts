@@ -21,11 +21,11 @@ export interface CallSite {
 let left = MAX_CAPTURES_PER_TICK
 
 /**
- * Captures the stack trace of the application's call to the function `entry`, so that `located` can add it to an error
- * later. This is needed because V8 includes the caller in an asynchronous stack trace only if the call is awaited.
+ * Records where the application called the function `entry`, so that `located` can add that stack trace to a later
+ * error. V8 itself includes the caller in an asynchronous stack trace only if the call is awaited.
  *
- * To keep bursts of calls cheap, it captures only 8 traces and then returns undefined until the microtask queue next
- * runs.
+ * To keep bursts of calls cheap, at most 8 traces are captured in a row. Further calls return undefined until the
+ * microtask queue next runs.
  *
  * Internal: shared by Mosaik's packages; programs should not need it.
  *
@@ -41,9 +41,11 @@ export function callSite(entry: (...args: never[]) => unknown): CallSite | undef
 }
 
 /**
- * Appends the stack trace of the application's call (`site`) to the stack of a `MosaikError`, and returns the error.
- * Does nothing if the error's stack already has a call site (one error may reject many calls), or if the error was
- * created within the call itself.
+ * Makes a `MosaikError` show where the application made the failed call. Appends that call's stack trace, `site`, to
+ * the error's stack and returns the error.
+ *
+ * One error may reject many calls, so only the first call site is appended. An error that was created within the call
+ * already shows the caller, and is left unchanged.
  *
  * Internal: shared by Mosaik's packages; programs should not need it.
  *

@@ -1,9 +1,10 @@
 import { MosaikError } from '../check/error.ts'
 
 /**
- * Helps to detect a forgotten `await`. Returns a function that wraps a promise, at a cost of 0.1 µs. Reading one of the
- * properties `names`, which exist only on the resolved value, from the wrapped promise throws `ERR_NOT_AWAITED` instead
- * of returning undefined. `what` names the call in that error.
+ * Helps to detect a forgotten `await`. Returns a function that wraps a promise, at a cost of 0.1 µs.
+ *
+ * `names` lists properties of the resolved value. Reading one on the promise itself throws `ERR_NOT_AWAITED` instead of
+ * returning undefined. `what` names the call in that error.
  *
  * Internal: shared by Mosaik's packages; programs should not need it.
  *

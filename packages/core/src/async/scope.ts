@@ -9,7 +9,7 @@ import { createClosing } from './closing.ts'
  * @category Internal
  */
 export interface Scope extends AsyncDisposable {
-  /** Aborts with the reason given to `close` when the scope starts closing. */
+  /** A signal that aborts when the scope starts closing. Its reason is the one given to `close`. */
   readonly signal: AbortSignal
   /**
    * Registers `dispose` to run when the scope closes, in reverse order of registration. If the scope is already
@@ -22,8 +22,10 @@ export interface Scope extends AsyncDisposable {
    */
   spawn(task: (signal: AbortSignal) => Promise<unknown>): boolean
   /**
-   * Aborts the signal, runs the cleanup functions and waits for all tasks. Unless `onError` is set, rejects with the
-   * error of a failed task or cleanup function, or with an `AggregateError` if several failed. Idempotent.
+   * Aborts the signal, runs the cleanup functions and waits for all tasks. Idempotent.
+   *
+   * If a task or cleanup function failed, rejects with its error, or with an `AggregateError` if several failed. With
+   * the option `onError`, failures go to that callback instead.
    */
   close(reason?: Error): Promise<void>
 }
@@ -106,8 +108,8 @@ class WorkScope implements Scope {
   }
 
   /**
-   * Starts the task `run` and tracks it until it finishes. A task that rejects with the scope's own abort reason was
-   * merely cancelled, and does not count as failed.
+   * Starts the task `run` and tracks it until it finishes. A rejection with the scope's own abort reason counts as a
+   * cancellation, not as a failure.
    */
   #track(run: () => unknown): void {
     const work = (async () => void (await run()))()

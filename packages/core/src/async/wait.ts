@@ -28,9 +28,10 @@ export function abortable<T>(promise: Promise<T>, signal: AbortSignal | undefine
 }
 
 /**
- * Awaits the promise `wait`, and makes its timeout error more informative. If `signal` is an `AbortSignal.timeout` that
- * fires, the text from `missing()`, which says what was being waited for, is appended to the error's message. The error
- * remains the same object as `signal.reason`, because callers compare the two.
+ * Awaits the promise `wait`, and makes its timeout error say what was being waited for. `missing()` returns that
+ * description. It is appended to the error's message if `signal` is an `AbortSignal.timeout` and fires.
+ *
+ * The error remains the same object as `signal.reason`, because callers compare the two.
  *
  * Internal: shared by Mosaik's packages; programs should not need it.
  *
@@ -68,9 +69,10 @@ export function sleep(clock: Pick<Clock, 'after'>, ms: number, { signal }: WaitO
 }
 
 /**
- * Runs `work` with a timeout of `ms` milliseconds. On timeout, the signal passed to `work` aborts with the error that
- * `late()` returns, and the returned promise rejects with that error even if `work` ignores the signal. Aborting
- * `options.signal` has the same effect, with that signal's reason.
+ * Runs `work` with a timeout of `ms` milliseconds. `late()` creates the timeout error. On timeout, the signal passed to
+ * `work` aborts with that error. The returned promise rejects with it too, even if `work` ignores the signal.
+ *
+ * Aborting `options.signal` has the same effect, with that signal's reason as the error.
  *
  * Internal: shared by Mosaik's packages; programs should not need it.
  *

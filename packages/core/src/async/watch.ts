@@ -59,7 +59,10 @@ export function mapWatch<T, U>(source: Watch<T>, f: (value: T) => U): WatchSourc
   return mapped
 }
 
-/** Observer of a watch. `end` is called once, after the last `next`, and never after unsubscribing. */
+/**
+ * An observer of a watch. `next` receives each new value. `end` is called once, after the last `next`, unless the
+ * observer has unsubscribed.
+ */
 interface Subscriber<T> {
   next(value: T): void
   end(reason: Error): void

@@ -24,10 +24,7 @@ export type ErrorCode =
   | 'ERR_STORAGE'
   | (`ERR_${string}` & {})
 
-/**
- * Data that a {@link MosaikError} carries besides its message, such as the commands or the item that were not
- * processed.
- */
+/** Extra data that a {@link MosaikError} carries besides its message, for example the unprocessed commands or item. */
 export interface ErrorDetail {
   readonly cause?: unknown
   readonly commands?: readonly unknown[]
@@ -43,7 +40,8 @@ export interface ErrorDetail {
 export class MosaikError extends Error {
   override readonly name = 'MosaikError'
   readonly code: string
-  // `declare` emits no class field, so a property that was not given does not exist and is not printed with the error.
+  // These fields use `declare` so that they exist only when given. Otherwise printing the error would list them as
+  // undefined.
   declare readonly commands?: readonly unknown[]
   declare readonly datum?: unknown
   declare readonly value?: unknown

@@ -14,7 +14,10 @@ export interface OptionNames {
   readonly of: string
   /** The valid names. An option that is itself an options object maps to its nested names. */
   readonly names: ReadonlyMap<string, OptionNames | undefined>
-  /** Maps option names that users often try, but that do not exist, to the replacement that the warning suggests. */
+  /**
+   * Suggestions for common wrong guesses. Each key is an option name that does not exist, and its value is what the
+   * warning recommends instead.
+   */
   readonly instead: Readonly<Record<string, string>>
 }
 
@@ -27,8 +30,8 @@ const kinds: OptionNames[] = []
 const MAX_TYPOS = 2
 
 /**
- * Declares the names of an options object for `warnUnknownOptions`. The compiler checks that they match the keys of `O`
- * exactly.
+ * Declares the valid names of an options object, for `warnUnknownOptions`. The compiler checks that `names` matches the
+ * keys of `O` exactly. See {@link OptionNames} for `of` and `instead`.
  *
  * Internal: shared by Mosaik's packages; programs should not need it.
  *
@@ -86,8 +89,8 @@ function advice(kind: OptionNames, name: string): string {
 }
 
 /**
- * Returns true if the names differ only in case or by a few typos, or if one contains the other (`onLagging`,
- * `lagging`).
+ * Returns true if `given` is probably a mistake for `known`. The two may differ in case or by a few typos, or one may
+ * contain the other (`onLagging`, `lagging`).
  */
 function isSimilar(given: string, known: string): boolean {
   const [a, b] = [given.toLowerCase(), known.toLowerCase()]

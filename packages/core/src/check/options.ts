@@ -5,8 +5,8 @@ import { type Duration, parseMs, toMs } from '../time/duration.ts'
 import { MosaikError } from './error.ts'
 
 /**
- * Settings for checking one option. If `default` is present, the option may be omitted; with `default: undefined`, the
- * check then returns undefined.
+ * Settings for checking one option. The option may be omitted if the rule has a `default` property, even
+ * `default: undefined`. The check then returns that default.
  */
 interface Rule<D> {
   readonly default?: D
@@ -100,8 +100,8 @@ export const check = {
   },
 
   /**
-   * Rejects an access-control option that is present but null or undefined. Such a value, typically from a missing
-   * environment variable, would otherwise admit everyone.
+   * Throws if an access-control option is present but null or undefined. Such a value typically comes from a missing
+   * environment variable, and would otherwise admit everyone.
    */
   guard<O extends object>(options: O, name: keyof O & string): void {
     if (!(name in options) || (options[name] ?? undefined) !== undefined) return

@@ -27,8 +27,8 @@ const REPLACED = '\ufffd'
 const MAX_SAFE = BigInt(Number.MAX_SAFE_INTEGER)
 const utf8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
 /**
- * Reusable buffer into which small inputs are copied for decoding, because copying them is faster than creating views
- * of them.
+ * A reusable buffer for decoding small inputs. Copying a small input into it is faster than creating views of the
+ * input.
  */
 const scratch = Buffer.allocUnsafeSlow(2_048)
 const scratchView = new DataView(scratch.buffer)
@@ -203,8 +203,8 @@ class Reader {
   }
 
   /**
-   * Reads `length` map keys or set elements, and checks that their encoded bytes are in ascending order. Each is passed
-   * to the callback `use`, which for a map must read the value that follows the key.
+   * Reads `length` map keys or set elements, and checks that their encoded bytes are in ascending order. Calls `use`
+   * with each one. For a map, `use` must read the value that follows the key.
    */
   #sorted(length: number, use: (key: CanonicalValue) => void, depth: number): void {
     let [previousStart, previousEnd] = [this.position, this.position]
@@ -218,7 +218,10 @@ class Reader {
     }
   }
 
-  /** Returns true if the key just read sorts after the previous key. One encoded key is never a prefix of another. */
+  /**
+   * Returns true if the key just read sorts after the previous key. The arguments are the keys' offsets in the input.
+   * Lengths need no comparison, because one encoded key is never a prefix of another.
+   */
   #ascends(previousStart: number, previousEnd: number, start: number): boolean {
     for (let i = 0; previousStart + i < previousEnd && start + i < this.position; i++) {
       const difference = (this.#bytes[start + i] as number) - (this.#bytes[previousStart + i] as number)
@@ -257,8 +260,8 @@ class Reader {
 
 function integer(major: number, argument: number | bigint): number | bigint {
   if (typeof argument === 'bigint') return major === 0 ? argument : -1n - argument
-  // CBOR encodes a negative integer n as -1 - n, so -2⁵³ has the argument 2⁵³ − 1. That argument is a safe integer but
-  // -2⁵³ is not, so the result is a bigint.
+  // -2⁵³ must become a bigint, because it is not a safe integer. It needs this special case because CBOR stores a
+  // negative n as -1 - n, here 2⁵³ − 1, which is safe.
   if (argument === Number.MAX_SAFE_INTEGER && major === 1) return -1n - BigInt(argument)
   return major === 0 ? argument : -1 - argument
 }

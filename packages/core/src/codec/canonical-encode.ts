@@ -7,9 +7,10 @@ import { typedArrayBytes, typedArrayTag } from './typed-arrays.ts'
 import type { TypedArray } from './typed-arrays.ts'
 
 /**
- * A value that `canonical` can encode. Two values have the same bytes exactly when they are the same data: `1` differs
- * from `1n`, and an object from a Map, but `0` equals `-0`. `undefined` cannot be encoded; a property that is undefined
- * is omitted.
+ * A value that `canonical` can encode. Two values have the same bytes exactly when they are the same data. For example,
+ * `1` differs from `1n` and an object differs from a Map, but `0` equals `-0`.
+ *
+ * `undefined` itself cannot be encoded. A property whose value is undefined is omitted.
  */
 export type CanonicalValue =
   | null
@@ -35,7 +36,7 @@ const TAG_SET = 258
 const TAG_MAP = 259
 const UINT64_END = 1n << 64n
 /**
- * Maximum number of property names that are sorted by insertion sort, which beats `Array.prototype.sort` on short
+ * Lists of up to this many property names are sorted by insertion sort, which beats `Array.prototype.sort` on short
  * lists.
  */
 const FEW_NAMES = 16
@@ -60,9 +61,10 @@ export function canonical(value: CanonicalValue, name: string = 'value'): Uint8A
 }
 
 /**
- * Like `canonical`, but allocates small results from Node's shared buffer pool, since a separate allocation costs more
- * than the encoding. Use it only for bytes that are soon copied or dropped, because a result keeps its whole block of
- * the pool from being garbage-collected.
+ * Like `canonical`, but faster for small results, which it allocates from Node's shared buffer pool. A separate
+ * allocation would cost more than the encoding.
+ *
+ * Use it only for bytes that are soon copied or dropped. Each result keeps a whole block of the pool in memory.
  *
  * Internal: shared by Mosaik's packages; programs should not need it.
  *
@@ -97,8 +99,8 @@ function finish(writer: ByteWriter): Uint8Array {
 }
 
 function encode<T>(value: unknown, take: (writer: ByteWriter) => T): T {
-  // All calls reuse one writer. If a getter of the value calls the encoder again, that writer is in use, so the nested
-  // call creates its own.
+  // All calls reuse one writer, kept in `pooled`. A getter in the value may call the encoder again while that writer is
+  // in use. Such a nested call creates its own writer.
   const writer = pooled ?? new ByteWriter()
   pooled = undefined
   try {
@@ -151,7 +153,7 @@ function writeRecord(out: ByteWriter, value: Record<string, unknown>, depth: num
     if (key === '__proto__') return refuse('has a property __proto__')
     const property = value[key]
     if (property === undefined) {
-      out.rewind(start) // The header already written counts this undefined property, which must be omitted. Rewind and write the object again without it.
+      out.rewind(start) // Undefined properties must be omitted, but the CBOR header has already counted this one. Rewind and write the object again without it.
       return writeRecord(out, definedOf(value), depth)
     }
     out.text(key)

@@ -1,14 +1,15 @@
 /**
- * The only module that imports cbor-x. The build bundles it, so that installing Mosaik runs no install scripts, and
- * extensions that other code registers cannot affect this copy.
+ * The only module that imports cbor-x. The build bundles cbor-x for two reasons. Installing Mosaik then runs no install
+ * scripts, and other code cannot affect this copy by registering cbor-x extensions.
  */
 import { Decoder, Encoder, Tag } from 'cbor-x'
 
 /** Size of the block that cbor-x writes into. When the block is full, cbor-x allocates another of the same size. */
 const BLOCK_BYTES = 8192
 
-// The encoder and decoder are separate instances, so that record definitions (cbor-x's shared object layouts) in a
-// received message cannot affect later messages. Never enable an option here that makes one message depend on another.
+// No message may depend on an earlier one, so never enable an option here that shares state between messages. For the
+// same reason, the encoder and decoder are separate instances. Otherwise a received message could define records
+// (cbor-x's shared object layouts) that affect later messages.
 const encoder = new Encoder({ useRecords: false, variableMapSize: true, tagUint8Array: false, mapsAsObjects: true })
 const decoder = new Decoder({ useRecords: false, mapsAsObjects: true, copyBuffers: true })
 const { useBuffer } = encoder as unknown as { useBuffer(buffer: Uint8Array): void }

@@ -12,11 +12,11 @@ import { scanCbor } from './scan.ts'
 /** Options of `cbor`. */
 export interface CborOptions {
   /**
-   * Reads and writes exactly as release 0.1.0 did. Use it for bytes stored with that release, and for state
-   * that members of both versions compare. Default: false.
+   * Reads and writes exactly as release 0.1.0 did. Use it for bytes stored with that release, and for state that must
+   * be identical on 0.1.0 and newer members. Default: false.
    *
-   * In this mode, 64-bit integers from 2³² to 2⁵³ decode as bigints, and values that would change in transit
-   * (`Headers`, lone surrogates, objects whose content is lost) are not rejected.
+   * In this mode, 64-bit integers from 2³² to 2⁵³ decode as bigints. The codec also accepts values that change in
+   * transit: `Headers`, lone surrogates, and objects whose content is lost.
    */
   readonly compatible?: boolean
 }

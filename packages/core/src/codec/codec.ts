@@ -33,8 +33,8 @@ export interface StandardIssue {
 }
 
 /**
- * Describes the type of a payload, as a schema or a codec. With a schema, streams and groups send the given value as
- * CBOR and validate it on both sides, and the reader receives the schema's output.
+ * Describes the type of a payload, as a schema or a codec. With a schema, streams and groups validate each value on
+ * both sides. They send the original value as CBOR, and the reader receives the schema's output.
  */
 export type Datum<T> = StandardSchemaV1<unknown, T> | Codec<T>
 
@@ -42,7 +42,7 @@ export type Datum<T> = StandardSchemaV1<unknown, T> | Codec<T>
 export type DatumWithInput<T, Input> = Datum<T> | StandardSchemaV1<Input, T>
 
 /**
- * The type that a write accepts in addition to `T`. It is the schema's input type `Input`, or `never` if every `Input`
- * is already a `T`.
+ * Lets a write accept a schema's input type, `Input`, as well as its output type, `T`. Resolves to `Input`, or to
+ * `never` if every `Input` is already a `T`.
  */
 export type ExtraInput<T, Input> = [Input] extends [T] ? never : Input

@@ -28,9 +28,9 @@ export function checkPropertyName(name: string): void {
 }
 
 /**
- * Converts an object of any class or JavaScript realm to the form in which it is encoded: an array, Map, Set, Date,
- * `Uint8Array`, typed array or plain object of this realm. All encoders use this function. Nested values are not
- * converted.
+ * Normalizes an object for encoding; all encoders use this function. The object may be of any class or JavaScript
+ * realm. The result is an array, Map, Set, Date, `Uint8Array`, typed array or plain object of this realm. Nested values
+ * are not converted.
  *
  * Other iterables become arrays, and class instances become plain objects with their own enumerable properties. Throws
  * `NotData` for objects whose content would be lost, and for keyed collections other than Maps, such as `Headers`.

@@ -63,8 +63,8 @@ export function validateDatum<T>(schema: StandardSchemaV1<unknown, T>, value: un
 }
 
 /**
- * Like `validateDatum`, for decoded data. The decoder returns byte strings as `Uint8Array`, so if the schema rejects
- * the data, it is validated again with the byte strings converted to Buffers.
+ * Like `validateDatum`, for decoded data. A schema may expect Buffers, but the decoder returns byte strings as
+ * `Uint8Array`. So rejected data is validated once more, with its byte strings converted to Buffers.
  *
  * Internal: shared by Mosaik's packages; programs should not need it.
  *
@@ -94,8 +94,9 @@ function schemaCodec<T>(schema: StandardSchemaV1<unknown, T>, general: Codec<unk
 }
 
 /**
- * Decodes the bytes again as release 0.1.0 would, and validates the result. This is a fallback for bigints written by
- * that release, which the current decoder may read as numbers. Returns undefined if the schema rejects this result too.
+ * A fallback for data that the schema has rejected. Release 0.1.0 wrote some bigints in a form that the current decoder
+ * reads as numbers. This function decodes the bytes as 0.1.0 did and validates them again. Returns undefined if the
+ * schema still rejects them.
  */
 function asBigints<T>(schema: StandardSchemaV1<unknown, T>, received: Uint8Array): T | undefined {
   try {

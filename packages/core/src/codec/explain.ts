@@ -15,8 +15,9 @@ const MAX_STEPS = 64
 const NAME = /^[\p{ID_Start}$_][\p{ID_Continue}$]*$/u
 
 /**
- * Builds the `ERR_INVALID_DATUM` error for a value that could not be encoded, with a message such as
- * `cannot be sent: value.total is a Promise`. `cause` is the error that `encode` threw.
+ * Builds the `ERR_INVALID_DATUM` error for a value that could not be encoded. In the message
+ * `cannot be sent: value.total is a Promise`, `what` is `cannot be sent` and `name` is `value`. `encode` is the encoder
+ * that failed, and `cause` is the error that it threw.
  */
 export function refusal(what: string, name: string, value: unknown, encode: (value: unknown) => unknown, cause: unknown): MosaikError {
   const message = `${what}: ${explain(value, name, encode)}`
@@ -24,8 +25,8 @@ export function refusal(what: string, name: string, value: unknown, encode: (val
 }
 
 /**
- * Describes which part of a rejected value cannot be encoded, and why, as in `value.total is a Promise`. It finds the
- * part by encoding each one separately, so the encoders do not have to track paths.
+ * Describes which part of a rejected value cannot be encoded, and why, as in `value.total is a Promise`. To find that
+ * part, it tries to encode each part separately. The encoders therefore do not have to track paths.
  */
 function explain(value: unknown, name: string, encode: (value: unknown) => unknown): string {
   let path = name

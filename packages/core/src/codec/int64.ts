@@ -13,8 +13,8 @@ export function mayBeNumber(value: bigint): boolean {
 }
 
 /**
- * Returns a copy of the CBOR bytes in which the 64-bit integers that may be numbers (see `mayBeNumber`) are rewritten
- * as floats of the same size, so that they decode as numbers. `places` are the offsets of all 64-bit integers.
+ * Makes ambiguous 64-bit integers (see `mayBeNumber`) decode as numbers instead of bigints. Returns a copy of the CBOR
+ * bytes with those integers rewritten as 64-bit floats. `places` lists the offsets of all 64-bit integers.
  */
 export function withNumbers(bytes: Uint8Array, places: readonly number[]): Uint8Array {
   const copy = new Uint8Array(bytes)

@@ -5,7 +5,7 @@ const MAX_DEPTH = 64
 const BIGINT_END = 1n << 512n
 
 /**
- * Returns a deep copy of the value that cbor-x can encode: it contains no class instances and no objects from other
+ * Prepares a value for encoding with cbor-x. Returns a deep copy without class instances or objects from other
  * JavaScript realms. `bigintOf` converts each bigint. Throws `NotData` for a value that the receiver could not decode.
  */
 export function portable(value: unknown, bigintOf: (value: bigint) => unknown, depth: number = 0): unknown {

@@ -40,13 +40,15 @@ function isPlainTag(tag: number, major: number): boolean {
 }
 
 /**
- * Checks that the bytes are exactly one well-formed CBOR item within the limits. Returns undefined if so, and otherwise
- * the reason. It makes one pass without recursion and allocates only a stack of open containers, so it is cheap enough
- * to run before every decode. `int64` collects the offsets of 64-bit integers.
+ * Checks that the bytes are exactly one well-formed CBOR item within the limits. Returns the reason for rejecting them,
+ * or undefined if they pass. If `int64` is given, the offset of each 64-bit integer is appended to it.
+ *
+ * The check is cheap enough to run before every decode. It makes one pass without recursion, and allocates only a stack
+ * of open containers.
  */
 export function scanCbor(bytes: Uint8Array, limits: ScanLimits, int64?: number[]): string | undefined {
   const length = bytes.length
-  const open: number[] = [] // for each array, map or tag that is still being read, the number of items that remain in it
+  const open: number[] = [] // The stack of open arrays, maps and tags. Each number is the count of items still to be read in that container.
   let position = 0
   let needed = 1
 

@@ -1,5 +1,5 @@
 /**
- * Maximum length in bytes of a string that is decoded in JavaScript, which for short strings is faster than a native
+ * Strings of up to this many bytes are decoded in JavaScript, because for short strings that is faster than a native
  * call.
  */
 export const MAX_SHORT_TEXT = 24

@@ -7,9 +7,9 @@ const MIN_SLAB_BYTES = 256
 const MAX_SLAB_BYTES = 16 * 1024
 
 /**
- * Allocates the byte strings of one queue or log from shared buffers, called slabs. This avoids keeping small views of
- * a network chunk or of Node's buffer pool, each of which would keep that whole buffer in memory. A slab holds only
- * neighbouring entries of the queue, which are released at about the same time.
+ * Stores the byte strings of one queue or log compactly, in shared buffers called slabs. Without it, each small view
+ * would keep a whole network chunk or block of Node's buffer pool in memory. A slab holds only neighbouring entries of
+ * the queue, which are released at about the same time.
  *
  * Internal: shared by Mosaik's packages; programs should not need it.
  *
@@ -21,13 +21,13 @@ export interface SlabAllocator {
   /** Returns a copy, which later changes to `bytes` do not affect. */
   copy(bytes: Uint8Array): Uint8Array
   /**
-   * Like `copy`, for bytes that are never modified. Returns `bytes` itself instead of a copy if that wastes little
-   * memory, which is so in two cases:
+   * Like `copy`, for bytes that are never modified. Skips the copy and returns `bytes` itself if that wastes little
+   * memory.
    *
-   * A large byte string fills its whole underlying buffer.
+   * A large byte string is not copied if it fills its whole underlying buffer.
    *
-   * A small byte string lies in a buffer that is no larger than a slab and is probably well used: the byte strings
-   * adopted from the previous buffer would fill at least half of it.
+   * A small byte string is not copied if its buffer is no larger than a slab and will probably be at least half used.
+   * The estimate is the number of bytes adopted from the previous buffer.
    */
   adopt(bytes: Uint8Array): Uint8Array
 }
@@ -51,8 +51,9 @@ class Slabs implements SlabAllocator {
   #slab = NO_BYTES
   #used = 0
   /**
-   * The underlying buffer of the small byte strings most recently passed to `adopt`. `#runBytes` is the total size of
-   * those byte strings, and `#isDense` is true if they are kept without copying.
+   * These three fields let `adopt` decide whether to copy a small byte string. `#source` is the underlying buffer of
+   * the last one. `#runBytes` counts the bytes adopted from that buffer. `#isDense` is true if its byte strings are
+   * kept without copying.
    */
   #source: ArrayBufferLike = NO_BUFFER
   #runBytes = 0
@@ -78,9 +79,9 @@ class Slabs implements SlabAllocator {
     if (buffer !== this.#source) {
       const { byteLength } = buffer
       if (byteLength > MAX_SLAB_BYTES) return this.copy(bytes)
-      // Keeping a view keeps its whole buffer in memory. So skip copying only if the bytes adopted from the previous
-      // buffer would fill at least half of this buffer. The buffers kept in memory then total at most twice the adopted
-      // bytes.
+      // A view keeps its whole buffer in memory, so skip copying only if at least half of this buffer is likely to be
+      // used. Estimate that from the bytes adopted from the previous buffer. The retained buffers then total at most
+      // twice the adopted bytes.
       this.#isDense = 2 * this.#runBytes >= byteLength
       this.#source = buffer
       this.#runBytes = 0

@@ -3,8 +3,8 @@ import { MosaikError } from '../check/error.ts'
 import type { PeerId } from '../id/types.ts'
 
 /**
- * The bytes before the key in a peer id: an identity multihash (code 0, length 36) of libp2p's protobuf for an Ed25519
- * key (type 1, 32 bytes of data).
+ * The fixed bytes that precede the public key in a peer id. The first two start an identity multihash (code 0, length
+ * 36). The other four start libp2p's protobuf for an Ed25519 key (type 1, 32 bytes of data).
  */
 const HEADER = Uint8Array.of(0x00, 0x24, 0x08, 0x01, 0x12, 0x20)
 const KEY_BYTES = 32

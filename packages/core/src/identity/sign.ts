@@ -9,8 +9,8 @@ const SIGNATURE_BYTES = 64
 const CACHED_KEYS = 4096
 const CACHED_SIGNATURES = 4096
 /**
- * Maximum length of signed data for which a successful verification is cached. Mosaik signs hashes, which are short
- * enough.
+ * A successful verification is cached only if the signed data has at most this many bytes. Mosaik signs hashes, which
+ * are short enough.
  */
 const CACHED_BYTES = 64
 
@@ -21,8 +21,8 @@ const CACHED_BYTES = 64
 const keys = new Map<string, KeyObject>()
 
 /**
- * Cache of recently verified signatures, oldest first. The same signed statement reaches a node by several routes, and
- * reaches every node in the process; verification is the main cost of handling it.
+ * Cache of recently verified signatures, oldest first. Verification is the main cost of handling a signed message. The
+ * same message arrives by several routes, and at every node in the process.
  */
 const verified = new Set<string>()
 

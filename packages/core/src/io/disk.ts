@@ -85,10 +85,13 @@ export interface DiskFile {
 /** An exclusive lock taken with `Disk.lock`. */
 export interface DiskLock {
   /**
-   * Checks that the lock is still held and the files are still in place. Rejects if the lock was lost, or if the lock
-   * file, its directory or one of `paths` in that directory was deleted, moved or replaced since an earlier call. With
-   * empty `paths`, checks only the directory. Optional, since none of this can happen on a disk that other programs
-   * cannot change.
+   * Checks that the lock is still held and that no other program has deleted, moved or replaced the files. Rejects if
+   * the lock was lost, or if a checked file was changed in that way since an earlier call.
+   *
+   * The check covers the lock file, its directory, and the files `paths` in that directory. If `paths` is empty, it
+   * covers only the directory.
+   *
+   * A disk that other programs cannot change may omit this method.
    */
   verify?(paths: readonly string[]): Promise<void>
   unlock(): Promise<void>

@@ -1,8 +1,8 @@
 import type { JwtAlgorithm } from './types.ts'
 
 /**
- * A signature algorithm of RFC 7518 section 3.2, RFC 8812 section 3.2 or RFC 8037 section 3.1, with its names in
- * node:crypto.
+ * Describes a JWT signature algorithm, including the names that node:crypto uses for it. The algorithms are defined in
+ * RFC 7518 section 3.2, RFC 8812 section 3.2 and RFC 8037 section 3.1.
  */
 export type Algorithm = HmacAlgorithm | EcAlgorithm | EdAlgorithm
 

@@ -119,7 +119,10 @@ function privateKeyOf(algorithm: EcAlgorithm | EdAlgorithm, bytes: Uint8Array, n
   return createPrivateKey({ key: ecPrivateJwk(algorithm, bytes), format: 'jwk' })
 }
 
-/** The PKCS #8 prefix of an Ed25519 seed (RFC 8410). Importing a JWK instead would also require the public key. */
+/**
+ * The PKCS #8 prefix of an Ed25519 seed (RFC 8410). Seeds are imported as PKCS #8 because a JWK would also need the
+ * public key.
+ */
 const ED25519_PKCS8 = Buffer.from('302e020100300506032b657004220420', 'hex')
 
 function checkedSecret(algorithm: HmacAlgorithm, bytes: Uint8Array, name: string): Uint8Array {

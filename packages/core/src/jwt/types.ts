@@ -49,8 +49,8 @@ export interface JwtValidatorOptions {
    */
   maxLifetime?: Duration
   /**
-   * Maximum age of a token. `iat` is then required and must not be in the future, and the ticket expires at this age at
-   * the latest. Default: no limit.
+   * Maximum age of a token, counted from its `iat` claim. If this is set, `iat` is required and must not be in the
+   * future. The ticket expires when it reaches this age, or earlier if `exp` says so. Default: no limit.
    */
   maxAge?: Duration
   /**
@@ -74,8 +74,8 @@ export interface JwtIssueOptions {
   /** Lifetime, counted from `issuedAt`. Cannot be combined with `expiresAt`. Default: '60m'. */
   expiresIn?: Duration
   /**
-   * Expiry time in milliseconds since the epoch. 'never' omits `exp`, which validators accept only with
-   * `allowNonExpiring`.
+   * Expiry time in milliseconds since the epoch. 'never' omits the `exp` claim. Validators accept such a token only if
+   * they set `allowNonExpiring`.
    */
   expiresAt?: number | 'never'
   /** Issue time (`iat`) in milliseconds since the epoch. Default: now, on the system clock. */
@@ -85,8 +85,8 @@ export interface JwtIssueOptions {
   /** Becomes the `jti` claim. */
   tokenId?: string
   /**
-   * Additional claims, as JSON values. A registered claim may be given in its JWT form (`aud: ['a', 'b']`) if its own
-   * option is not set.
+   * Additional claims, as JSON values. They may include a registered claim in its JWT form, such as `aud: ['a', 'b']`.
+   * The corresponding option (here `audience`) must then be unset.
    */
   claims?: Readonly<Record<string, unknown>>
 }

@@ -37,9 +37,9 @@ const OPTIONS: readonly string[] = [
  * before its signature is verified: `alg` only selects among the configured keys, and `typ`, `kid`, `jku`, `jwk` and
  * `x5u` are ignored. If a JSON member is repeated, the last one counts, as in `JSON.parse`.
  *
- * The validator's `signature` covers every option, so two validators have the same one exactly if they are configured
- * alike, ignoring the order of keys and list items. `secret` is true if one of the keys is an `HS…` key, because only
- * holders of that key can compute the signature.
+ * The validator's `signature` property is a hash of all its options. Two validators have the same hash exactly if they
+ * are configured alike; the order of keys and list items does not matter. With an `HS…` key, only holders of that key
+ * can compute the hash, so the validator's `secret` property is true.
  *
  * The options are copied. Throws `ERR_INVALID_OPTION` for a malformed key, an invalid option or an unknown option name.
  */
@@ -95,8 +95,8 @@ function verifiedPayload(keys: readonly VerifyingKey[], data: Uint8Array): Reado
 }
 
 /**
- * Hashes the canonical CBOR of all keys and options. An omitted option is encoded as null, which differs from 0 and
- * from an empty list.
+ * Computes the validator's `signature`, which identifies its configuration. It is the hash of the canonical CBOR of all
+ * keys and options. An omitted option is encoded as null, which differs from 0 and from an empty list.
  */
 function signatureOf(keys: readonly VerifyingKey[], policy: Policy): UniqueId {
   const fingerprints = [...new Set(keys.map((key) => `${key.alg}:${key.fingerprint}`))].toSorted()
@@ -137,8 +137,8 @@ function checkPolicy(options: Omit<JwtValidatorOptions, 'keys'>): Policy {
 }
 
 /**
- * Validates a list option and returns its strings sorted and deduplicated, so that their order does not affect the
- * validator's `signature`. Rejects an empty list, which would accept no token.
+ * Validates a list option and returns its strings sorted and deduplicated. Their order then cannot affect the hash of
+ * the validator's configuration. Rejects an empty list, which would accept no token.
  */
 function checkTexts(name: string, texts: readonly string[] | undefined): readonly string[] | undefined {
   if (texts === undefined) return undefined

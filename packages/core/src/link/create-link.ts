@@ -19,7 +19,7 @@ const DEFAULT_FIRST_MESSAGE_MS = 10_000
 const DEFAULT_CLOSE_MS = 2_000
 const LONGEST_WAIT_MS = 24 * 60 * 60 * 1000
 /**
- * Time that a stream stays open after its link has ended, so that the close frame can arrive and the peer can close its
+ * Time that a stream stays open after its link has ended. The delay lets the close frame arrive and the peer close its
  * side.
  */
 const LINGER_MS = 1_000
@@ -50,7 +50,8 @@ class StreamLink implements Link {
    */
   #grantedWindow = INITIAL_CREDIT_BYTES
   /**
-   * Flow-control credit, in bytes, that consumed messages have freed and that has not been returned to the peer yet.
+   * Flow-control credit that this side owes the peer, in bytes. It grows as messages are consumed, until it is sent in
+   * a credit frame.
    */
   #taken = 0
   #handler: ((message: Uint8Array) => void) | undefined
@@ -214,8 +215,8 @@ class StreamLink implements Link {
   }
 
   #onCloseFrame(reason: CloseReason): void {
-    // If both sides sent a close frame at the same time, both report the close reason of the side that opened the
-    // stream.
+    // If the two close frames crossed in transit, both sides must still report the same reason. The reason from the
+    // side that opened the stream wins.
     const crossed = this.#outbox.finished
     this.#end(crossed && this.#stream.direction === 'outbound' && this.#closing !== undefined ? this.#closing : reason)
     this.#linger()

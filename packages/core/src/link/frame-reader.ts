@@ -31,8 +31,8 @@ export interface LinkFrameHandler {
  */
 export class LinkFrameReader {
   /**
-   * True if the message handler uses each message only until the handler returns. The buffer that assembles frames from
-   * several chunks can then be reused.
+   * True if the message handler keeps no reference to a message after it returns. The reader can then reuse one buffer
+   * for all frames that span several chunks.
    */
   lends = false
   readonly #handler: LinkFrameHandler

@@ -10,8 +10,8 @@ const SMALLEST_SLAB_BYTES = 1024
  */
 const FULL_SLAB_BYTES = BATCH_BYTES + 256
 /**
- * Size threshold in bytes for an unfinished batch of frames whose buffer runs out of room. A smaller batch moves to the
- * new buffer and keeps growing; a larger batch is finished as it is.
+ * Decides what happens to an unfinished batch of frames when its buffer runs out of room. A batch below this many bytes
+ * moves to the new buffer and keeps growing. A larger one is finished as it is.
  */
 const SMALL_BATCH_BYTES = BATCH_BYTES / 4
 /** If a write buffer (slab) fills up after fewer than this many batches of frames, the next buffer is made larger. */

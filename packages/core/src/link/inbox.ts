@@ -2,8 +2,8 @@ import type { MosaikError } from '../check/error.ts'
 import { createFifo } from '../async/fifo.ts'
 
 /**
- * A queued message is copied if its underlying buffer is more than this many times larger than the message. Otherwise a
- * small message would keep a large network chunk in memory.
+ * Keeps a small queued message from holding a large network chunk in memory. The message is copied if its underlying
+ * buffer exceeds its own size by more than this factor.
  */
 const MAX_WASTE = 8
 
@@ -13,8 +13,8 @@ interface Taker {
 }
 
 /**
- * The receive queue of a link: messages that wait for `receive`, and `receive` calls that wait for a message. The
- * link's window limits its size.
+ * The receive queue of a link. It holds messages until `receive` is called, and `receive` calls until a message
+ * arrives. The link's flow-control window limits its size.
  */
 export class LinkInbox {
   readonly #messages = createFifo<Uint8Array>()

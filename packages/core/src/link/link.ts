@@ -24,8 +24,8 @@ export interface LinkOptions {
    */
   readonly maxMessageBytes?: number
   /**
-   * Flow-control window: the number of bytes that the peer may send ahead of what this side has consumed. 64 KiB to 64
-   * MiB, default 1 MiB.
+   * Size of the flow-control window. The peer may send this many bytes beyond those that this side has consumed. 64 KiB
+   * to 64 MiB, default 1 MiB.
    */
   readonly windowBytes?: number
   /** Number of queued outgoing bytes at which `send` returns false. Default 256 KiB. */
@@ -58,7 +58,10 @@ export interface Link {
    * sending more. Does nothing once the link has ended. Throws `ERR_TOO_LARGE` above 16 MiB.
    */
   send(message: Uint8Array): boolean
-  /** Called when `queuedBytes` falls below half of `highWaterBytes` after `send` returned false. */
+  /**
+   * Called when it is time to send again: `send` returned false, and `queuedBytes` has since fallen below half of
+   * `highWaterBytes`.
+   */
   onReady: (() => void) | undefined
   /**
    * Resolves with the next message. When the link ends, rejects with an `ERR_CLOSED` whose `value` is the

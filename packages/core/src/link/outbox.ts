@@ -13,9 +13,8 @@ import { CHUNK_BYTES } from './link.ts'
 const ENCODE_AHEAD_BYTES = 4 * BATCH_BYTES
 
 /**
- * The sending half of a link. A message is encoded into the current batch of frames at once if flow control allows it,
- * and is queued otherwise. A batch is written to the stream as soon as it is full, or else at the end of the event-loop
- * iteration.
+ * The sending half of a link. If flow control allows, a message is encoded at once into the current batch of frames.
+ * Otherwise it is queued. A batch is written to the stream when it is full, or at the end of the event-loop iteration.
  */
 export class LinkOutbox {
   readonly #stream: ByteStream
@@ -152,7 +151,7 @@ export class LinkOutbox {
       this.#encode()
       const batch = all ? this.#writer.take() : this.#writer.takeFull()
       if (batch === undefined) break
-      this.#blocked = true // mark the stream as blocked before calling its `send`, which may report a drain synchronously and clear the flag
+      this.#blocked = true // Set the flag before calling the stream's `send`. That call may report a drain synchronously, which clears the flag.
       if (this.#stream.send(batch.bytes, batch.done)) this.#blocked = false
     }
     if (this.#dropped || this.#finished || !this.#closeWritten || this.#writer.bytes > 0) return

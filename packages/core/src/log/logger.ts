@@ -45,7 +45,8 @@ export function warnOnce(logger: Logger, text: string): void {
 let newest: Logger | undefined
 
 /**
- * Returns the logger most recently passed to `componentLogger`, ignoring `silentLogger`. Most processes have only one.
+ * Returns a fallback logger for code that has none of its own. This is the last logger passed to `componentLogger`,
+ * other than `silentLogger`. Most processes have only one logger.
  */
 function newestLogger(): Logger | undefined {
   return newest
@@ -64,9 +65,11 @@ export function componentLogger(logger: Logger, name: string): Logger {
 }
 
 /**
- * Runs a user's callback whose error no caller could handle. If the callback throws or rejects, the error is logged.
- * The callers of this function have no logger to pass, so it uses the most recently used one, or stderr if there is
- * none.
+ * Runs a user's callback and logs the error if it throws or rejects. Use it where no caller could handle that error.
+ * `what` names the callback in the log.
+ *
+ * The error goes to the most recently used logger, because the callers have none to pass. Without any logger, it goes
+ * to stderr.
  */
 export function callUser(what: string, run: () => unknown): void {
   const report = (error: unknown): void => {
@@ -91,8 +94,8 @@ const NO_PEERS_WARNING =
 export interface LateWarningOptions {
   readonly clock: Pick<Clock, 'after'>
   /**
-   * The node's logger. Each warning text is logged once per logger, so several waiting operations produce only one
-   * warning that the node has no peers.
+   * The node's logger. Each warning text is logged only once per logger. So if the node has no peers, several waiting
+   * operations produce a single warning.
    */
   readonly logger: Logger
   readonly isAlone: () => boolean
@@ -101,9 +104,10 @@ export interface LateWarningOptions {
 }
 
 /**
- * Starts a 10 s timer for a waiting operation, and returns a function that cancels it. If the operation is still
- * waiting when the timer fires, logs the text from `what()` once. If the node has no peers at all, it warns about that
- * instead.
+ * Warns if an operation is still waiting after 10 s. Returns a function that cancels the timer.
+ *
+ * The warning is the text from `what()`, and is logged once. If `isAlone` reports that the node has no peers at all,
+ * the warning says that instead.
  *
  * Internal: shared by Mosaik's packages; programs should not need it.
  *

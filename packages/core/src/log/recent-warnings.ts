@@ -75,8 +75,8 @@ export function rememberWarnings(logger: Logger, clock: Clock): { readonly logge
 }
 
 /**
- * Removes a warning's counts for periods more than an hour before or after `now`, and returns the number of periods
- * that remain. A period can be in the future if the clock was set back.
+ * Drops a warning's outdated counts, and returns the number of counting periods that remain. A period is outdated if it
+ * is more than an hour from `now`. That includes future periods, which exist if the clock was set back.
  */
 function forgetOld({ counts }: Kind, now: number): number {
   for (const period of counts.keys()) if (Math.abs(period * PERIOD_MS - now) > HOUR_MS) counts.delete(period)

@@ -1,8 +1,8 @@
 import { inspect } from 'node:util'
 
 /**
- * Makes `console.log` print `shown(object)` for instances of a class instead of their internal fields. Call it once,
- * after the class declaration.
+ * Hides a class's internal fields from `console.log`, which then prints `shown(instance)` instead. Call it once, after
+ * the class declaration.
  *
  * Internal: shared by Mosaik's packages; programs should not need it.
  *

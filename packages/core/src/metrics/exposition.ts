@@ -16,8 +16,8 @@ export function prometheusText(families: ReadonlyMap<string, Family>): string {
 }
 
 /**
- * Renders OpenMetrics 1.0, in a form that `promtool check metrics` also accepts, although it parses the older format
- * 0.0.4.
+ * Renders OpenMetrics 1.0. The output also passes `promtool check metrics`, which parses only the older Prometheus
+ * format 0.0.4.
  *
  * OpenMetrics normally declares a counter as `x` and names its samples `x_total`, so promtool would find no help text
  * for the samples. Counters are therefore declared as `x_total` without a TYPE line, which both formats allow. For the

@@ -39,8 +39,8 @@ export interface Metrics {
    */
   text(options?: MetricsTextOptions): string
   /**
-   * Runs `task` once, before the next `text()`, so that a caller that counts in batches can flush its counts. Returns a
-   * function that cancels the task.
+   * Schedules `task` to run once, before the next `text()`. Code that counts in batches uses this to flush its counts.
+   * Returns a function that cancels the task.
    */
   beforeText?(task: () => void): () => void
   /**
