@@ -47,8 +47,8 @@ export class PeerContext {
   }
 
   /**
-   * Runs `task` when tickets that are valid until `until` must be checked again. Returns a function that cancels the
-   * timer.
+   * Sets a timer that runs `task` when tickets must be validated again. `until` is the time at which they expire.
+   * Returns a function that cancels the timer.
    */
   atExpiry(until: Expiration, task: () => void): () => void {
     if (until === 'never') return () => {}

@@ -231,8 +231,10 @@ export interface Discovery extends AsyncDisposable {
   replaceTicket(ticket: Ticket): void
   /**
    * Adds a signed entry that was obtained out of band, from another node's `exportMe`. Returns whether it changed the
-   * catalog. Returns false after `close`, and for an entry that is forged, dated too far from now, of another network,
-   * already known or about this node. Never throws.
+   * catalog. Never throws.
+   *
+   * Returns false if the entry is forged, dated too far from now, of another network, already known or about this node.
+   * Also returns false after `close`.
    */
   feed(signed: Uint8Array): boolean
   /** Returns this node's signed entry as bytes, for another node's `feed`. */
@@ -241,8 +243,8 @@ export interface Discovery extends AsyncDisposable {
    * Adds an unsigned entry to the local catalog. It is never sent to peers and never expires, but a signed entry
    * replaces it. The endpoint learns its addresses without dialling them.
    *
-   * Returns false if the entry describes this node, another network or a peer with a signed entry, if the catalog is
-   * full, and after `close`.
+   * Returns false if the entry describes this node, another network or a peer with a signed entry. Also returns false
+   * if the catalog is full, and after `close`.
    */
   insert(entry: UnsignedEntry): boolean
   /** Removes an entry that was added with `insert`. Returns false if there is none. */

@@ -23,7 +23,10 @@ export interface DiscoveryMetrics {
   readonly inboundRefused: Counter
   /** Catalog syncs in which the two nodes' clocks were too far apart. */
   readonly skewed: Counter
-  /** Messages with suspicions that this node has sent; `lossesHeard` counts the received ones. */
+  /**
+   * Number of messages with suspicions (reports of unreachable peers) that this node has sent. `lossesHeard` counts the
+   * received ones.
+   */
   readonly lossesTold: Counter
   readonly lossesHeard: Counter
   /** Suspicions that were ignored because a neighbour exceeded the rate limit. */

@@ -1,6 +1,6 @@
 /**
- * Number of newly discovered peers that counts as a burst of joins, if each arrives less than `quietMs` after the
- * previous one.
+ * A burst of joins is detected once this many new peers have been discovered in a row. Each must arrive less than
+ * `quietMs` after the previous one.
  */
 const BURST_PEERS = 32
 const QUIET_MS = 500
@@ -31,7 +31,8 @@ export class JoinBurst {
   }
 
   /**
-   * Records a newly discovered peer. Returns true if, with this peer, enough have arrived to count as a burst of joins.
+   * Records a newly discovered peer. Returns true if this peer brings the count up to the threshold for a burst of
+   * joins.
    */
   arrival(now: number): boolean {
     if (now - this.#lastAt >= this.#quietMs) {

@@ -13,13 +13,16 @@ export interface RedialTargets {
   readonly heardOf: readonly string[]
 }
 
-/** Addresses by peer id, or by the address itself while its peer is unknown. The least recently updated come first. */
+/**
+ * Lists of addresses, keyed by peer id. If the peer is unknown, the address itself is the key. The least recently
+ * updated come first.
+ */
 type AddressesByPeer = Map<string, readonly string[]>
 
 /**
- * The addresses to redial when peers are missing: the bootstrap addresses, which are kept forever, and the last known
- * addresses of the most recently reached or expired peers. They outlive the catalog entries, so the halves of a long
- * partition can still reconnect.
+ * Remembers the addresses to redial when peers are missing. Bootstrap addresses are kept forever. It also keeps the
+ * last known addresses of the most recently reached or expired peers. The addresses outlive the catalog entries, so the
+ * halves of a long partition can still reconnect.
  */
 export class RedialBook {
   readonly #bootstrap: readonly string[]
@@ -45,8 +48,8 @@ export class RedialBook {
   }
 
   /**
-   * Records that a peer has been a gossip neighbour. When its entry expires, it is then remembered as a previously
-   * connected peer (`#known`), not as one that this node only saw in the catalog (`#heardOf`).
+   * Records that a peer has been a gossip neighbour. This matters when its entry expires: its addresses then go to
+   * `#known` (previously connected peers) instead of `#heardOf` (peers only seen in the catalog).
    */
   neighbourAdded(peer: PeerId): void {
     this.#pastNeighbours.delete(peer)

@@ -20,12 +20,12 @@ export interface RingPeer {
 /**
  * Chooses the peers that a node stays connected to, so that gossip reaches all nodes without a full mesh.
  *
- * The node always wants its successor on the ring of peer keys, which alone connects all nodes. While it has few
- * connections, it also wants its second successor and one or two far peers. Their distances differ for each node, which
- * keeps paths short (a small-world graph).
+ * Nodes are placed on a ring by their hashed peer ids. A node always chooses the next peer on the ring, which is enough
+ * to connect all nodes. While it has few connections, it also chooses the peer after that, and one or two far peers.
+ * The distances to the far peers differ for each node, which keeps paths short (a small-world graph).
  *
- * Every connection costs heartbeats, so existing ones count, also those made by peers or for streams. An idle node ends
- * up with four or five. Peers for which `avoid` is true were recently unreachable and are skipped.
+ * Every connection costs heartbeats, so all existing connections count, including those opened by peers or for streams.
+ * An idle node ends up with four or five. Peers for which `avoid` is true were recently unreachable and are skipped.
  */
 export function wantedNeighbours(
   selfKey: string,

@@ -28,12 +28,12 @@ export function renewAfter(interval: number, purgeAfter: number, peers: number):
 }
 
 /**
- * Returns the wall-clock time, in ms, at which a node of a large network should next renew an entry dated `updatedAt`.
- * Returns undefined in smaller networks.
+ * Returns the wall-clock time, in ms, at which this node should next renew its entry. `updatedAt` is the entry's
+ * current date. Only large networks assign such times; in smaller ones the result is undefined.
  *
- * In a large network every entry is renewed twice per `purgeAfter`. Each period is divided into time slots, and up to 8
- * nodes share a slot. Their renewals travel together and wake an idle process only once. `position`, from 0 to 1,
- * selects the node's slot.
+ * In a large network every entry is renewed twice per `purgeAfter`. Each renewal period is divided into time slots, and
+ * up to 8 nodes share a slot. Their renewals travel together and wake an idle process only once. `position`, from 0 to
+ * 1, selects the node's slot.
  */
 export function nextRenewalSlot(
   updatedAt: number,

@@ -4,13 +4,13 @@
  */
 export const REFUTATION_MS = 2000
 /**
- * Maximum number of suspicions that a node remembers: one per entry of a full catalog. Beyond that, suspicions against
- * entry versions that this node lacks are evicted first, and then the oldest.
+ * Maximum number of suspicions that a node remembers: one per entry of a full catalog. Beyond that, the node first
+ * evicts suspicions that refer to an entry version it does not have. Then it evicts the oldest.
  */
 const MAX_SUSPICIONS = 16_384
 /**
- * A suspicion can arrive before the version of the entry that it refers to. It is kept this long for that version to
- * arrive, in ms.
+ * A suspicion refers to one version of the suspect's entry, and may arrive before that version does. This is how long
+ * the suspicion then waits for the version, in ms.
  */
 const EARLY_MS = 10 * 60_000
 
@@ -21,7 +21,10 @@ const EARLY_MS = 10 * 60_000
 export interface Suspicion {
   /** The suspected peer's hashed id (see `keyOf`). */
   readonly key: string
-  /** The first digits of the id of the suspect's entry, in the latest version that the reporting node had. */
+  /**
+   * Identifies the version of the suspect's entry that the reporting node last saw. It holds the first digits of that
+   * version's id.
+   */
   readonly statement: string
   /** When the connection was lost, in ms since the epoch by the reporter's clock. */
   readonly since: number
@@ -51,8 +54,8 @@ interface Held extends Suspicion {
 }
 
 /**
- * The suspicions that this node has raised or received. `latest` returns the id of the latest version of a peer's
- * entry.
+ * Stores the suspicions (reports of unreachable peers) that this node has raised or received. The callback `latest`
+ * takes a hashed peer id, and returns the version id of that peer's latest entry.
  */
 export class Suspicions {
   readonly #latest: (key: string) => string | undefined
@@ -62,7 +65,10 @@ export class Suspicions {
     this.#latest = latest
   }
 
-  /** Adds a suspicion. `grace` is the time that the peer has left to refute it, ms. */
+  /**
+   * Adds a suspicion. `grace` is the time that the suspect has left to refute it. `age` is how long the sender has
+   * already known of it. Both are in ms.
+   */
   add({ key, statement, since }: Suspicion, now: number, grace: number = REFUTATION_MS, age = 0): SuspicionOutcome {
     const isCurrent = this.#isCurrent({ key, statement })
     const known = this.#held.get(key)

@@ -4,8 +4,8 @@ import { aboutOf, MAX_KIND, aboutText } from '../logic/catalog/about.ts'
 import type { About, ReadableName } from '../types.ts'
 
 /**
- * Class of the ticket that carries `About`. Nodes of release 0.1.0 refuse entries with new fields, but accept any
- * ticket.
+ * A node's label, versions and names (`About`) are sent as a ticket of this class. They cannot be a field of the entry:
+ * nodes of release 0.1.0 refuse entries with new fields, but accept any ticket.
  */
 export const ABOUT: UniqueId = uniqueId('mosaik/about')
 

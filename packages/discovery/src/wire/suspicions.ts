@@ -5,7 +5,7 @@ import { MAX_SUSPICIONS_PER_MESSAGE } from './limits.ts'
 import { asBytes, asList, asTime, fromHex, toHex } from './primitives.ts'
 
 const KEY_BYTES = KEY_DIGITS / 2
-/** A suspicion refers to one version of the suspect's entry by this many bytes of that version's id. */
+/** Length of the abbreviated id in a suspicion, in bytes. The id identifies one version of the suspect's entry. */
 const STATEMENT_BYTES = 8
 const STATEMENT_DIGITS = 2 * STATEMENT_BYTES
 const SUSPICION_BYTES = KEY_BYTES + STATEMENT_BYTES + 8 + 4

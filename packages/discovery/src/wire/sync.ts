@@ -138,8 +138,8 @@ function splitItems(value: unknown): SummaryItem[] {
 }
 
 /**
- * Encodes each request as the hashed peer id (16 bytes), followed by the first 8 bytes of the digest of the entry
- * content that the sender already has.
+ * Encodes requests for entries. Each starts with the hashed peer id (16 bytes). Then come the first 8 bytes of a
+ * digest, which identifies the entry content that the requester already has.
  */
 function joinWanted(wanted: readonly WantedStatement[]): Uint8Array {
   return fromHex(wanted.map(({ key, details }) => key + details).join(''))

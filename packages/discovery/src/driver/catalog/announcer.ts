@@ -22,8 +22,8 @@ const GAP_MS = 100
  */
 export class Announcer {
   /**
-   * Called when the signature of an announced entry has been verified, but this node still has to fetch the entry's
-   * content.
+   * Called when this node still has to fetch the content of an announced entry. `head` is the entry's signed part,
+   * already verified. `from` is the peer that delivered the announcement.
    */
   onUnfetched: (head: Head, from: PeerId) => void = () => {}
   /** Called when this node gains a gossip neighbour after having had none. */
@@ -62,7 +62,8 @@ export class Announcer {
   }
 
   /**
-   * Announces this node's changed entry. If the rate limit delays the announcement, it carries the entry as it is then.
+   * Announces this node's changed entry. The rate limit may delay the announcement, which then carries the entry's
+   * latest version.
    */
   announceOwn(): void {
     const { config, endpoint, state, scope } = this.#node
@@ -158,8 +159,8 @@ export class Announcer {
     const { updatedAt } = state.own.version
     const now = endpoint.clock.now()
     const slot = nextRenewalSlot(updatedAt, interval, purgeAfter, livePeers, this.#position)
-    // Without an assigned renewal time (`slot`), renew one interval early, because the next periodic check would be too
-    // late.
+    // In a small network, this node has no assigned renewal time (`slot`). It then renews one interval before the entry
+    // is due, because the next periodic check would be too late.
     const wait = (slot ?? updatedAt + renewAfter(interval, purgeAfter, livePeers) - interval) - now
     // An entry dated in the future means that the clock was set back, so it is renewed as well.
     if (wait <= 0 || now < updatedAt) this.#renew()

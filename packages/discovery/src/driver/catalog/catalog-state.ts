@@ -119,8 +119,8 @@ export class CatalogState {
   }
 
   /**
-   * Applies `change` to this node's entry. If `change` returns true, the new entry is published in the catalog and
-   * announced.
+   * Applies `change` to this node's entry. `change` must return whether it modified the entry. A modified entry is
+   * published in the catalog and announced.
    */
   changeOwn(change: (own: OwnEntry, now: number) => boolean): void {
     if (this.#hasLeft || !change(this.own, this.#endpoint.clock.now())) return

@@ -6,8 +6,8 @@ import type { DiscoveryMetrics, StatementRefusal } from '../metrics.ts'
 import type { CatalogState } from './catalog-state.ts'
 
 /**
- * Minimum time between two attempts to supersede an entry that another process signed with this node's key, in ms.
- * Without this limit, two nodes that share a key would supersede each other's entries in a tight loop.
+ * Another process may sign entries with this node's key. This is the minimum time between two attempts to supersede
+ * such an entry, in ms. Without it, two nodes that share a key would supersede each other's entries in a tight loop.
  */
 const RECLAIM_MS = 1000
 const MAX_WARNED = 1024
@@ -33,8 +33,8 @@ export interface IngressResult {
 }
 
 /**
- * Checks the signature and date of every incoming entry or departure before it is stored, whether it comes from gossip,
- * a catalog sync or `feed`.
+ * Checks the signature and date of every incoming entry or departure before it is stored. This covers gossip, catalog
+ * syncs and `Discovery.feed`.
  */
 export class StatementIngress {
   /** Called whenever a peer's entry or departure is stored. `isNews` is false if only the entry's date has changed. */
@@ -48,8 +48,8 @@ export class StatementIngress {
   readonly #warned = new Set<PeerId>()
   #reclaimedAt = Number.NEGATIVE_INFINITY
   /**
-   * Date of the newest entry that another process (such as this node before a restart) has signed with this node's key.
-   * Undefined once this node's own entry is newer.
+   * Date of the newest entry that another process has signed with this node's key. That process may be this node before
+   * a restart. Undefined once this node's own entry is newer.
    */
   #contested: number | undefined
 
@@ -87,8 +87,8 @@ export class StatementIngress {
   }
 
   /**
-   * Tries again to supersede an entry that another process signed with this node's key, by giving this node's entry a
-   * later date.
+   * Tries again to give this node's entry a later date than a conflicting entry. A conflicting entry is one that
+   * another process has signed with this node's key.
    */
   reclaim(): void {
     const { clock } = this.#endpoint
@@ -151,8 +151,8 @@ export class StatementIngress {
     }
     const change = this.#state.store.put({ head, details })
     if (change === false) return this.#refuse('full')
-    // If the entry was only renewed, the endpoint already knows its addresses. A restart does not count as a renewal,
-    // because the endpoint may have forgotten the addresses by then.
+    // Pass the peer's addresses to the endpoint, unless the entry was only renewed. After the peer restarts, pass them
+    // again, because the endpoint may have forgotten them.
     const isRenewal = details === known && head.startedAt === before?.head.startedAt
     if (details !== undefined && !isRenewal && details.addresses.length > 0) this.#endpoint.learn(head.peerId, details.addresses)
     this.#state.commit(change)

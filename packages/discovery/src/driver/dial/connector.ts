@@ -23,8 +23,8 @@ const MAX_HINTS = 8
 /** An isolated node redials after 1 s at the earliest, then less often, but at least every 10 s. */
 const REDIAL_BACKOFF = { initial: 1500, factor: 1.5, max: 7500, jitter: 0.33 }
 /**
- * Number of addresses of previously connected peers that an isolated node tries in each round of redials. A round also
- * tries the same number of other peers, and all bootstrap addresses.
+ * An isolated node redials in rounds. Each round tries this many addresses of previously connected peers, as many other
+ * peers, and all bootstrap addresses.
  */
 const KNOWN_PER_ROUND = 4
 /**
@@ -53,8 +53,8 @@ const FAILURES = { burst: 16, everyMs: 1000 }
  * Limits dialling while many peers are joining, because the ideal neighbours then change faster than they can be
  * dialled. The limit applies while new peers arrive less than `quietMs` apart, for at most `longestMs`.
  *
- * During that time, a node with at least `connections` connections dials no neighbour. A node with fewer dials only its
- * successor on the ring of hashed peer ids.
+ * During that time, a node with at least `connections` connections dials no neighbour. A node with fewer dials only
+ * one: the next peer on the ring of hashed peer ids.
  */
 const GROWTH = { quietMs: 2000, longestMs: 60_000, connections: 2 }
 
@@ -229,9 +229,11 @@ export class Connector {
   }
 
   /**
-   * Releases connections that are unused and do not lead to a wanted neighbour, such as those made for a single request
-   * or while the network was smaller. A connection is released only if it was idle in two consecutive calls, and only
-   * while all wanted neighbours are connected.
+   * Releases unused connections, such as those made for a single request or while the network was smaller. Connections
+   * to this node's chosen neighbours are kept, and so are those for which `isNeeded` is true.
+   *
+   * A connection must be unused in two consecutive calls. Nothing is released until all chosen neighbours are
+   * connected.
    */
   releaseIdle(isNeeded: (peer: PeerId) => boolean): void {
     const { endpoint, state } = this.#node
@@ -269,8 +271,8 @@ export class Connector {
   }
 
   /**
-   * Schedules the next choice of neighbours for the time `next`. It runs earlier if the backoff of a peer whose dial
-   * failed ends before then.
+   * Sets a timer to choose neighbours again at the time `next`. If a peer whose dial failed may be retried before then,
+   * the timer fires at that earlier time.
    */
   #planAgain(now: number, next: number): void {
     for (const [peer, { until }] of this.#failed) {

@@ -53,8 +53,8 @@ export class DnsNameDialer {
   #syncs = 0
   #hasAnswered = false
   /**
-   * Monotonic time at which lookups or dials began to fail. Reset when the name resolves to no address but this node's
-   * own.
+   * Monotonic time at which lookups or dials began to fail. It is reset when a lookup succeeds but finds no other
+   * node's address.
    */
   #failingSince: number | undefined
   #isRefreshing = false
@@ -157,10 +157,10 @@ export class DnsNameDialer {
   }
 
   /**
-   * Reports a failed DNS lookup or dial, unless one of the name's addresses has answered before.
+   * Reports a failed DNS lookup or dial. Does nothing once any address of the name has answered.
    *
-   * If `mayPass` is true, the failure may be temporary, and is reported only after `STARTUP_MS`. That applies if the
-   * failure is normal while nodes start, or if another address may still answer.
+   * `mayPass` means that the failure may be temporary: nodes may still be starting, or another address may still
+   * answer. Such a failure is reported only after the name has been failing for `STARTUP_MS`.
    */
   #onFailure(error: unknown, mayPass: boolean): void {
     if (this.#hasAnswered) return

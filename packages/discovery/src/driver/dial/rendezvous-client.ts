@@ -5,8 +5,8 @@ import type { Connector } from './connector.ts'
 import type { DiscoveryContext } from '../context.ts'
 
 /**
- * Pause between two DHT lookups while this node has no peers, or after it has failed to publish its own DHT record, in
- * ms.
+ * Shortened pause between two DHT lookups, in ms. It applies while this node has no peers, and after it has failed to
+ * publish its own DHT record.
  */
 const ISOLATED_MS = 5000
 const JITTER = 1 / 3
@@ -15,8 +15,8 @@ const ROUND_MS = 30_000
 const MAX_FOUND = 20
 
 /**
- * Finds a node's first peers without a bootstrap address. It searches the local network, and a DHT under a key derived
- * from the network id.
+ * Finds a node's first peers without a bootstrap address. It searches the local network and a DHT. The DHT key is
+ * derived from the network id.
  */
 export class RendezvousClient {
   readonly #node: DiscoveryContext

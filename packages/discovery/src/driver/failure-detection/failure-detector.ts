@@ -22,16 +22,20 @@ const MAX_ROUNDS = 3
  */
 const MAX_AWAITED = 64
 /**
- * Limits how often a failed dial makes this node report a peer as suspected: a burst of 8, then one per 30 s. Without
- * the limit, a node that cannot dial at all would make every peer renew its entry to prove that it is alive.
+ * Limits how often a failed dial makes this node report a peer as suspected: a burst of 8, then one per 30 s. A
+ * suspected peer must renew its entry to prove that it is alive. Without the limit, one node that cannot dial would
+ * force all peers to do so.
  */
 const UNDIALABLE = { burst: 8, everyMs: 30_000 }
 /**
- * Time after joining during which a node trusts its neighbours about how old a suspicion is, in ms. A new node was not
- * there when the suspicion was first gossiped.
+ * For this many ms after joining, a node trusts the age that its neighbours report for a suspicion. It cannot know the
+ * age itself, because the suspicion may have been gossiped before it joined.
  */
 const NEWCOMER_MS = 10_000
-/** Minimum time between two renewals of this node's entry that refute a suspicion against it, in ms. */
+/**
+ * This node refutes a suspicion against itself by renewing its entry. This is the minimum time between two such
+ * renewals, in ms.
+ */
 const REFUTE_PAUSE_MS = 300
 /** Time after a refutation during which copies of the refuted suspicion may still arrive, ms. */
 const ECHO_MS = 2000
@@ -91,7 +95,8 @@ export class PeerFailureDetector {
   }
 
   /**
-   * Sends a peer the current suspicions. Suspicions against third parties that this node is connected to are left out.
+   * Sends a peer the current suspicions. If this node is connected to a suspect, that suspicion is left out, unless the
+   * suspect is the recipient.
    */
   sendSuspicionsTo(peer: PeerId): void {
     const all = this.#suspicions.report(this.#now()).map(({ key }) => key)
@@ -115,8 +120,9 @@ export class PeerFailureDetector {
   }
 
   /**
-   * Handles a newly stored entry or departure of a peer. A suspicion against an older version is thereby refuted. A
-   * suspicion against this version, which arrived early, now takes effect.
+   * Updates the suspicion against a peer after its new entry or departure has been stored. A suspicion against an older
+   * version of the entry is now refuted. A suspicion against this very version has been waiting for it, and now takes
+   * effect.
    */
   arrived({ peerId }: Head): void {
     const key = this.#node.state.store.get(peerId)?.key ?? keyOf(peerId)
@@ -207,11 +213,14 @@ export class PeerFailureDetector {
     return news
   }
 
-  /** Refutes a suspicion against this node by renewing its entry. */
+  /**
+   * Refutes a suspicion against this node by renewing its entry. `statement` is the abbreviated id of the entry version
+   * that the suspicion refers to.
+   */
   #refute(statement: string): void {
     const { endpoint, state, log, scope } = this.#node
-    // Renew even if this node's entry is already newer than the suspected version, unless it was renewed just now. That
-    // newer entry may have reached no peer, for example if this process was paused.
+    // This node's entry may already be newer than the suspected version. Renew it anyway, because it may have reached
+    // no peer, for example if this process was paused. Skip that only if this node has just refuted a suspicion.
     const isAnswered = !state.statement().head.id.startsWith(statement) && this.#now() - this.#refutedAt < ECHO_MS
     if (this.#isRefuting || isAnswered) return
     this.#isRefuting = true
@@ -243,7 +252,8 @@ export class PeerFailureDetector {
     const { endpoint, state, log } = this.#node
     const entry = state.store.byKey(key)?.entry
     if (entry === undefined || entry.unreachableSince !== undefined) return
-    // The reporter's clock may be wrong, so clamp the time between the date of the peer's latest entry and now.
+    // The reporting node's clock may be wrong. Clamp `since` so that it is neither before the peer's latest entry nor
+    // in the future.
     const now = endpoint.clock.now()
     const at = Math.floor(Math.min(Math.max(since, entry.updatedAt), now))
     state.markUnreachable(entry.peerId, at)

@@ -33,15 +33,15 @@ const RATE_LIMIT = { burst: MAX_SUSPICIONS_PER_MESSAGE, everyMs: 50 }
  */
 export class SuspicionGossip {
   /**
-   * Called with received suspicions. Returns the keys (hashed peer ids) of the newly suspected peers, whose suspicions
-   * are then forwarded.
+   * Called with received suspicions. Must return the hashed ids of the peers that were not suspected before. The
+   * suspicions against those peers are then forwarded.
    */
   onReceived: (suspicions: readonly ReportedSuspicion[]) => readonly string[] = () => []
   readonly #node: DiscoveryContext
   readonly #report: (keys: readonly string[]) => readonly ReportedSuspicion[]
   /**
-   * For each peer with a send in progress, the suspicions that are still queued for it, identified by the suspect's
-   * key.
+   * The suspicions that are still queued for each recipient, while a send to it is in progress. Each suspicion is
+   * identified by the suspect's hashed peer id.
    */
   readonly #unsent = new Map<PeerId, Set<string>>()
   /** Neighbours that cannot receive suspicions, because they run release 0.1.0. */

@@ -13,15 +13,15 @@ const MAX_NEIGHBOUR_SYNCS = 8
 /** Delay before syncing with a new neighbour, ms. The node that dialled has often started a sync by then. */
 const NEIGHBOUR_DELAY_MS = 100
 /**
- * Number of other neighbours that this node syncs with after a catalog sync has brought something new. These follow-up
- * syncs are batched for `SPREAD_MS`.
+ * When a catalog sync brings something new, this node passes it on by syncing with this many other neighbours. It first
+ * waits `SPREAD_MS`, so that one round covers several such syncs.
  */
 const SPREAD = 2
 const SPREAD_MS = 100
 const MAX_RECENT = 1024
 /**
- * Time for which a finished catalog sync is remembered, in ms, so that `syncWithNewNeighbour` does not repeat it. That
- * method checks within twice `NEIGHBOUR_DELAY_MS`.
+ * Time for which a finished catalog sync is remembered, in ms. This keeps `syncWithNewNeighbour` from repeating the
+ * sync. That method looks back no further than twice `NEIGHBOUR_DELAY_MS`.
  */
 const RECENT_MS = 1000
 /**
@@ -56,8 +56,8 @@ export class AntiEntropy {
   readonly #syncBackoff = new SyncBackoff()
   readonly #burst = new JoinBurst()
   /**
-   * Peers whose sync is deferred because many peers are joining at once. Undefined once the deferred syncs have run,
-   * and in normal operation.
+   * Peers whose catalog sync is deferred because many peers are joining at once. Undefined while syncs are not being
+   * deferred.
    */
   #deferred: Set<PeerId> | undefined
   #neighbourSyncs = 0
@@ -134,8 +134,8 @@ export class AntiEntropy {
   }
 
   /**
-   * Records a finished catalog sync with `peer`. `news` is the number of new entries and departures of other peers that
-   * the sync delivered.
+   * Records a finished catalog sync with `peer`. `news` is the number of new entries and departures that this node
+   * received, not counting the entry of `peer` itself.
    */
   compared(peer: PeerId, news: number): void {
     this.#compared.delete(peer)

@@ -73,7 +73,8 @@ export class SyncStream {
   }
 
   /**
-   * Sends signed entries and departures, split into pages. The last page lists the ones that this node wants in return.
+   * Sends signed entries and departures (`parcels`), split into pages. The last page also carries `wanted`, the list of
+   * those that this node requests in return.
    */
   async sendPages(parcels: readonly OutgoingStatement[], wanted: readonly WantedStatement[] = []): Promise<void> {
     let statements: WireStatement[] = []

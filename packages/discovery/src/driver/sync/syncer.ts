@@ -37,8 +37,8 @@ interface Run {
  */
 export class Syncer {
   /**
-   * Called after a sync that either side started. `news` is the number of new entries and departures of other peers
-   * that it brought.
+   * Called after a catalog sync that either side started. `news` is the number of new entries and departures that this
+   * node received, not counting the entry of `peer` itself.
    */
   onCompared: (peer: PeerId, news: number) => void = () => {}
   readonly #node: DiscoveryContext
@@ -53,8 +53,8 @@ export class Syncer {
   }
 
   /**
-   * Syncs catalogs with `peer`. Only a sync that starts after this call counts; callers that wait at the same time
-   * share that sync.
+   * Syncs catalogs with `peer`, and resolves when done. If a sync is already running, another one follows it. Callers
+   * that wait at the same time share that next sync.
    */
   async sync(peer: PeerId, signal: AbortSignal = this.#node.scope.signal): Promise<void> {
     const asked = ++this.#asked

@@ -39,8 +39,9 @@ export function admit(
   if (isFuture(candidate, now, rules)) return 'future'
   if (candidate.updatedAt < now - rules.purgeAfter) return 'stale'
   if (known === undefined) return 'new'
-  // A node whose clock is set back changes its `startedAt`. Its new entry then replaces a stored entry that is dated in
-  // the future. While `startedAt` stays the same, dates only increase.
+  // Accept the new entry of a peer whose clock was set back, even though its stored entry has a later date. Such a peer
+  // changes its `startedAt`, and its stored entry is dated in the future. While `startedAt` stays the same, dates only
+  // increase.
   if (candidate.startedAt !== known.startedAt && isFuture(known, now, rules)) return 'newer'
   const order = compareStatementVersions(candidate, known)
   return order > 0 ? 'newer' : order === 0 ? 'same' : 'older'

@@ -39,7 +39,7 @@ export class OwnEntry {
   readonly #identity: OwnIdentity
   readonly #rules: OwnRules
   #startedAt: number
-  /** Number of active advertisements for each stream; `#groups` is the same for groups. */
+  /** Counts the active `advertise` calls for each stream. `#groups` does the same for groups. */
   readonly #streams = new Map<StreamId, number>()
   readonly #groups = new Map<GroupId, number>()
   #details: Details
@@ -178,8 +178,8 @@ export class OwnEntry {
 
   #nextVersion(now: number): number {
     if (this.#updatedAt > now + this.#rules.maxTimeDrift + MAX_LEAD_MS) {
-      // The clock was ahead and has been corrected. Peers refused the entries dated meanwhile, so reset `startedAt` as
-      // if the node had restarted.
+      // The clock was ahead and has been corrected. Peers refused the entries that were signed while it was ahead.
+      // Reset `startedAt`, as if the node had restarted.
       this.#startedAt = now
       return now
     }

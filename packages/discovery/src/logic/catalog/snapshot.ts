@@ -56,8 +56,8 @@ export class Snapshot implements Catalog {
 showAs(Snapshot, (catalog) => ({ me: catalog.me, peers: [...catalog] }))
 
 /**
- * Returns the entries that differ between two catalogs. For values of `discovery.catalog` the cost depends on the
- * number of changes, not of peers, so following a large network is cheap.
+ * Returns the entries that differ between two catalogs. This is cheap for snapshots from `discovery.catalog`, even in a
+ * large network: the cost depends only on the number of changes.
  */
 export function catalogChanges(before: Catalog, after: Catalog): readonly CatalogChange[] {
   if (before instanceof Snapshot && after instanceof Snapshot) return after.since(before)

@@ -13,8 +13,8 @@ export interface Details {
   readonly streams: ReadonlySet<StreamId>
   readonly groups: ReadonlySet<GroupId>
   /**
-   * For each group that has one, a hint derived from the group's key, as 16 hex digits. It helps to detect mismatched
-   * configurations.
+   * A hint derived from each group's key, as 16 hex digits. Hints help to detect mismatched configurations. Groups
+   * without a hint are omitted.
    */
   readonly hints: ReadonlyMap<GroupId, string>
   readonly tickets: readonly Ticket[]
@@ -39,8 +39,8 @@ export interface StatementVersion {
 }
 
 /**
- * The signed part of a peer's entry or departure, small enough to be gossiped. It refers to the entry's content by the
- * digest `details`, which is undefined if the peer has left.
+ * The signed part of a peer's entry or departure, small enough to be gossiped. Instead of the entry's content, it holds
+ * the content's digest, `details`. That field is undefined in a departure.
  */
 export interface Head extends StatementVersion {
   readonly id: UniqueId

@@ -52,13 +52,14 @@ export class Store {
   readonly #unsigned = new Map<PeerId, PeerEntry>()
   readonly #unreachable = new Set<PeerId>()
   /**
-   * For each stored entry or departure that is dated in the future because the local clock was set back, the time at
-   * which this was noticed. The entry's age is counted from that time until the clock reaches the entry's own date.
+   * Substitute dates for computing when an entry or departure expires. If the local clock is set back, stored ones may
+   * be dated in the future. Their age is then counted from the time when this was noticed, until the clock catches up
+   * with their real date.
    */
   readonly #redated = new WeakMap<Head, number>()
   /**
-   * No stored entry or departure of another peer has its age counted from a date later than this. A clock reading
-   * before this date suggests that the clock was set back.
+   * An upper bound on the dates of other peers' stored entries and departures, using the substitute dates in
+   * `#redated`. If the local clock shows an earlier time, it may have been set back.
    */
   #latestDate = Number.NEGATIVE_INFINITY
   #bytes = 0
@@ -105,7 +106,10 @@ export class Store {
     return verdict === 'new' && !this.#hasRoomFor(head) ? 'full' : verdict
   }
 
-  /** Stores an entry or departure that `check` found `new` or `newer`. Returns false if it would exceed `maxBytes`. */
+  /**
+   * Stores an entry or departure. Call it only after `check` has returned `new` or `newer`. Returns false if the total
+   * size would exceed `maxBytes`.
+   */
   put(statement: Statement): StoreChange | undefined | false {
     const { head, details } = statement
     const before = this.#held.get(head.peerId)

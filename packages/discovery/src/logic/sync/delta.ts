@@ -21,7 +21,10 @@ export interface SummaryItem {
   readonly details: string
 }
 
-/** A request for a peer's signed entry. It includes the digest of the content that the requester already has. */
+/**
+ * A request for a peer's signed entry. It includes the digest of the content that the requester already has, so that
+ * this content need not be sent again.
+ */
 export interface WantedStatement {
   readonly key: string
   readonly details: string

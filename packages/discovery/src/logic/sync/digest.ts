@@ -96,8 +96,8 @@ export function differingBuckets(a: Uint8Array, b: Uint8Array): number[] {
 }
 
 /**
- * Hashes the ids of a bucket's entries and departures, in ascending order of peer key. Returns the first bytes of the
- * hash.
+ * Returns the truncated hash of one bucket. It covers the ids of the bucket's entries and departures, sorted by hashed
+ * peer id.
  */
 function hashBucket(bucket: ReadonlyMap<string, UniqueId>): Uint8Array {
   if (bucket.size === 0) return new Uint8Array(BUCKET_HASH_BYTES)
