@@ -22,13 +22,13 @@ import type { StateReceiver } from './snapshot/installer.ts'
 
 const NO_SESSIONS: readonly undefined[] = []
 
-/** Listener for the outcomes of applied log entries. It passes them to the components that wait for their commands. */
+/** Receives the outcomes of applied log entries, and passes each one to the component that is waiting for it. */
 export interface ApplyListener {
   opened(session: string): void
   /**
-   * Called when a batch of commands is applied, or is recognized as a duplicate. `outcome` is undefined for a duplicate
-   * whose outcome has been forgotten. `outcome.replies` is empty if the batch was skipped because a merge had already
-   * added its writes to the state.
+   * Called when a batch of commands is applied, or is recognized as a duplicate. If the group has forgotten the outcome
+   * of a duplicate, `outcome` is undefined. A batch is skipped if a merge has already added its writes to the state;
+   * `outcome.replies` is then empty.
    */
   applied(session: string, number: number, outcome: BatchOutcome | undefined): void
   expired(session: string): void
@@ -132,8 +132,9 @@ export class Applier {
   }
 
   /**
-   * Returns a receiver that builds a new state from snapshot items, without touching the current state until it
-   * commits. Throws `ERR_GROUP_FAILED`, and `ERR_PROTOCOL` for items that do not form a valid state.
+   * Prepares to install a snapshot. The returned receiver builds a new state from the snapshot's items. The current
+   * state is untouched until the receiver's `commit` is called. Throws `ERR_GROUP_FAILED`, and `ERR_PROTOCOL` for items
+   * that do not form a valid state.
    */
   receiver(annex?: ReceivedAnnex, options?: ApplyOptions): StateReceiver {
     const { host } = this.#env

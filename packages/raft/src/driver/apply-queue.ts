@@ -2,7 +2,10 @@ import { createFifo } from '@mosaik/core'
 import type { Steps } from '../merging.ts'
 import type { BackgroundQueue } from './background-queue.ts'
 
-/** Number of steps of a long task that run synchronously, so that a small state is merged without yielding. */
+/**
+ * A long task runs this many steps synchronously before it continues in the background. A merge of a small state
+ * therefore finishes without yielding to the event loop.
+ */
 const SYNCHRONOUS_STEPS = 4
 
 /**

@@ -2,8 +2,8 @@ import type { Clock } from '@mosaik/core'
 import type { Steps } from '../merging.ts'
 
 /**
- * Spreads long work over event-loop iterations. Each step gets its own iteration, in first-come order across all jobs
- * of the node, so concurrent jobs never block the event loop for longer than one step.
+ * Keeps long jobs from blocking the event loop, by running only one step per event-loop iteration. All jobs of the node
+ * share the queue, and their steps run in first-come order.
  */
 export class BackgroundQueue {
   readonly #clock: Clock

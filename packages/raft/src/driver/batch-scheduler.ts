@@ -4,8 +4,8 @@ type Task = () => void
 
 /**
  * The node counts as busy when this many groups have events to process in one event-loop iteration. A busy node delays
- * new calls by one iteration. Processing the events usually completes earlier calls, whose callers then make further
- * calls. The delay lets a group replicate the delayed calls and those further calls in one Raft round instead of two.
+ * new calls by one iteration, to save Raft rounds. The events usually complete earlier calls, and those callers then
+ * call again. One Raft round can then replicate both their calls and the delayed ones.
  */
 const BUSY_GROUPS = 16
 
@@ -32,7 +32,10 @@ export class BatchScheduler {
   readonly #last: Task[] = []
   /** Whether a batch is already scheduled or running. */
   #isArmed = false
-  /** Whether the previous batch postponed the `beforeGroups` tasks because the node was busy. */
+  /**
+   * Whether the previous batch postponed the tasks that propose new calls (see `beforeGroups`), because the node was
+   * busy.
+   */
   #hasDelayedFirst = false
 
   constructor(clock: Clock) {
@@ -89,8 +92,8 @@ export class BatchScheduler {
 }
 
 /**
- * Runs and removes the tasks that are in the list now. Tasks that are added meanwhile, or that follow a task that
- * throws, stay for the next iteration.
+ * Runs and removes the tasks that are in the list now. Tasks that are added meanwhile stay for the next iteration. If a
+ * task throws, the tasks after it stay too.
  */
 function runAll(tasks: Task[]): void {
   let done = 0

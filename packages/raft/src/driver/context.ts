@@ -29,8 +29,8 @@ export interface MemberEnvironment {
   readonly settings: GroupSettings
   readonly clock: Clock
   /**
-   * Schedules a task to run after the application has made its calls in this event-loop iteration, and before the
-   * groups process their Raft events.
+   * Schedules a task for this event-loop iteration. The task runs after the application has made its calls, and before
+   * the groups process their Raft events.
    */
   readonly afterCalls: (task: () => void) => void
   /** Runs a task later in this event-loop iteration, after the links have sent the pending frames. */
@@ -50,8 +50,8 @@ export interface MemberEnvironment {
   readonly host: MachineHost
   readonly metrics: GroupMetrics
   /**
-   * If this node has left the group and joined it again, resolves when the earlier member has stopped. Otherwise
-   * undefined.
+   * Resolves when this node's previous member of the same group has stopped. It is set only if the node has left the
+   * group and joined it again.
    */
   readonly after: Promise<void> | undefined
   readonly onTransition: (transition: GroupTransition) => void
@@ -60,8 +60,8 @@ export interface MemberEnvironment {
 }
 
 /**
- * One incarnation of a member: a Raft core with its log writer, bonds and timers. A member that loses entries that it
- * has acknowledged, or that moves to another lineage, continues as a new incarnation with a new id.
+ * One incarnation of a member: a Raft core with its log writer, bonds and timers. A member continues as a new
+ * incarnation, with a new id, in two cases: it has lost acknowledged entries, or it moves to another lineage.
  */
 export interface Incarnation {
   readonly id: string
@@ -69,7 +69,10 @@ export interface Incarnation {
   readonly runner: Runner
   readonly writer: LogWriter
   readonly membership: GroupTransport
-  /** Bonded peers that have announced that they still have writes from another lineage to merge into this lineage. */
+  /**
+   * Peers that still have writes from another lineage to merge into this one. Each bonded peer announces this about
+   * itself.
+   */
   readonly handingOver: ReadonlySet<PeerId>
   /**
    * Advances the Raft core's clock. The member calls this twice per heartbeat interval; an idle core skips most ticks.
@@ -78,11 +81,17 @@ export interface Incarnation {
   tick(now: number, heard: ReadonlyMap<PeerId, number>): void
   /** Schedules an extra tick in `ms`, replacing any extra tick that is already scheduled. */
   tickIn(ms: number): void
-  /** Whether the group is idle and its bonds are healthy, so that this member can tick rarely. */
+  /**
+   * Whether this member can tick rarely, because the group is idle and its bonds are healthy. `heard` maps each bonded
+   * peer to the ms since its last contact.
+   */
   canQuiesce(heard: ReadonlyMap<PeerId, number>): boolean
   /**
-   * Reports which state from other lineages this member could contribute to a merge (`holdings`), and whether it still
-   * has such writes to add to this lineage (`isHandingOver`). The Raft core and the peers are notified only of changes.
+   * Tells the Raft core and the peers what this member could bring into a merge of lineages. They are notified only of
+   * changes.
+   *
+   * @param holdings describes the state and log that this member could contribute
+   * @param isHandingOver whether this member still has writes from another lineage to add to this one
    */
   report(holdings: Holdings, isHandingOver: boolean): void
   /** Raises this member's preference for voting and leading. */
@@ -120,8 +129,8 @@ export interface DriverContext {
   /** The error with which this member was closed or failed. Undefined while it runs. */
   readonly ended: Error | undefined
   /**
-   * Whether this member holds writes from another lineage that its current lineage may lack. New commands and strong
-   * reads wait until those writes have been added, so that they cannot overtake the older writes.
+   * Whether this member holds writes from another lineage that may be missing in its current lineage. New commands and
+   * strong reads wait until those older writes have been added, so as not to overtake them.
    */
   readonly isHandingOver: boolean
   /** Describes, for error messages, why this member cannot complete calls now. */
@@ -132,7 +141,10 @@ export interface DriverContext {
   wake(): void
   /** Reports to the current incarnation what this member could contribute to a merge; see `Incarnation.report`. */
   reportHoldings(): void
-  /** Called when the state that this member had in the former `lineages` has been merged into the current lineage. */
+  /**
+   * Called when this member's former state has been merged into the current lineage. `lineages` lists the lineages that
+   * the state came from.
+   */
   onMerged(lineages: readonly string[]): void
   /** Starts an incarnation, from `restored` or with an empty log. */
   startIncarnation(id: string, restored: RestoredState | undefined): void
@@ -142,8 +154,8 @@ export interface DriverContext {
    */
   stopIncarnation(reason: CloseReason): Promise<void>
   /**
-   * Restarts this member as a new incarnation with an empty log. This is needed when entries that it acknowledged are
-   * lost or no longer valid. `isSound` is true if the member's state still matches its log.
+   * Restarts this member as a new incarnation with an empty log. This is needed when the member has acknowledged
+   * entries that are now lost or invalid. `isSound` is true if the member's state still matches its log.
    */
   rejoin(reason: CloseReason, isSound: boolean): void
   /** Stops this member with `error`. The node's other groups continue. */

@@ -24,9 +24,8 @@ import type { SnapshotManager } from './snapshot/manager.ts'
 
 const helloShape = struct<{ incarnation: string }>({ incarnation: incarnationShape })
 /**
- * Time between ticks of a quiescent (idle) group, in heartbeat intervals. `QUIESCENT_TICK_INTERVALS` applies while all
- * bonds are healthy, and `IDLE_TICK_INTERVALS` otherwise. Both are slightly below a whole number because timers may
- * fire early.
+ * Time between ticks of a quiescent (idle) group, in heartbeat intervals. The longer time applies while all bonds are
+ * healthy, and the shorter one otherwise. Both are slightly below a whole number because timers may fire early.
  */
 const QUIESCENT_TICK_INTERVALS = 15.9
 const IDLE_TICK_INTERVALS = 0.9
@@ -36,13 +35,13 @@ const IDLE_TICK_INTERVALS = 0.9
  */
 const ON_TIME_INTERVALS = 2.5
 /**
- * Minimum time that a node waits before it bootstraps a lineage early, that is, before `bootstrapDelay` has passed, ms.
- * The wait lets the node discover other nodes that are starting at the same time.
+ * Minimum wait before a node bootstraps a lineage, even if it skips the rest of `bootstrapDelay`, ms. The wait lets the
+ * node discover other nodes that are starting at the same time.
  */
 const GATHER_MS = 200
 /**
- * Interval at which a member checks whether it may bootstrap a lineage before `bootstrapDelay` has passed, ms. Regular
- * ticks are too far apart for this check.
+ * Interval between checks of whether a member may bootstrap a lineage early, ms. Early means before `bootstrapDelay`
+ * has passed. Regular ticks are too far apart for this check.
  */
 const BOOTSTRAP_POLL_MS = 10
 /** Frames larger than this many bytes are sent as bulk traffic, which smaller frames may overtake. */
@@ -189,8 +188,8 @@ class RunningIncarnation implements Incarnation {
   }
 
   /**
-   * Whether this node is still waiting to reach a peer that may know an existing lineage. That peer is either a
-   * bootstrap node, or a member that is listed in the catalog and not known to be unreachable.
+   * Whether this node is still trying to reach a peer that may know an existing lineage. Such peers are the bootstrap
+   * nodes and the members in the catalog. Members that are known to be unreachable do not count.
    */
   #isContactPending(): boolean {
     const { leader, absences } = this.core.state
@@ -224,15 +223,16 @@ class RunningIncarnation implements Incarnation {
     const { lineage, options, bootstrap } = this.core.state
     if (lineage !== undefined || options.preference === 'observer' || now < this.#gatherUntil || this.#context.env.isBootstrapping()) return
     if (!this.membership.isBondedWithAll(options.minMembers > 1 ? GATHER_MS : options.timing.bootstrapDelay)) return
-    // Tick now: the Raft core learns only from a tick that this node no longer waits to reach a peer.
+    // The Raft core still believes that this node is trying to reach a peer. Only a tick updates that flag, so tick now
+    // to clear it.
     if (bootstrap.isContactPending) this.#passNow()
     this.runner.submit({ type: 'all-met' })
   }
 
   /**
-   * Checks repeatedly, for the next `left` ms, whether this member may bootstrap a lineage early. Polling starts after
-   * each new bond, because that bond may have brought the group to `minMembers`. Polling for `GATHER_MS` is enough,
-   * since the minimum wait has that length and began when the first peer appeared.
+   * Polls for the next `left` ms to see whether this member may bootstrap a lineage early. Polling starts after each
+   * new bond, because the group may now have `minMembers` members. It needs to last only as long as the minimum wait
+   * (`GATHER_MS`), which began when the first peer appeared.
    */
   #pollBootstrap(left: number): void {
     const { clock } = this.#context.env
@@ -318,8 +318,8 @@ class RunningIncarnation implements Incarnation {
   }
 
   /**
-   * Makes this member propose its pending commands and merge data again, since proposals that it forwarded to the
-   * leader may have been lost.
+   * Called when proposals may have been lost on their way to the leader. This member will propose its pending commands
+   * and merge data again.
    */
   #onForwardLost(): void {
     this.#context.calls.markRetry()
@@ -359,8 +359,8 @@ class RunningIncarnation implements Incarnation {
 }
 
 /**
- * Whether two append messages encode to the same frame. Comparing their index ranges instead of their entries is
- * enough, since a leader never changes entries within its term.
+ * Whether two append messages encode to the same frame. A leader never changes entries within its term, so it is enough
+ * to compare the index ranges.
  */
 function isSameAppend(a: Message & AppendRequest, b: Message & AppendRequest): boolean {
   const [lastOfA, lastOfB] = [a.entries.at(-1), b.entries.at(-1)]

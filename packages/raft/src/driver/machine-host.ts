@@ -7,8 +7,8 @@ import { COMMAND_HEADER_BYTES, MAX_COMMAND_BYTES, MAX_COMMANDS } from '../wire/e
 const NO_KEY = new Uint8Array()
 const LISTING_ITEMS = 'listing the items of a snapshot'
 /**
- * Default codec for replies and snapshots. Its compatible mode gives the same bytes on members of all versions, and
- * reads old logs as they were written.
+ * Default codec for replies and snapshots. It uses the compatible mode, so that members of all versions produce the
+ * same bytes. That mode also reads old logs as they were written.
  */
 const KEPT = cbor({ compatible: true })
 /**
@@ -48,9 +48,9 @@ export function electionMachine(): AnyMachine {
 }
 
 /**
- * Wraps a user's state machine with its codecs. An error while encoding, such as a command of the wrong type, fails
- * only that call. An error while applying a command fails the group on this node, since the other members have applied
- * that command.
+ * Wraps a user's state machine with its codecs. An encoding error, such as a command of the wrong type, fails only that
+ * call. An error in applying a command fails the whole group on this node, because the other members have applied that
+ * command.
  */
 export class MachineHost {
   /** The state machine's methods for merging the states of two lineages. Undefined if it does not support merging. */
@@ -154,8 +154,8 @@ export class MachineHost {
   }
 
   /**
-   * Returns an immutable view of the current state. A machine without keyed items yields one item, its encoded
-   * snapshot. Throws `ERR_GROUP_FAILED`, also while the items are read.
+   * Returns an immutable view of the current state, as snapshot items. If the state machine has no keyed items, the
+   * only item is its encoded snapshot. Both this method and reading the items can throw `ERR_GROUP_FAILED`.
    */
   source(): SnapshotSource {
     const machine = this.#machine
@@ -175,8 +175,8 @@ export class MachineHost {
   }
 
   /**
-   * Returns a receiver that builds a new state from snapshot items, without touching the current state until it
-   * commits. This method and the receiver throw `ERR_GROUP_FAILED`.
+   * Prepares to install a snapshot. The returned receiver builds a new state from the snapshot's items. The current
+   * state is untouched until the receiver's `commit` is called. This method and the receiver throw `ERR_GROUP_FAILED`.
    */
   receiver(stamps?: readonly SnapshotItem[]): SnapshotReceiver {
     const machine = this.#machine

@@ -4,8 +4,8 @@ import type { State } from '../logic/state.ts'
 import type { MemberId } from '../logic/types.ts'
 
 /**
- * Number of heartbeat intervals of silence after which this node checks whether a member's process on the same machine
- * has exited.
+ * If a member on the same machine is silent for this many heartbeat intervals, this node checks whether its process has
+ * exited.
  */
 const LATE = 1.5
 
@@ -15,8 +15,8 @@ interface Watched {
 }
 
 /**
- * Caches, for one tick, whether each process has exited. The key is the tick's `heard` map, which all groups of a node
- * share, so each process costs only one system call per tick.
+ * Caches whether each process has exited, so that each costs only one system call per tick. The key identifies the
+ * tick: it is an object that all groups of the node share during that tick.
  */
 const checks = new WeakMap<object, Map<string, boolean>>()
 

@@ -5,9 +5,9 @@ import type { Event } from '../logic/events.ts'
 import type { Proposal } from '../logic/messages.ts'
 
 /**
- * Maximum number of entries and bytes that are proposed in one step of the Raft core. Further proposals go into the
- * next step, and a proposal above the limits gets a step of its own. Both limits are far below those of a frame and of
- * a log write.
+ * Maximum number of entries and bytes to propose in one step of the Raft core. Further proposals go into the next step.
+ * A single proposal above the limits gets a step of its own. Both limits are far below those of a frame and of a log
+ * write.
  */
 const MAX_STEP_ENTRIES = 4_096
 const MAX_STEP_BYTES = 1024 * 1024
@@ -27,9 +27,9 @@ const MAX_POSTPONED = 256
  */
 const LONG_APPLY = 32
 /**
- * Number of event-loop iterations for which a leader delays a heartbeat that only announces a new commit index. If the
- * application makes another call in that time, the resulting append replaces the heartbeat. A busy node proposes such a
- * call in the second iteration.
+ * A leader delays a heartbeat by this many event-loop iterations if it only announces a new commit index. The
+ * application often makes another call in that time, and the resulting append replaces the heartbeat. Even a busy node
+ * proposes that call by the second iteration.
  */
 const NOTIFY_ITERATIONS = 3
 
@@ -47,8 +47,8 @@ export interface RunnerInit {
   /** Executes any effect other than a send. */
   readonly perform: (effect: Exclude<Effect, SendEffect>) => void
   /**
-   * Called at the Raft core's first activity since the last call to `takeActivity`. Every event counts as activity,
-   * except a tick that has no effects.
+   * Called when the Raft core becomes active. It is not called again until `takeActivity` has reset the activity flag.
+   * Every event counts as activity, except a tick without effects.
    */
   readonly onActivity?: () => void
   /** Called when a step or an effect throws, which fails the group on this node. */
@@ -57,13 +57,13 @@ export interface RunnerInit {
 
 /**
  * Drives one Raft core: collects the events of an event-loop iteration, steps the core through them in order, and
- * dispatches the effects. A message that depends on a write, such as a vote or an acknowledgement, is held until that
- * write is durable.
+ * dispatches the effects. Some messages, such as votes and acknowledgements, depend on a write. They are held until
+ * that write is durable.
  */
 export class Runner {
   readonly #init: RunnerInit
   #events: Event[] = []
-  /** The events that are being processed now. Those that are also in `#withdrawn` are skipped. */
+  /** The events that are being processed now. An event is skipped if `withdraw` has discarded it meanwhile. */
   #stepping: readonly Event[] = []
   readonly #withdrawn = new Set<Event>()
   #scheduled = false
@@ -99,8 +99,8 @@ export class Runner {
   }
 
   /**
-   * Queues proposals. Consecutive proposals share one step, up to its limits, and a step becomes one forwarded message
-   * on a follower or one write on a leader.
+   * Queues proposals. Consecutive proposals share one step of the Raft core, up to a size limit. On a follower, each
+   * step becomes one forwarded message. On a leader, it becomes one write.
    */
   propose(proposals: readonly Proposal[]): void {
     for (const proposal of proposals) {
@@ -120,9 +120,9 @@ export class Runner {
   }
 
   /**
-   * Discards all proposals that the Raft core has not processed yet. Called when the leader changes, after which all
-   * pending proposals are submitted again in order. This keeps newer proposals from reaching the new leader before
-   * older ones that the old leader may have lost.
+   * Discards all proposals that the Raft core has not processed yet. Called when the leader changes; all pending
+   * proposals are then submitted again in order. Otherwise a newer proposal could overtake an older one that the old
+   * leader has lost.
    */
   withdraw(): void {
     for (const event of this.#stepping) if (event.type === 'propose') this.#withdrawn.add(event)
@@ -159,7 +159,9 @@ export class Runner {
     })
   }
 
-  /** Leaves `rest` to the next iteration of the event loop, ahead of the events that have been submitted since. */
+  /**
+   * Postpones the events in `rest` to the next event-loop iteration. They will run before any events submitted since.
+   */
   #postpone(rest: readonly Event[]): void {
     this.#putBack(rest)
     this.#schedule()
@@ -215,9 +217,9 @@ export class Runner {
   }
 
   /**
-   * Sends the messages among `effects` now. The first `apply` effect, the other effects after it and the events in
-   * `rest` are deferred until the links have written those messages. The peers can then work while this member's state
-   * machine runs, instead of waiting for it.
+   * Sends messages before applying entries, so that the peers can work while this member's state machine runs. All
+   * messages among `effects` are sent now. The other effects, from the first `apply` on, wait until the links have
+   * written those messages. So do the remaining events in `rest`.
    */
   #deferApply(effects: readonly Effect[], rest: readonly Event[]): void {
     const deferred: Effect[] = []
@@ -241,7 +243,7 @@ export class Runner {
   }
 
   #send(effect: SendEffect): void {
-    // Messages to one peer keep their order, so a message also waits if an earlier one to that peer is waiting for a
+    // Messages to one peer keep their order. So a message also waits if an earlier one to that peer is waiting for a
     // write. A `departure` message never waits, since the member may stop right after sending it.
     if (effect.message.type === 'departure') this.#init.send(effect)
     else if (effect.after > this.#durable || this.#held.some(({ to }) => to === effect.to)) this.#held.push(effect)
@@ -271,9 +273,9 @@ function isLongApply(effect: Effect): boolean {
 }
 
 /**
- * Delays heartbeats that only announce a new commit index by a few event-loop iterations. A caller that waited for the
- * commit usually makes its next call within that time, and the resulting append carries the commit index anyway. This
- * halves the number of messages for sequential calls.
+ * Halves the number of messages for sequential calls. If a heartbeat only announces a new commit index, this class
+ * delays it by a few event-loop iterations. The caller usually makes its next call within that time, and the resulting
+ * append carries the commit index anyway.
  */
 export class CommitNotifier {
   readonly #clock: Clock
@@ -286,8 +288,8 @@ export class CommitNotifier {
   }
 
   /**
-   * Delays the message if it only announces a commit index, and returns whether it did. Every outgoing message must be
-   * passed in, since any later append or heartbeat to the same follower replaces the delayed one.
+   * Delays the message if it only announces a commit index. Returns true if the message was delayed. Pass in every
+   * outgoing message, because a later append or heartbeat to the same follower replaces the delayed one.
    */
   takes(effect: SendEffect): boolean {
     const { to, message } = effect

@@ -8,8 +8,8 @@ import type { LineageMigration } from './lineage/migration.ts'
 /** Default timeout of `close()`, ms. */
 const DEFAULT_TIMEOUT_MS = 5_000
 /**
- * Length of the last part of the close timeout, which is reserved for handing over leadership and state, ms. At most
- * half of the timeout is reserved. When the reserved time begins, the member stops waiting for merges.
+ * Time reserved at the end of the close timeout for handing over leadership and state, ms. At most half of the timeout
+ * is reserved. When the reserved time begins, the member stops waiting for merges.
  */
 const HANDOVER_MS = 2_000
 

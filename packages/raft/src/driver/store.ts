@@ -8,7 +8,10 @@ import { decodeEntryData, lineageShape, memberShape } from '../wire/entry-codec.
 import { snapshotShape } from '../wire/message-codec.ts'
 import { count, incarnationShape, maybe, struct, type Shape, toCanonical, UnsupportedError } from '../wire/shape.ts'
 
-/** Time for which a stopping member waits for its store to finish opening and to close, ms. */
+/**
+ * Maximum time that a stopping member waits for its store to close, ms. If the store is still opening, that time counts
+ * too.
+ */
 const CLOSE_MS = 3_000
 
 /**
@@ -53,9 +56,9 @@ export class StoreLease {
 }
 
 /**
- * Returns the name under which a store records its group: the state machine's name and a short hash of the group key.
- * The group's id is not used, because it changes with every consensus setting and with the machine's version, and a
- * group that restarts with another election timeout must keep its stores.
+ * Returns the name that identifies a group in its store: the state machine's name and a short hash of the group key.
+ * The group's id would not do, because it changes with every consensus setting and with the machine's version. A group
+ * must keep its stores when it restarts with, say, another election timeout.
  */
 export function storeGroup(key: GroupKey, machine: string): string {
   return `${machine}#${Buffer.from(groupHint(key)).toString('hex')}`

@@ -8,8 +8,8 @@ const QUIESCENT_BEATS = 32
  */
 const LATE_BEATS = 5
 /**
- * If at least this many callbacks are active, they receive `isCrowded`, which asks them to do less work. Together, that
- * many callbacks take a noticeable share of the node's time.
+ * With this many active callbacks, ticks take a noticeable share of the node's time. Each callback then receives
+ * `isCrowded`, which asks it to do less work.
  */
 const CROWDED = 32
 
@@ -43,10 +43,7 @@ interface Entry {
 
 interface Interval {
   readonly awake: Set<Entry>
-  /**
-   * The idle callbacks, in one set for each of the timer's `QUIESCENT_BEATS` phases. Each firing of the timer runs one
-   * set.
-   */
+  /** The idle callbacks, spread over `QUIESCENT_BEATS` sets. Each firing of the timer runs the next set in turn. */
   readonly quiescent: readonly Set<Entry>[]
   beats: number
   cancel: () => void
@@ -57,8 +54,8 @@ export class Ticker {
   readonly #init: TickerInit
   readonly #intervals = new Map<number, Interval>()
   /**
-   * Round-robin counter that picks the timer firing on which an idle callback runs, so that idle callbacks do not all
-   * run together.
+   * Spreads the idle callbacks over the timer's firings, so that they do not all run together. It is a round-robin
+   * counter.
    */
   #spread = 0
 
@@ -114,8 +111,8 @@ export class Ticker {
     const isAnyLate = heard.values().some((ago) => ago >= LATE_BEATS * ms)
     const isCrowded = awake.size >= CROWDED
     for (const entry of awake) {
-      // Choose the timer firing on which this callback runs if it becomes idle. Avoid the current firing, whose idle
-      // callbacks the loop below is about to run.
+      // If this callback becomes idle, it will run on only one firing of the timer in each cycle. Choose that firing
+      // now. Avoid the current one, because the loop below would run the callback a second time.
       const next = (beat + 1 + (this.#spread++ % (QUIESCENT_BEATS - 1))) % QUIESCENT_BEATS
       if (this.#call(entry, now, heard, isCrowded) && entry.set === awake) move(entry, quiescent[next])
     }

@@ -2,8 +2,8 @@ import type { Clock } from '@mosaik/core'
 import { YoungMap } from '../../logic/young-map.ts'
 
 /**
- * Maximum number of new abort signals per `PERIOD_MS` that get an event listener immediately. Further signals are
- * polled at first, because in Node adding a listener costs about as much as a whole call to the group.
+ * Limits how many new abort signals get an event listener immediately, per `PERIOD_MS`. Further signals are polled at
+ * first. In Node, adding a listener costs about as much as a whole call to the group.
  */
 const MAX_LISTENERS = 500
 const PERIOD_MS = 100
@@ -15,8 +15,8 @@ const POLL_MS = 1
 const MAX_POLLS = 50
 
 /**
- * A pending call that can be aborted. The calls that share an abort signal form a linked list, so that a finished call
- * leaves no reference behind. Only `AbortTracker` sets these fields.
+ * A pending call that can be aborted. Calls with the same abort signal form a linked list, so that a finished call
+ * leaves no reference behind. `earlier` and `later` are its neighbours in that list; only `AbortTracker` sets them.
  */
 export interface Waiter<T> {
   earlier: T | undefined
@@ -44,10 +44,11 @@ class Listener<T extends Waiter<T>> {
 }
 
 /**
- * Calls `onAbort` for each pending call (a *waiter*) whose `AbortSignal` has aborted. All waiters of a signal share one
- * listener, because Node scans all listeners to add or remove one. When new signals arrive at a high rate, they are
- * polled instead, and an abort may be reported slightly late. The user of this class must therefore check a waiter's
- * signal before it settles the waiter.
+ * Calls `onAbort` for each pending call (a *waiter*) when its `AbortSignal` aborts. All waiters of a signal share one
+ * listener, because Node scans all listeners to add or remove one.
+ *
+ * When new signals arrive at a high rate, they are polled instead. An abort may then be reported slightly late, so
+ * check a waiter's signal before settling the waiter.
  */
 export class AbortTracker<T extends Waiter<T>> {
   readonly #clock: Clock

@@ -24,8 +24,8 @@ export interface CallLimits {
 /**
  * A call to the group whose outcome is not known yet.
  *
- * This is a class because it makes garbage collection cheaper. If objects created by an object literal tend to survive
- * a few collections, V8 may allocate all later ones directly in its old generation.
+ * This is a class to make garbage collection cheaper. V8 tracks the objects that each object literal creates. If they
+ * tend to survive a few collections, it may allocate all later ones directly in its old generation.
  */
 export class PendingCall<Result> {
   readonly method: CallMethod<Result>

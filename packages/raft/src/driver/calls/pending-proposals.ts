@@ -12,8 +12,8 @@ import { type CallLimits, type CallMethod, type CallOutcome, PendingCall } from 
 /** Maximum number of pending calls on one member. Further calls are refused. */
 export const MAX_CALLS = 65_536
 /**
- * Maximum total size, in bytes, of the calls that have been proposed but not yet appended by the leader. Further calls
- * wait, and a call above the limit is sent alone. The limit is well below the size of a peer's send queue, because a
+ * Maximum bytes in flight: the total size of the calls that are proposed but not yet appended by the leader. Further
+ * calls wait. A single call above the limit is sent alone. The limit is well below the size of a peer's send queue. A
  * full queue drops messages, which would cause endless retries on a slow link.
  */
 const WINDOW_BYTES = 8 * 1024 * 1024
@@ -23,9 +23,10 @@ const PROPOSAL_BYTES = 24
 type AnyCall = PendingCall<unknown>
 
 /**
- * Tracks this member's commands until their outcome is known. Commands are numbered within a client session, proposed
- * in order, and retried until they are applied (for `feed`: appended). The numbers let the group apply each command
- * only once. All calls of one event-loop iteration are proposed together, at its end.
+ * Tracks this member's commands until their outcome is known. Each command gets a number within a client session, so
+ * that the group applies it only once. Commands are proposed in order, and retried until they are applied. A `feed`
+ * call is done as soon as the leader has appended it. All calls of one event-loop iteration are proposed together, at
+ * its end.
  */
 export class PendingProposals {
   readonly #context: DriverContext
@@ -45,7 +46,10 @@ export class PendingProposals {
   /** Lower bound on the command numbers of pending calls. */
   #low = 1
   #hasLeader = false
-  /** Whether a proposal may have been lost. To preserve order, new calls are held back until it is sent again. */
+  /**
+   * Whether a proposal may have been lost. To preserve order, new calls are held back until that proposal is sent
+   * again.
+   */
   #mustRetry = false
   #error: Error | undefined
 
@@ -159,8 +163,9 @@ export class PendingProposals {
       this.#calls.delete(number)
       this.#resolve(call, { index, replies: [] })
     }
-    // Propose the next waiting calls, unless a scheduled flush will do so. Calls that the state machine makes inside
-    // `apply` must wait for that flush. Otherwise a single-member group would never return to the event loop.
+    // Propose the next waiting calls, unless a flush is already scheduled to do so. The exception matters when the
+    // state machine makes calls inside `apply`. If they were proposed at once, a single-member group would never return
+    // to the event loop.
     if (!this.#mustRetry && !this.#isFlushDue) this.#proposeNext()
   }
 
@@ -239,12 +244,12 @@ export class PendingProposals {
   }
 
   /**
-   * Called when this member has left its lineage. Calls that certainly never reached the old lineage continue in the
-   * new one, and all other calls fail with `error`. For a call that was sent, `mayHave` returns whether the old lineage
-   * may contain it.
+   * Called when this member has left its lineage. A pending call continues in the new lineage if it certainly never
+   * reached the old one. All other calls fail with `error`.
    *
-   * With `keepsStamps`, the client session keeps its name, so each call keeps its id (session and number). The call
-   * then takes effect only once, even if a deposed leader later brings a copy of it into a merge.
+   * @param mayHave returns whether the old lineage may contain a call that was sent
+   * @param keepsStamps whether each call keeps its id (session name and number). The call then takes effect only once,
+   * even if a deposed leader later brings a copy of it into a merge.
    */
   supersede(error: Error, mayHave: (session: string, number: number) => boolean, keepsStamps = false): void {
     for (const call of this.#calls.values()) call.sent &&= mayHave(call.data.session, call.data.number)
@@ -297,7 +302,7 @@ export class PendingProposals {
     if (call.triedAt !== undefined && !call.accepted) this.#inFlightBytes -= bytesOf(call)
   }
 
-  /** Queues all calls that the leader has not appended for sending, and resets the count of bytes in flight. */
+  /** Queues each call for sending again, unless the leader has appended it. Also resets the count of bytes in flight. */
   #requeue(): void {
     this.#inFlightBytes = 0
     this.#waiting.clear()
@@ -310,7 +315,8 @@ export class PendingProposals {
 
   /**
    * Proposes waiting calls in order, until `WINDOW_BYTES` are in flight. `again` marks the first proposal as a retry.
-   * After a leader has refused a proposal of this session, it accepts no more until it sees that mark.
+   * The leader needs that mark: once it has refused a proposal, it refuses the rest of that client session until a
+   * retry arrives.
    */
   #proposeNext(again = false): void {
     if (this.#waiting.length === 0 || !this.#isAdmitted()) return
@@ -381,8 +387,8 @@ function appliedElsewhere({ commands }: AnyCall): MosaikError {
 }
 
 /**
- * The client session in which a member numbers its commands. A `session-open` entry accompanies the commands until the
- * member sees that entry applied, so it may be proposed several times.
+ * The client session in which a member numbers its commands. The member sends a `session-open` entry with its commands
+ * until it sees that entry applied. The entry may therefore be proposed several times.
  *
  * The group eventually forgets sessions, and reopening a forgotten session would let duplicates through. Two rules
  * prevent that. A leader never opens a session twice in its term. In a later term, the member first applies the entries
@@ -397,8 +403,8 @@ class ClientSession {
    */
   #asked: { readonly term: Term; readonly reached: Index } | undefined
   /**
-   * Whether it is unknown if the group has opened this session. This happens when the member installs a snapshot, and
-   * so skips log entries that may have included the `session-open` entry.
+   * Whether this member cannot tell if the group has opened this session. Installing a snapshot causes that doubt,
+   * because the skipped log entries may have included the `session-open` entry.
    */
   #isDoubtful = false
 

@@ -57,7 +57,10 @@ export class PendingReads {
     return this.#size
   }
 
-  /** Runs `query` once this member's state is at least as new as everything acknowledged before this call. */
+  /**
+   * Runs `query` as a linearizable read. It waits until this member's state includes every write that was acknowledged
+   * before this call.
+   */
   read<R>(query: () => R, { timeout, signal }: CallLimits): Promise<R> {
     return new Promise<R>((resolve, reject) => {
       if (signal?.aborted === true) return reject(signal.reason)

@@ -6,13 +6,13 @@ import { type SnapshotFetchOptions, SnapshotFetcher } from '../snapshot/fetcher.
 import { SnapshotInstaller } from '../snapshot/installer.ts'
 
 /**
- * Maximum number of members that are asked, one after another, for a snapshot's annex (the extra data that merges
- * need).
+ * Maximum number of members to ask for a snapshot's annex (the extra data that merges need). They are asked one after
+ * another.
  */
 const MAX_SOURCES = 8
 /**
- * Delay in ms before the fetcher tries again to choose a member to ask. It has to wait while a peer has not announced
- * its protocol version.
+ * The fetcher cannot choose a member to ask until every peer has announced its protocol version. Until then it retries
+ * at this interval, ms.
  */
 const ANNOUNCEMENT_MS = 50
 
@@ -20,8 +20,8 @@ export interface AnnexRequest extends Pick<SnapshotFetchOptions, 'meta' | 'onVer
   /** Returns the members that may have the snapshot. */
   readonly peers: () => readonly PeerId[]
   /**
-   * Called with the snapshot's annex (the extra data that merges need), or with undefined if the snapshot is available
-   * only without an annex.
+   * Called with the snapshot's annex (the extra data that merges need). The argument is undefined if the snapshot is
+   * available only without an annex.
    */
   readonly onDone: (annex: ReceivedAnnex | undefined) => void
   /**
@@ -31,8 +31,8 @@ export interface AnnexRequest extends Pick<SnapshotFetchOptions, 'meta' | 'onVer
 }
 
 /**
- * Fetches a snapshot's annex, the extra data that merges need. Unlike the snapshot itself, the annex has no root hash
- * that a majority has agreed on, so all its parts must come from the same member.
+ * Fetches a snapshot's annex, the extra data that merges need. All parts of an annex must come from the same member.
+ * Unlike the snapshot itself, the annex has no root hash that a majority has agreed on.
  */
 export class AnnexFetcher {
   readonly #context: DriverContext

@@ -10,14 +10,14 @@ import type { DriverContext } from '../context.ts'
 import type { StateMerger } from './state-merger.ts'
 
 /**
- * Maximum total size, in bytes, of the `piece` entries (parts of a state that is being merged) that are proposed but
- * not yet applied. Further pieces wait, and a piece above the limit is sent alone.
+ * Maximum bytes in flight while a state is sent for merging. The state travels as `piece` entries, which count from
+ * proposal until they are applied. Further pieces wait. A single piece above the limit is sent alone.
  */
 const WINDOW_BYTES = 1024 * 1024
 /**
- * Time without progress after which a `piece` entry (a part of a state that is being merged) is proposed again, in
- * multiples of `forwardTimeout`. `LOST_AFTER` applies if the proposal is known to be lost, and `SILENT_AFTER` if there
- * was merely no response.
+ * Timeouts for resending a `piece` entry (a part of a state that is being merged), in multiples of `forwardTimeout`.
+ * Both count from the last progress. `LOST_AFTER` applies if the proposal is known to be lost. `SILENT_AFTER` applies
+ * if there was merely no response.
  */
 const [LOST_AFTER, SILENT_AFTER] = [0.125, 5]
 /**
@@ -26,8 +26,8 @@ const [LOST_AFTER, SILENT_AFTER] = [0.125, 5]
  */
 const NARROW_LINK = 10
 /**
- * Time without progress after which the leader discards a partly received state of another lineage, ms. `ABANDONED_MS`
- * applies if the leader has no bond with the sender, and `STALLED_MS` if it has one.
+ * Timeouts for a state of another lineage that has only partly arrived, ms. If no more of it arrives in this time, the
+ * leader discards it. `ABANDONED_MS` applies if the leader has no bond with the sender, and `STALLED_MS` if it has one.
  */
 const [ABANDONED_MS, STALLED_MS] = [60_000, 3_600_000]
 const NO_RECORD = new Uint8Array()
@@ -46,8 +46,8 @@ interface ContributorContext extends DriverContext {
 }
 
 /**
- * Sends the state that this member had in a former lineage (its contribution) to the current lineage, so that the two
- * states can be merged. The state is proposed as a series of numbered log entries (pieces), until this member has
+ * Sends this member's state from a former lineage (its contribution) to the current lineage, so that the two states can
+ * be merged. The state is proposed as a series of numbered log entries (pieces). The job is done when this member has
  * applied and stored the merge.
  *
  * Members with the same former state produce the same pieces, so any of them can take over from another. Only the
@@ -64,13 +64,13 @@ export class Contributor {
   /** Term in which the outstanding `piece` entries were proposed. */
   #term = 0
   /**
-   * The member that sent the latest piece of each state that is still arriving from another lineage, keyed by the
-   * state's id.
+   * Records who is sending each incoming state of another lineage. It maps the state's id to the member that sent the
+   * latest piece.
    */
   readonly #senders = new Map<string, PeerId>()
   /**
-   * Whether only one `piece` entry may be outstanding at a time. This is the case at the start and after a loss, since
-   * resending many pieces at once would fill a slow link, and every member's log, with duplicates.
+   * Whether to send only one `piece` entry at a time. This is the case at the start and after a loss. Resending many
+   * pieces at once would fill a slow link, and every member's log, with duplicates.
    */
   #isProbing = true
   /**
@@ -84,8 +84,8 @@ export class Contributor {
    */
   #otherSender: PeerId | undefined
   /**
-   * Used on the leader to detect stalled merges. For each state of another lineage that has partly arrived, it holds
-   * the number of pieces so far, and when that number last changed.
+   * Lets the leader detect stalled merges. It tracks each state of another lineage that has partly arrived. `pieces`
+   * counts the parts so far, and `since` is the time when that count last changed.
    */
   #waiting = new Map<string, { readonly pieces: number; readonly since: number }>()
 
@@ -102,8 +102,8 @@ export class Contributor {
   }
 
   /**
-   * Stops sending, and replaces this member's queue of former states that wait to be merged with `contributions`.
-   * Sending resumes at the next `start`.
+   * Stops sending until the next `start`. `contributions` becomes the new queue of this member's former states that
+   * wait to be merged.
    */
   hold(contributions: readonly Contribution[] = this.#pending): void {
     this.#running.abort()
@@ -112,8 +112,8 @@ export class Contributor {
   }
 
   /**
-   * Starts sending the first of this member's former states that wait to be merged into the current lineage, if there
-   * is one.
+   * Starts sending this member's state from a former lineage, to be merged into the current one. It takes the first
+   * state in the queue, and does nothing if the queue is empty.
    */
   start(): void {
     this.hold()
@@ -131,10 +131,7 @@ export class Contributor {
     this.#wakeUp.resolve()
   }
 
-  /**
-   * Records that proposals were refused or lost, so that the first `piece` entry that has not been applied is sent
-   * again soon.
-   */
+  /** Records that proposals were refused or lost. Sending will soon restart from the first unapplied `piece` entry. */
   lost(): void {
     this.#isLost = true
   }
@@ -180,9 +177,8 @@ export class Contributor {
   }
 
   /**
-   * Whether the current lineage has already applied the last write of this member's former state, which makes a merge
-   * unnecessary. The check uses the log rather than the coverage (the set of known write ids), which forgets old
-   * writes.
+   * Whether the current lineage has already applied the last write of this member's former state. If so, no merge is
+   * needed. The check uses the log, because the set of known write ids (the coverage) forgets old writes.
    */
   #isInLog({ lastWrite }: Contribution): boolean {
     const state = this.#context.state
@@ -191,9 +187,9 @@ export class Contributor {
   }
 
   /**
-   * Waits until this member has applied all entries that its new lineage had when the member joined, and its state has
-   * stamps (the write ids that merges need). Those entries may already include all the member's former writes, so that
-   * nothing has to be sent.
+   * Waits until this member has caught up with its new lineage. It must have applied all entries that existed when it
+   * joined. Its state must also have stamps (the write ids that merges need). Those entries may already include all the
+   * member's former writes, and then nothing has to be sent.
    */
   async #catchUp(signal: AbortSignal): Promise<void> {
     let target = Number.POSITIVE_INFINITY
@@ -206,8 +202,8 @@ export class Contributor {
   }
 
   /**
-   * Sends a state from another lineage in numbered pieces, skipping those that have already been applied. Returns when
-   * the state is merged, or when the group has discarded the earlier pieces, so that sending must start over.
+   * Sends a state from another lineage in numbered pieces, and skips pieces that are already applied. Returns when the
+   * state is merged. Also returns if the group has discarded the earlier pieces; the caller must then start over.
    */
   async #send(contribution: Contribution, signal: AbortSignal): Promise<void> {
     const { env } = this.#context

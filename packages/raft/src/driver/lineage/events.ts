@@ -10,8 +10,8 @@ export function lineageEvent({ id, parent, fork }: Lineage): GroupEvent {
 }
 
 /**
- * Returns the lineage that a restored member belongs to, preceded by its ancestors as far back as the stored log and
- * snapshot record them.
+ * Returns the lineage of a restored member and its ancestors, oldest first. The list goes back only as far as the
+ * stored log and snapshot do.
  */
 export function storedLineages({ hardState, snapshot, entries }: RestoredState): readonly Lineage[] {
   const known = new Map<string, Lineage>()
@@ -23,8 +23,8 @@ export function storedLineages({ hardState, snapshot, entries }: RestoredState):
 }
 
 /**
- * Reports the elections and new lineages that a member observes. A leader that was already in office when the member
- * joined is not reported.
+ * Reports the elections and new lineages that a member observes. It does not report a leader that was already in office
+ * when the member joined.
  */
 export class TransitionReporter {
   readonly #member: MemberEnvironment

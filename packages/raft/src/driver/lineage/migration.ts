@@ -28,14 +28,15 @@ import type { Resubmission } from './resubmission.ts'
 /** Number of entries decoded per event-loop iteration. */
 const DECODE_BATCH = 4_096
 /**
- * Maximum number of former lineages for which a member keeps writes that it has yet to add to its current lineage.
- * Beyond it, the writes of the oldest lineage are discarded. The log store keeps the same number of ended lineages.
+ * A member keeps the writes of a former lineage until it has added them to its current one. It does so for at most this
+ * many former lineages, and then discards the oldest lineage's writes. The log store keeps the same number of ended
+ * lineages.
  */
 const MAX_NAMED = 16
 /**
  * Maximum number of former states that a member queues for merging into its current lineage. When the queue is full,
- * the member first merges the new state with the latest queued one locally. Values that lose a conflict in this local
- * merge are reported only on this member.
+ * the member first merges the new state with the latest queued one locally. If a value loses a conflict in that local
+ * merge, only this member reports it.
  */
 const MAX_PENDING = 3
 
@@ -81,29 +82,29 @@ export class LineageMigration {
   readonly #context: MigrationContext
   #mustResume = true
   /**
-   * Whether the store holds logs of ended lineages whose commands still have to be resubmitted after a restart (by
-   * `#resume`).
+   * Whether the store holds logs of ended lineages from before a restart. Their commands still have to be resubmitted.
    */
   #hasStoredLineages = false
   /**
-   * Ids of the ended lineages whose writes have already reached the current lineage. `#resume` must not resubmit their
-   * commands, although the store lists these lineages until it has durably recorded that they are done.
+   * Ids of the ended lineages whose writes have already reached the current lineage. The store keeps listing such a
+   * lineage until it has durably recorded it as done. This list prevents its commands from being resubmitted in the
+   * meantime.
    */
   readonly #handedOver: string[] = []
   #isMoving = false
   /**
    * On a leader: the members of other lineages that are expected to join this one, and when each was last seen. The
-   * leader keeps this record because a member's bond closes briefly while it changes lineage.
+   * leader must remember them, because a member's bond closes briefly while that member changes lineage.
    */
   readonly #expected = new Map<PeerId, number>()
   /**
-   * The lineages that this member has left, oldest first, with the writes that it has yet to add to its current
-   * lineage.
+   * The lineages that this member has left, oldest first. Each holds writes that the member has yet to add to its
+   * current lineage.
    */
   readonly #formerLineages: FormerLineage[] = []
   /**
-   * Log index that this member must have applied in its new lineage before it can tell which of its former writes are
-   * missing there.
+   * The log index at which this member has caught up with its new lineage. Only after applying it can the member tell
+   * which of its former writes are missing there.
    */
   #caughtUpAt: { readonly incarnation: Incarnation; readonly index: number } | undefined
 
@@ -121,8 +122,8 @@ export class LineageMigration {
   }
 
   /**
-   * Checks whether the store holds ended lineages whose commands were not all resubmitted before a restart. Must be
-   * awaited before the first incarnation starts.
+   * Checks whether a restart has interrupted the resubmission of commands from ended lineages. Must be awaited before
+   * the first incarnation starts.
    */
   async open(): Promise<void> {
     const { store, settings } = this.#context.env
@@ -130,8 +131,8 @@ export class LineageMigration {
   }
 
   /**
-   * Returns a description of the unfinished merge for which this member should wait before it leaves the group, or
-   * undefined if there is none.
+   * Describes an unfinished merge, or returns undefined if there is none. The member should not leave the group until
+   * that merge is done.
    */
   unfinished(): string | undefined {
     const { contributor, resubmission } = this.#context
@@ -181,9 +182,8 @@ export class LineageMigration {
   }
 
   /**
-   * Saves the writes of an incarnation that has ended, so that they can be added to the next lineage that this member
-   * joins. `isSound` is false if the incarnation's state has diverged from the majority's; only its committed log
-   * entries are then used.
+   * Saves the writes of an ended incarnation, so that this member can add them to its next lineage. `isSound` is false
+   * if the incarnation's state has diverged from the majority's. Only its committed log entries are used then.
    */
   async remember({ core: { state } }: Incarnation, isSound: boolean): Promise<void> {
     const { env, applier } = this.#context
@@ -197,8 +197,8 @@ export class LineageMigration {
   }
 
   /**
-   * Records the directory in which the store has archived the log of the lineage that this member left last. The
-   * `superseded` event reports it.
+   * Records where the store has archived the log of this member's previous lineage. The `superseded` event reports this
+   * directory.
    */
   setArchiveDirectory(directory: string): void {
     const unreported = this.#formerLineages.at(-1)?.unreported
@@ -256,9 +256,9 @@ export class LineageMigration {
     const [lineage, heir] = [line.at(-1)?.id, by.line.at(-1)?.id]
     if (lineage === undefined || heir === undefined) return
     const all = unmergedCommandsOf(line, by, entries)
-    // Check whether the current state already includes a command from the former log. If so, the former state must not
-    // be merged, because that command's write would be duplicated: the former state had no real write ids, and the
-    // substitutes derived from its content would look like new writes.
+    // Check whether the current state already includes a command from the former log. If so, merging the former state
+    // would duplicate that write. The reason is that the former state had no real write ids. Its substitute ids,
+    // derived from its content, would look like new writes.
     const isCovered = ({ data }: Entry): boolean => data.kind === 'commands' && applier.merger.covers(data)
     const covered = typeof contribution === 'object' ? entries.findLast(isCovered) : undefined
     const legacy = this.#uncovered(all, covered?.index)
@@ -276,8 +276,8 @@ export class LineageMigration {
   }
 
   /**
-   * Resubmits the commands of the ended lineages that the store still holds, because a restart interrupted their
-   * resubmission.
+   * Resumes a resubmission that a restart has interrupted. It reads the commands of ended lineages from the store and
+   * resubmits them. `by` outlines the log of the current lineage.
    */
   async #resume(by: LogOutline): Promise<void> {
     const { env, resubmission, contributor } = this.#context
@@ -290,8 +290,8 @@ export class LineageMigration {
           .then((stored) => this.#decode(stored))
           .catch((cause: unknown) => this.#context.fail(unreadable(`ended lineage in ${directory}`, cause)))
         if (left === undefined) return
-        // The member has moved to yet another lineage while the store was being read, so the log outline `by` is
-        // outdated. Start over on a later tick.
+        // The member has moved to yet another lineage while the store was being read. `by` describes the previous
+        // lineage's log and is outdated, so start over on a later tick.
         if (this.#context.incarnation !== incarnation) return void (this.#mustResume = true)
         const founded = left.flatMap(({ data }) => (data.kind === 'founding' ? [{ ...data, id: data.lineage }] : []))
         const own = founded.length > 0 ? founded : [{ id: name as Lineage['id'] }]
@@ -330,8 +330,8 @@ export class LineageMigration {
     const views = installer.commit()
     const legacy = this.#uncovered(all)
     resubmission.enqueue(containmentTestOf(descent), [], () => {})
-    // The new lineage's snapshot may be older than this member's former state. The member therefore keeps all its
-    // former data until it has caught up, even the entries that the new lineage's log is said to contain.
+    // The new lineage's snapshot may be older than this member's former state. So keep all former data until the member
+    // has caught up. That includes entries which the new lineage's log is supposed to contain.
     if (contribution !== 'pending' && (contribution !== undefined || env.settings.resubmit)) {
       this.#keep({ line, entries: held, coverage, contribution, unreported: undefined })
     }
@@ -361,9 +361,9 @@ export class LineageMigration {
    * Prepares this member's state for being merged into another lineage. It first applies the uncommitted tail of the
    * log, which may hold acknowledged writes.
    *
-   * If the state has stamps (write ids), it is queued in the `Contributor` for sending, and the result is `pending`. It
-   * goes ahead of older queued states, since it may include them. If the state has no stamps, substitutes are derived
-   * from its content and the prepared state is returned.
+   * If the state has stamps (write ids), this method queues it for sending and returns `pending`. The state goes ahead
+   * of older queued states, since it may include them. If the state has no stamps, this method derives substitutes from
+   * its content and returns the prepared state.
    */
   async #capture({ log, commit, ended }: State, lineage: LineageId, lastWrite: BatchName | undefined): Promise<Contribution | 'pending'> {
     const { env, applier, contributor } = this.#context
@@ -383,8 +383,9 @@ export class LineageMigration {
   }
 
   /**
-   * Filters out the commands of a former lineage that need no resubmission: those up to index `after`, and those that
-   * the current state already includes. The ancestry of the two lineages alone does not reveal all such commands.
+   * Returns the commands of a former lineage that still need resubmission. It drops commands up to index `after`, and
+   * commands that the current state already includes. Comparing the ancestry of the two lineages would not find all of
+   * those.
    */
   #uncovered({ entries, proposals, isComplete }: UnmergedCommands, after = 0): UnmergedCommands {
     const { merger } = this.#context.applier
@@ -425,9 +426,8 @@ function asFailure(cause: unknown): MosaikError {
 }
 
 /**
- * Returns a function that checks whether the lineage that this member has left may have committed a given batch. A
- * lineage that ended in a merge has committed exactly `entries`. One that only lost its majority may have committed any
- * batch.
+ * Returns a function that checks whether this member's former lineage may have committed a given batch. If that lineage
+ * ended in a merge, it has committed exactly `entries`. If it only lost its majority, it may have committed any batch.
  */
 function mayContainTest({ ended }: State, entries: readonly Entry[]): (session: string, number: number) => boolean {
   if (ended === undefined) return () => true

@@ -14,7 +14,7 @@ import type { DriverContext } from '../context.ts'
  */
 const CHUNK_BYTES = 1024 * 1024
 /**
- * Maximum time that a member waits for its peers to resubmit older commands that its own log no longer has, in
+ * If a member has pruned older commands from its log, it waits for its peers to resubmit them. This is the timeout, in
  * multiples of `forwardTimeout`. The wait restarts whenever such a command arrives.
  */
 const EARLIER_TRIES = 5
@@ -25,23 +25,29 @@ interface ResubmissionContext extends DriverContext {
 
 /**
  * Proposes the commands of an ended lineage to the current one, in order. Each batch is applied once, however many
- * members resubmit it: all of them give it the same session and number (see `logic/lineage/unmerged.ts`), so the
- * replicated client sessions drop the duplicates. If the group has forgotten that session, duplicates cannot be
- * detected, and the batch is dropped with a warning.
+ * members resubmit it. All members give the batch the same session and number (see `logic/lineage/unmerged.ts`), so the
+ * replicated client sessions drop the duplicates. If the group has forgotten that session, it cannot detect duplicates.
+ * The batch is then dropped with a warning.
  */
 export class Resubmission {
   readonly #context: ResubmissionContext
   #batches: CommandsData[] = []
-  /** Batches that have been proposed but are not yet known to be applied. They come before those in `#batches`. */
+  /**
+   * Batches that have been proposed but are not yet known to be applied. They come before the batches that are still
+   * queued.
+   */
   readonly #awaited = new Map<string, CommandsData>()
   #triedAt: number | undefined
   /** Monotonic time at which the current leader became known. Undefined without a leader. */
   #leaderSince: number | undefined
   #onDone: (() => void)[] = []
   /**
-   * Older commands of the ended lineage that this member had applied but has pruned from its log. It waits for other
-   * members to resubmit them before it resubmits its own, later commands. `missing` counts the commands that have not
-   * arrived, `since` is the time of the last progress, and `lookedAt` is the time of the last check.
+   * Set while this member waits for other members to resubmit older commands of the ended lineage. It has pruned those
+   * commands from its own log, and its later commands must not overtake them.
+   * - `ranges`: the numbers of the older commands, per client session;
+   * - `missing`: how many of them have not arrived;
+   * - `since`: the time of the last progress;
+   * - `lookedAt`: the time of the last check.
    */
   #earlier: { readonly ranges: readonly StampRange[]; missing: number; since: number; lookedAt: number } | undefined
 
@@ -74,8 +80,8 @@ export class Resubmission {
     covered: readonly StampRange[] = [],
   ): void {
     const queued = [...this.#awaited.values(), ...this.#batches].filter((data) => !isNative(data))
-    // The queue may be waiting for older commands. If the new `proposals` supply them, they must go ahead of the queued
-    // batches. This happens when an older lineage's log is read from the store after a newer one was queued.
+    // The queue may be waiting for older commands. If the new `proposals` contain those commands, put them ahead of the
+    // queued batches. This happens when an older lineage's log is read from the store after a newer one was queued.
     const isOlder = this.#earlier !== undefined && fills(this.#earlier.ranges, proposals)
     this.#batches = isOlder ? proposals.concat(queued) : queued.concat(proposals)
     this.#awaited.clear()
@@ -216,8 +222,8 @@ function fills(ranges: readonly StampRange[], batches: readonly CommandsData[]):
 }
 
 /**
- * Shortens each range of command numbers so that it ends before the first command that `batches` have for the same
- * client session. Ranges that become empty are dropped.
+ * Keeps only the command numbers that precede `batches`. Each range belongs to one client session, and is cut off
+ * before that session's first command in `batches`. Ranges that become empty are dropped.
  */
 function before(ranges: readonly StampRange[], batches: readonly CommandsData[]): StampRange[] {
   if (ranges.length === 0) return []

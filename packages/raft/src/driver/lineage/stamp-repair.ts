@@ -10,9 +10,9 @@ interface StampRepairContext extends DriverContext {
 }
 
 /**
- * Obtains stamps (the write ids that merges need) for a member whose snapshot lacks them because it came from an older
- * release. The member fetches the snapshot's stamps from a peer, rebuilds its state with them, and applies the later
- * log entries again. The state's content and log position do not change.
+ * Adds missing stamps (the write ids that merges need) to a member's state. They are missing if the member's snapshot
+ * came from an older release. The member fetches the snapshot's stamps from a peer, rebuilds its state with them, and
+ * applies the later log entries again. The state's content and log position do not change.
  */
 export class StampRepair {
   readonly #context: StampRepairContext
@@ -40,8 +40,8 @@ export class StampRepair {
     const { index } = rebuilt.meta
     if (state.snapshot?.index !== index || state.installing !== undefined || state.applied !== state.applying) return
     const entries = state.log.slice(index + 1, state.applied)
-    // Give up if a newer snapshot has been taken meanwhile. It also lacks stamps (write ids) and would replace the
-    // repaired one, so the next attempt repairs the newer snapshot.
+    // Give up if a newer snapshot has been taken meanwhile. That snapshot also lacks stamps (write ids), and would
+    // replace the repaired one. The next attempt repairs the newer snapshot instead.
     if (entries.some(({ data }) => data.kind === 'snapshot-mark')) return
     const saved = snapshots.adopt(rebuilt)
     applier.apply(entries, { isQuiet: true })

@@ -6,8 +6,8 @@ import { decodeCoverage, encodeCoverage } from '../../wire/annex.ts'
 import type { AnnexView, ReceivedAnnex, Records } from '../../wire/annex.ts'
 
 /**
- * Maximum number of states from other lineages that a group can be receiving at the same time. Beyond it, the first
- * `piece` entry of a further state is ignored, and its sender retries.
+ * Maximum number of states from other lineages that a group can receive at the same time. At the limit, the group
+ * ignores the start of any further state, and its sender retries.
  */
 const MAX_STAGED = 16
 /**
@@ -22,9 +22,9 @@ interface Pieces {
 }
 
 /**
- * The part of a member's replicated state that merges need. It holds the *coverage*, which is the set of writes that
- * the state includes. If the machine merges states, it also holds the pieces of other lineages' states that have
- * arrived so far. This data is identical, at a given log index, on all members that track stamps (write ids).
+ * The part of a member's replicated state that merges need. It holds the *coverage*: the set of writes that the state
+ * includes. If the state machine can merge states, it also holds the pieces received so far of other lineages' states.
+ * At a given log index, this data is identical on all members that track stamps (write ids).
  */
 export class StateMerger {
   /**
@@ -73,8 +73,8 @@ export class StateMerger {
   }
 
   /**
-   * Whether a command must be skipped because a merge of states has already added its write. Before the first such
-   * merge nothing is skipped, so that members running older releases apply the same commands as this one.
+   * Whether to skip a command because a merge of states has already added its write. Nothing is skipped before the
+   * first such merge. Members on older releases therefore apply the same commands as this one.
    */
   skips(session: string, number: number): boolean {
     return this.#merged.length > 0 && this.coverage.has(session, number)
@@ -100,8 +100,8 @@ export class StateMerger {
   }
 
   /**
-   * Whether `piece` is the next expected part of the incoming state that it belongs to. A piece with any other number
-   * is a duplicate, or follows a lost one.
+   * Whether `piece` is the next expected part of an incoming state. A piece with any other number is a duplicate, or
+   * follows a lost piece.
    */
   expects({ session: id, number }: PieceData): boolean {
     if (this.isMerged(id) || number !== this.piecesOf(id)) return false
@@ -141,7 +141,7 @@ export class StateMerger {
     return (yield* this.#prepare(records)).prepared.isChanged
   }
 
-  /** Returns an immutable view of the current state, encoded as the records that another lineage needs to merge it. */
+  /** Returns an immutable view of the current state, encoded as records for merging into another lineage. */
   records(): Records {
     return { coverage: encodeCoverage(this.coverage.ranges()), entries: this.#machine.records() }
   }
@@ -181,9 +181,8 @@ export class StateMerger {
     const incoming = yield* rangesOf(records)
     const theirs = new CoverageSet(incoming)
     yield
-    // Give the state machine a copy of the coverage (the set of included writes), taken at the same moment as the
-    // machine copies its state. A copy is needed because `isChangedBy` runs this in the background, while new commands
-    // keep changing the coverage.
+    // Copy the coverage (the set of included writes) at the same moment as the state machine copies its state. This
+    // code may run in the background, while new commands keep changing the original.
     const own = this.coverage.ranges()
     const [ours, merged] = [new CoverageSet(own), new CoverageSet([...own, ...incoming])]
     return { prepared: yield* this.#machine.merge(records.entries, { ours, theirs, merged }), merged }

@@ -7,8 +7,8 @@ import { rootOf } from './chunked-state.ts'
 import type { SnapshotInstaller } from './installer.ts'
 
 /**
- * Maximum number of outstanding requests for snapshot parts, across all peers. The actual window adapts: it halves
- * after a timeout, and grows by one after each full window of parts that arrive in time.
+ * Maximum number of outstanding requests for snapshot parts, across all peers. The actual limit (the window) adapts
+ * below this value. It halves after a timeout, and grows by one whenever a whole window of parts has arrived in time.
  */
 const WINDOW = 8
 /** Maximum number of parts that are fetched ahead of the last installed one. */
@@ -102,8 +102,8 @@ export class SnapshotFetcher {
   }
 
   /**
-   * Called when the bond with `peer` has closed. The snapshot parts that were requested from that peer are requested
-   * from other members at once, without waiting for a timeout.
+   * Called when the bond with `peer` has closed. Its outstanding requests for snapshot parts go to other members at
+   * once, without waiting for a timeout.
    */
   disconnected(peer: PeerId): void {
     const lost = [...this.#asked].filter(([, asked]) => asked.peer === peer)
@@ -204,9 +204,9 @@ export class SnapshotFetcher {
   }
 
   /**
-   * Starts the timeout for a request to `peer`. The timeout restarts as long as bytes from that peer keep arriving,
-   * since a repeated request would only put a second copy on the same slow link. A slow peer is still replaced once
-   * other peers have delivered `WINDOW` later chunks.
+   * Starts the timeout for a request to `peer`. The timeout restarts as long as bytes from that peer keep arriving.
+   * Repeating the request would only put a second copy on the same slow link. A slow peer is still replaced once other
+   * peers have delivered `WINDOW` later chunks.
    */
   #expect(part: number, peer: PeerId): void {
     const { clock, settings } = this.#context.env
@@ -239,8 +239,8 @@ export class SnapshotFetcher {
   }
 
   /**
-   * Schedules another attempt when no member can be asked right now, because all are backing off after failures or none
-   * is connected.
+   * Schedules another attempt, because no member can be asked right now. Either none is connected, or all are backing
+   * off after failures.
    */
   #wait(): void {
     const { clock } = this.#context.env
@@ -305,8 +305,8 @@ class SnapshotSources {
   }
 
   /**
-   * Returns the source with the fewest outstanding requests, round-robin among equals, and counts one more request for
-   * it.
+   * Picks the member to ask next, and counts one more request for it. The member with the fewest outstanding requests
+   * wins; ties are resolved round-robin.
    */
   pick(now: number): PeerId | undefined {
     const ready = this.#peers().filter((peer) => this.#of(peer).retryAt <= now)
@@ -344,7 +344,8 @@ class SnapshotSources {
     const source = this.#of(peer)
     source.asked = Math.max(0, source.asked - 1)
     source.isGone = isGone
-    // Requests that were outstanding when the backoff began count as the same failure.
+    // If the source is already backing off, this request was sent before the backoff began. Do not count it as another
+    // failure.
     if (source.retryAt > now) return
     source.retryAt = now + Math.min(MAX_BACKOFF_MS, MIN_BACKOFF_MS * 2 ** source.failures)
     source.failures++

@@ -19,8 +19,8 @@ import { SnapshotInstaller } from './installer.ts'
 import { SnapshotSender } from './sender.ts'
 
 /**
- * Maximum number of local snapshots that wait to be hashed; further snapshots are skipped. Also the maximum number that
- * wait for a majority to confirm their root hash; beyond it, the oldest is dropped.
+ * Limits two queues of local snapshots. If this many wait to be hashed, further snapshots are skipped. If more than
+ * this many wait for a majority to confirm their root hash, the oldest is dropped.
  */
 const MAX_HELD = 4
 const NO_INCARNATION = '0000000000000000'
@@ -79,8 +79,8 @@ export interface TakenSnapshot {
 }
 
 /**
- * Manages a member's snapshots: hashes its own, stores and serves those whose root a majority has confirmed, and
- * fetches snapshots from other members.
+ * Manages a member's snapshots. It hashes each local snapshot, then stores and serves it once a majority has confirmed
+ * its root hash. It also fetches snapshots from other members.
  */
 export class SnapshotManager {
   readonly counts: SnapshotCounts = { taken: 0, installed: 0, chunksServed: 0, bytesServed: 0, bytesFetched: 0, partsRefused: 0 }
@@ -93,9 +93,9 @@ export class SnapshotManager {
   #fetch: SnapshotFetcher | undefined
   #annexFetch: { readonly root: string; readonly fetcher: AnnexFetcher; readonly onStopped: () => void } | undefined
   /**
-   * The latest request to fetch a snapshot. A new request cancels the previous one. If one of the two is for this
-   * lineage and the other for another lineage, the Raft core must be notified of the cancellation, because it tracks
-   * the two kinds separately.
+   * The latest request to fetch a snapshot. A new request cancels the previous one. The Raft core tracks fetches from
+   * this lineage and from another lineage separately. It must therefore be notified when a fetch of one kind cancels a
+   * fetch of the other kind.
    */
   #requested: { readonly listener: FetchCallbacks; readonly isOtherLineage: boolean } | undefined
   /** Progress of an unfinished fetch, from which a later fetch of the same snapshot resumes. */
@@ -149,9 +149,8 @@ export class SnapshotManager {
   }
 
   /**
-   * Installs the snapshot from the store, one chunk per event-loop iteration. Returns the contributions (states from
-   * other lineages that still have to be merged) that were stored with it. Throws `ERR_STORAGE` if the snapshot is
-   * corrupt.
+   * Installs the snapshot from the store, one chunk per event-loop iteration. Returns the contributions stored with the
+   * snapshot: states from other lineages that still have to be merged. Throws `ERR_STORAGE` if the snapshot is corrupt.
    */
   async installStored(meta: SnapshotMeta): Promise<Contribution[]> {
     const { store, background } = this.#context.env
@@ -190,9 +189,8 @@ export class SnapshotManager {
   }
 
   /**
-   * Switches to the snapshot of another lineage: offers it to other members, and replaces the store's whole content
-   * with it. Resolves with the directory in which the store has archived the ended lineage, if the store keeps
-   * archives.
+   * Switches to the snapshot of another lineage. The snapshot is offered to other members, and replaces the store's
+   * whole content. If the store archives the ended lineage, the promise resolves with the archive's directory.
    */
   async succeed(meta: SnapshotMeta, state: ChunkedState, { incarnation, ...next }: NextIncarnation): Promise<string | undefined> {
     const { store } = this.#context.env
@@ -206,16 +204,16 @@ export class SnapshotManager {
   }
 
   /**
-   * Returns the chunks of a snapshot that has no state. It holds only this member's contributions: its states from
-   * other lineages that still have to be merged.
+   * Encodes this member's unmerged states from other lineages (its contributions) for the store. The chunks form a
+   * snapshot that holds nothing else.
    */
   contributionChunks(): Promise<StoredChunks> {
     return this.#chunksOf(undefined)
   }
 
   /**
-   * Reads this member's contributions (its states from other lineages that still have to be merged) from the store,
-   * where `contributionChunks` saved them. Throws `ERR_STORAGE`.
+   * Reads this member's unmerged states from other lineages (its contributions) from the store. It is the counterpart
+   * of `contributionChunks`. Throws `ERR_STORAGE`.
    */
   async storedContributions(): Promise<Contribution[]> {
     const [annex, unchunker] = [new AnnexReceiver(), new Unchunker()]
@@ -231,8 +229,8 @@ export class SnapshotManager {
   }
 
   /**
-   * Fetches the stamps (the write ids that merges need) of the newest snapshot from another member, and rebuilds that
-   * snapshot's state with them. Returns undefined if no member can provide the stamps now.
+   * Rebuilds the state of the newest snapshot, this time with stamps (the write ids that merges need). The stamps are
+   * fetched from another member. Returns undefined if no member can provide them now.
    */
   async rebuildWithAnnex(): Promise<RebuiltState | undefined> {
     const { background } = this.#context.env

@@ -71,8 +71,8 @@ export class GroupMetrics implements TrafficCounter {
   readonly #bytesReceived: Counter
   readonly #counters = new Map<string, Counter>()
   /**
-   * The last reported value of each running total that another component keeps, by metric name. An update adds only the
-   * increase since that value to the metric's counter.
+   * Other components keep running totals, but a metrics counter takes increments. This map holds the last reported
+   * total for each metric name, so that an update adds only the increase.
    */
   readonly #reported = new Map<string, number>()
   #leader: PeerId | undefined
@@ -142,8 +142,8 @@ export class GroupMetrics implements TrafficCounter {
   }
 
   /**
-   * Updates the gauges from `sample`. If the metrics registry offers a `beforeText` hook, further updates are deferred
-   * until the registry is next read, however often this method is called.
+   * Updates the gauges from `sample`. Repeated calls are cheap if the metrics registry has a `beforeText` hook, which
+   * runs before the registry is read. Further updates are then deferred until that hook runs.
    */
   watch(sample: () => MetricsSample | undefined): void {
     const look = (): void => {
@@ -234,8 +234,8 @@ export class LatencySampler {
   }
 
   /**
-   * Records the start of an operation. A retry is not measured; it is recognized by a number that is not above the last
-   * tracked number.
+   * Records the start of an operation. Retries are not measured. An operation counts as a retry if its number is not
+   * above the last tracked number.
    */
   begin(number: number): void {
     if (this.#count === CAPACITY) return

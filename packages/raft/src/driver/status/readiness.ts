@@ -10,8 +10,8 @@ import type { Incarnation } from '../context.ts'
 /** Tracks whether a member has caught up with its lineage since it last had no leader. */
 export class Readiness {
   /**
-   * The index that this member must apply to be ready: the lineage's last index at the time when the member learned of
-   * a leader. It is raised only while writes from another lineage are being brought in.
+   * The log index that this member must apply to be ready. It is the lineage's last index at the time when the member
+   * learned of a leader. It rises only while writes from another lineage are being merged in.
    */
   #target: { readonly incarnation: Incarnation; index: Index; isReached: boolean } | undefined
   /**
@@ -26,14 +26,14 @@ export class Readiness {
    */
   readonly #awaited = new Map<PeerId, number>()
   /**
-   * A member that bootstraps a lineage is not ready until it has waited for other members, which may hold earlier
-   * writes. This field is set to the current incarnation if it inherits that duty on becoming leader. That is the case
-   * if it bootstrapped the lineage itself, or has seen its leader waiting.
+   * The incarnation that must wait for other members if it becomes leader. The leader of a newly bootstrapped lineage
+   * is not ready until it has waited for them, since they may hold earlier writes. An incarnation takes on that duty if
+   * it bootstrapped the lineage itself, or has seen its leader waiting.
    */
   #heir: Incarnation | undefined
   /**
-   * The latest term that has a leader, and the deadline for that leader's announcement. In it, a new leader states
-   * whether it still waits, like its predecessor, for members that may hold writes from another lineage.
+   * A new leader announces whether it still waits for members that may hold writes from another lineage. `term` is the
+   * latest term that has a leader, and `until` is the deadline for that leader's announcement.
    */
   #succession: { readonly term: Term; readonly until: number } | undefined
 
@@ -45,15 +45,16 @@ export class Readiness {
   check(incarnation: Incarnation, now: number, unfinishedMerge: () => string | undefined): string | undefined {
     const { state } = incarnation.core
     const { isCurrent, reached } = applyPositionOf(state)
-    // After a change of leader, restart the timeout for each member whose writes are awaited. The new leader needs time
-    // to announce that it is waiting for those members too.
+    // This member may be waiting for peers that hold writes from another lineage. After a change of leader, restart the
+    // timeout for each of them. The new leader needs time to announce that it is waiting for them too.
     if (this.#target === undefined) for (const peerId of this.#awaited.keys()) this.#awaited.set(peerId, now)
     if (this.#target?.incarnation !== incarnation || this.#target.index > reached)
       this.#target = { incarnation, index: reached, isReached: false }
     const target = this.#target
     if (target.isReached) return undefined
     const isNew = this.#established !== incarnation
-    // Raise the target index, since the writes of the awaited members will extend the log.
+    // This member is waiting for peers that may hold writes from another lineage. Those writes will extend the log, so
+    // raise the index that it must apply.
     if (this.#awaited.size > 0) target.index = reached
     if (isNew) this.#noteAwaited(incarnation, now)
     if (!isCurrent || state.applied < target.index) return `this member has applied ${state.applied} of ${reached} log entries`
@@ -69,8 +70,9 @@ export class Readiness {
   }
 
   /**
-   * Whether this member has bootstrapped a lineage (or may still do so) and has yet to connect to other members and
-   * merge their writes. While this is true, the peers of this member do not count as ready either.
+   * Whether this member still has to connect to other members and merge their writes. This applies only if it has
+   * bootstrapped a lineage, or may still do so. While this is true, the peers of this member do not count as ready
+   * either.
    */
   bootstrapsBesideOthers(incarnation: Incarnation): boolean {
     const { lineage } = incarnation.core.state
@@ -91,8 +93,8 @@ export class Readiness {
       this.#succession = { term: state.term, until: now + state.options.timing.electionTimeout }
     const successor = now < this.#succession.until ? state.leader : undefined
     if (this.#isFounder(incarnation) || (state.leader !== undefined && incarnation.handingOver.has(state.leader))) this.#heir = incarnation
-    // The leader that bootstrapped the lineage waits for every member that it has no bond with. Those members stay in
-    // `#awaited` even after they bond, since a new bond does not reveal the peer's lineage at once.
+    // The leader that bootstrapped the lineage waits for every member that it has no bond with. It keeps waiting after
+    // such a member bonds, since a new bond does not reveal the peer's lineage at once.
     if (this.#isFounder(incarnation)) for (const peerId of unbondedMembers(incarnation)) this.#awaited.set(peerId, now)
     for (const [peerId, peer] of state.peers) {
       const isPostponed = state.merge.postponed.has(peer.introduction?.lineage as LineageId)
@@ -112,9 +114,9 @@ export class Readiness {
 }
 
 /**
- * Returns the members that this member must still connect to before it is ready. This matters only if it has
- * bootstrapped its lineage (`isFounder`) or is alone in it, since the other members may then be in another lineage that
- * holds the group's existing data.
+ * Returns the members that this member must still connect to before it is ready. It has to wait only if it has
+ * bootstrapped its lineage (`isFounder`) or is alone in it. In those cases, the other members may hold the group's
+ * existing data in another lineage.
  */
 function unmetMembers(incarnation: Incarnation, isFounder: boolean): readonly PeerId[] {
   const { peers, lineage } = incarnation.core.state
@@ -123,7 +125,10 @@ function unmetMembers(incarnation: Incarnation, isFounder: boolean): readonly Pe
   return isFounder ? unbondedMembers(incarnation) : []
 }
 
-/** Returns the members without a bond, except those that `requireTicket` excludes, since they will never bond. */
+/**
+ * Returns the members that have no bond with this one. Members that `requireTicket` excludes are left out, since they
+ * will never bond.
+ */
 function unbondedMembers(incarnation: Incarnation): readonly PeerId[] {
   return unbondedNodes(incarnation).flatMap((entry) => (incarnation.membership.admits(entry) ? [entry.peerId] : []))
 }

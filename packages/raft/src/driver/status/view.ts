@@ -53,8 +53,8 @@ export class MemberView {
   update({ membership, core }: ViewSource): void {
     const bonds = membership.bonds.value
     if (!sameBonds(bonds, this.bonds.value)) this.bonds.set(bonds)
-    // If all members are voters, the member list changes only when the Raft configuration does, so it need not be
-    // rebuilt otherwise.
+    // Avoid rebuilding the member list. If all members are voters, the list changes only when the Raft configuration
+    // does.
     const onlyVoters = areAllVoters(core.state) ? core.state.log.configuration : undefined
     if (onlyVoters !== undefined && onlyVoters === this.#onlyVoters) return
     this.#onlyVoters = onlyVoters
@@ -88,9 +88,9 @@ function sameBonds(a: readonly Bond[], b: readonly Bond[]): boolean {
 }
 
 /**
- * Time for which a node must have had no bond with the leader before the `apart` event reports it, ms. This is long
- * enough to establish a bond. A running node also renews its catalog entry within this time, which distinguishes it
- * from a stopped node.
+ * The `apart` event reports a node only after it has had no bond with the leader for this long, ms. This is long enough
+ * to establish a bond. A running node also renews its catalog entry within this time, and so can be told from a stopped
+ * node.
  */
 const GRACE_MS = 30_000
 
@@ -100,8 +100,8 @@ interface Unbonded {
 }
 
 /**
- * Finds the nodes whose catalog entries list the group but that have no bond with the leader. They may be in another
- * lineage.
+ * Finds the nodes that advertise the group in the catalog but have no bond with the leader. Those nodes may be in
+ * another lineage.
  */
 class UnreachableMembers {
   readonly #seen = new Map<PeerId, Unbonded>()
