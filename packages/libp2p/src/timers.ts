@@ -65,8 +65,8 @@ export class Expiry<Key> {
 const EARLY_MS = 2
 
 /**
- * Returns the milliseconds from `now` to the next multiple of `interval`. Periodic work that is aligned this way wakes
- * the process once for all of its nodes and connections. In an idle process, waking up costs far more than the work
+ * Returns the milliseconds from `now` to the next multiple of `interval`. This aligns periodic timers, so that the
+ * process wakes once for all of its nodes and connections. In an idle process, waking up costs far more than the work
  * itself.
  */
 export function toNextTick(now: number, interval: number): number {

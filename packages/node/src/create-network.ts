@@ -17,9 +17,9 @@ const ENDPOINT_OPTIONS = ['secretKey', 'listen', 'announce', 'relay', 'mdns', 'z
 /**
  * Starts a node. Resolves as soon as the node is listening; it continues to discover peers in the background.
  *
- * Rejects with `ERR_INVALID_OPTION` for an invalid option or variable, with `ERR_LISTEN` if an address of `listen`
- * cannot be bound, with `ERR_STORAGE` if `dataDir` cannot be used or other users can write to the directory that
- * `zeroConfig` uses, and with `signal.reason` on abort.
+ * Rejects with `ERR_INVALID_OPTION` for an invalid option or environment variable, and with `ERR_LISTEN` if an address
+ * of `listen` cannot be bound. Rejects with `ERR_STORAGE` if `dataDir` cannot be used, or if other users can write to
+ * the directory that `zeroConfig` uses. On abort, rejects with `signal.reason`.
  */
 export function createNetwork(name: string, options?: NetworkOptions): Promise<Network> {
   return ofNetwork(start(name, options))
@@ -102,8 +102,8 @@ async function openEndpoint(name: string, options: NetworkOptions, signal: Abort
 }
 
 /**
- * Returns a signal that aborts with the caller's signal, but only until the result is disposed. This keeps a startup
- * timeout from stopping the node after it has started.
+ * Keeps a startup timeout from stopping a node that has already started. The returned signal aborts with the caller's
+ * signal, but only until the result is disposed.
  */
 function whileStarting(signal: AbortSignal | undefined): { readonly signal: AbortSignal } & Disposable {
   signal?.throwIfAborted()

@@ -18,8 +18,8 @@ const VARIABLES: readonly string[] = [
 ]
 
 /**
- * Fills in the options that the caller has left out from environment variables. Bootstrap addresses from the
- * environment are added to the caller's. Throws `ERR_INVALID_OPTION` for an invalid value.
+ * Completes the options from environment variables. Options that the caller has set take precedence, except that
+ * bootstrap addresses from both are combined. Throws `ERR_INVALID_OPTION` for an invalid value.
  */
 export function withEnvironment(options: NetworkOptions, env: Environment): NetworkOptions {
   const list = (name: string): string[] => env[name]?.split(/[\s,]+/).filter((part) => part !== '') ?? []

@@ -20,8 +20,8 @@ export interface HealthResponse {
 interface Source {
   readonly network: Network
   /**
-   * The node's catalog. The reference is stored here, because reading `network.discovery` after the network has closed
-   * logs a warning.
+   * The node's catalog. It is stored here because reading `network.discovery` logs a warning once the network has
+   * closed.
    */
   readonly catalog: Network['discovery']['catalog']
 }

@@ -11,8 +11,8 @@ import { untilReady, whyNotReady } from './readiness.ts'
 import type { Network, NetworkOptions } from './types.ts'
 
 /**
- * Maximum time that `close` reserves for notifying peers and closing connections after the groups have closed, ms. The
- * reserve is a fifth of the close timeout, but never more than this value.
+ * Maximum time that `close` reserves for its last steps, ms. After the groups have closed, it still has to notify peers
+ * and close connections. The reserve is a fifth of the close timeout, up to this value.
  */
 const GOODBYE_MS = 1_000
 
@@ -52,8 +52,8 @@ export async function buildNetwork(endpoint: Endpoint, options: LayerOptions, li
     ended.abort(new MosaikError('ERR_CLOSED', 'the network was closed'))
     const { clock } = endpoint
     const deadlineAt = clock.monotonic() + timeoutMs
-    // Returns the time left until the close deadline, ms. When that time is up, `close` stops waiting for the current
-    // layer (such as the groups) and closes the layer below it, which cuts the slow layer off.
+    // Returns the time left until the close deadline, ms. At the deadline, `close` stops waiting for a slow layer (such
+    // as the groups). It then closes the layers below, which cuts the slow one off.
     const left = (): number => Math.max(1, deadlineAt - clock.monotonic())
     inspector[Symbol.dispose]()
     const leaving = [streams.close(), collections.close(), groups.close({ timeout: timeoutMs - Math.min(timeoutMs / 5, GOODBYE_MS) })]

@@ -23,25 +23,26 @@ export interface CloseOnSignalOptions {
 }
 
 /**
- * Options of `createNetwork`, all of which are optional. By default, the node contacts only the addresses that you
- * dial, the peers that it learns of from those nodes, and the peers that dial it.
+ * Options of `createNetwork`, all of which are optional. By default, the node contacts only addresses that you give it,
+ * peers that other nodes tell it about, and peers that dial it.
  */
 export interface NetworkOptions {
   /**
    * Nodes to dial first, each `host:port` or a multiaddr. They are added to `discovery.bootstrap`. Every address of a
-   * DNS name is dialled. Without `listen`, the node listens on the port of the first `host:port` if that port is free,
-   * so replicas that share one DNS name need no other configuration.
+   * DNS name is dialled. Without `listen`, the node also listens on the port of the first `host:port`, if that port is
+   * free. So replicas that share one DNS name need no other configuration.
    */
   bootstrap?: string | readonly string[]
   /**
-   * Network secret: only nodes with a secret in common can connect. Pass text or bytes with at least 16 random bytes,
-   * or a list of two secrets during a rotation. `[secret, false]` also admits nodes without a secret. An empty or
-   * `undefined` value is an error. Default: none, so knowing the network's name is enough to join.
+   * Network secret: only nodes with a secret in common can connect. Pass a string or a byte array that contains at
+   * least 16 random bytes. During a rotation, pass a list of two secrets. `[secret, false]` also admits nodes without a
+   * secret. An empty or `undefined` value is an error. Default: none, so knowing the network's name is enough to join.
    */
   secret?: NetworkSecret
   /**
-   * Directory for the node's identity and the logs of all its groups and collections that have no `storage` of their own. It is created if
-   * it is missing, and one process uses it at a time. Default, or `false`: none, so everything is in memory.
+   * Directory in which the node stores its identity and the logs of its groups and collections. A group or collection
+   * with its own `storage` uses that instead. The directory is created if it is missing, and one process uses it at a
+   * time. Default, or `false`: none, so everything is in memory.
    */
   dataDir?: string | false
   /**
@@ -58,8 +59,8 @@ export interface NetworkOptions {
   /** Identity of the node. Default: the key in `dataDir`, or a fresh random key, so a new peer id at each start. */
   secretKey?: SecretKey
   /**
-   * Addresses to listen on. Each is a multiaddr, or a port (`'4001'`) or `'ip:port'`, which stand for both QUIC and
-   * TLS. Default: QUIC and TLS on every interface (IPv4 and IPv6), on free ports.
+   * Addresses to listen on. Each is a multiaddr, a port (`'4001'`) or `'ip:port'`. The last two forms listen with both
+   * QUIC and TLS. Default: QUIC and TLS on every interface (IPv4 and IPv6), on free ports.
    */
   listen?: readonly string[]
   /**

@@ -1,7 +1,7 @@
 import { warnWhenLate } from '@mosaik/core'
 import type { Network } from './types.ts'
 
-/** Logs a warning if a node that looks for peers by the network's name finds none, since the name may be misspelt. */
+/** Warns if a search for peers by the network's name finds none, since the name may be misspelt. */
 export function warnIfNoPeers({ discovery: { catalog, endpoint } }: Network): void {
   const { clock, logger } = endpoint
   const isAlone = (): boolean => catalog.value.size === 0

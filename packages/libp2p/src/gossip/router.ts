@@ -152,7 +152,7 @@ const BATCH_MESSAGES = 256
 /**
  * Makes the router send each peer a single RPC with all the messages of one event-loop iteration. Many nodes renew
  * their catalog entries at the same time, and each message would otherwise be framed, sent and parsed separately.
- * `turn` schedules a task for the next iteration.
+ * `turn` runs a task at the end of the current iteration.
  */
 export function batchMessages(router: GossipSub, turn: (task: () => void) => void): void {
   const inner = internals(router)

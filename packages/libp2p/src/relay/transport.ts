@@ -19,7 +19,7 @@ interface StockTransport extends Transport, Startable {
 
 /**
  * Creates libp2p's circuit relay v2 transport, which dials `…/p2p-circuit/p2p/<id>` and accepts relayed connections.
- * Every endpoint has it, so that it can reach peers behind a relay, but loads it only for the first relayed connection.
+ * Every endpoint has this transport, to reach peers behind a relay. It is loaded at the first relayed connection.
  * Reservations are made in `client.ts`.
  */
 export function circuitTransport(components: Components): Transport & Startable {

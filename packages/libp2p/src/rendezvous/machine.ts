@@ -15,13 +15,13 @@ const POLL_MS = 250
  */
 const WRITE_AGAIN_MS = 5_000
 /**
- * Interval at which a node without connections reports one more peer from the shared directory as discovered, ms. One
- * peer at a time is enough, because the first peer that the node connects to tells it about all other peers.
+ * Interval between discoveries while this node has no connections, ms. Each discovery reports one more peer from the
+ * shared directory. One at a time is enough, because the first connected peer tells this node about all other peers.
  */
 const ISOLATED_MS = 500
 /**
- * Interval at which a node that has connections reports one more peer from the shared directory as discovered, ms.
- * These reports reconnect the two halves of a split network.
+ * Interval between discoveries while this node has connections, ms. Each discovery reports one more peer from the
+ * shared directory. This reconnects the two halves of a split network.
  */
 const CONNECTED_MS = 10_000
 /** Maximum number of discovery files that are tracked, over all networks. Further files are ignored. */
@@ -104,8 +104,8 @@ class MachinePeers implements PeerSource {
   }
 
   /**
-   * Writes this node's discovery file and then reads the files of other nodes. In this order, if two nodes start at
-   * once, at least one finds the other.
+   * Writes this node's discovery file and then reads the files of other nodes. Writing first ensures that, of two nodes
+   * that start at once, at least one finds the other.
    */
   #update(): void {
     try {
@@ -163,8 +163,8 @@ class MachinePeers implements PeerSource {
       )
     } else if (addresses.length > 0) {
       this.#host.learn(peer, addresses)
-      // Normally the newly started peer dials this node. That is impossible if this node has no address of its own, so
-      // report the peer as discovered and let this node dial it.
+      // Normally the newly started peer dials this node. It cannot if this node has no address. In that case, report
+      // the peer as discovered, so that this node dials it instead.
       if (this.#host.addresses.value.length === 0) this.#listeners.emit(addresses)
     }
   }
@@ -208,8 +208,8 @@ class MachineDirectory {
   }
 
   /**
-   * Calls `read` with the names of the files in the directory, unless they have not changed since the last successful
-   * call. A missing directory counts as empty.
+   * Calls `read` with the names of the files in the directory. Skips the call if the directory's modification time
+   * shows no change since the last successful call. A missing directory counts as empty.
    */
   ifChanged(read: (names: ReadonlySet<string>) => void): void {
     const readAt = Date.now()
@@ -281,10 +281,11 @@ class MachineDirectory {
 }
 
 /**
- * Returns an opaque token for the start time of one of this user's processes, which distinguishes it from a later
- * process with the same pid. Returns undefined if the process has ended. Without Linux's `/proc`, all processes have
- * the same token. Throws if this process is out of file descriptors or memory, so that a live process is not mistaken
- * for an ended one.
+ * Returns an opaque token for the start time of one of this user's processes, or undefined if the process has ended.
+ * The token distinguishes it from a later process with the same pid. Without Linux's `/proc`, all processes have the
+ * same token.
+ *
+ * Throws if this process is out of file descriptors or memory, so that a live process is not mistaken for an ended one.
  */
 function processStartOf(pid: number): string | undefined {
   try {

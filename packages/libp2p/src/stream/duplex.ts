@@ -13,8 +13,8 @@ export interface DuplexSink {
  */
 export interface Duplex {
   /**
-   * Registers `closing`, which is called once when the stream has closed or failed, before the attached reader (the
-   * sink) is notified.
+   * Registers the callback `closing`, which runs once when the stream has closed or failed. It runs before the stream's
+   * reader (the sink) is notified.
    */
   watch(closing: (error: Error | undefined) => void): void
   /** Delivers events to `sink` from now on. Buffered data is delivered first, in a later microtask. */

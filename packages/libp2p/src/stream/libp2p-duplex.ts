@@ -114,9 +114,9 @@ export class Libp2pDuplex implements Duplex {
   }
 
   /**
-   * Calls `onDrain` if this stream's write buffer has room. The check is needed because libp2p emits `drain` to all
+   * Calls `onDrain` if this stream's write buffer has room. libp2p's own `drain` event is not enough: it goes to all
    * streams of a connection, even those with a full buffer. The check runs in a microtask, because libp2p emits the
-   * event while it is sending, and its send code must not be re-entered.
+   * event from its send code, which must not be re-entered.
    */
   readonly #onRoom = (): void => {
     if (!this.#starved || this.#sink === undefined) return

@@ -58,8 +58,8 @@ export class PipeMuxer extends TypedEventEmitter<StreamMuxerEvents<PipedStream>>
       if (this.status === 'open') this.safeDispatchEvent('stream', { detail: this.#wrap(pipe, 'inbound') })
       else pipe.reset(new Error('the connection is closing'))
     }
-    // libp2p adds the `stream` listener while it is still constructing its connection object. Start accepting streams a
-    // microtask later, when the check of the network secret has been installed on that connection.
+    // Delay accepting streams by a microtask, so that the check of the network secret is installed first. libp2p adds
+    // the `stream` listener too early for that, while it is still constructing its connection object.
     queueMicrotask(() => this.#source.accept(onPipe))
   }
 
@@ -171,8 +171,8 @@ export class PipedStream extends AbstractStream {
     else super.abort(error)
   }
 
-  // The transport stream stays paused until a `message` listener is added. The base class's constructor also calls this
-  // method, before `#pipe` exists.
+  // Keeps the transport stream paused until a `message` listener is added. `#pipe` may not exist yet, because the base
+  // class's constructor also calls this method.
   override addEventListener(...args: Parameters<AbstractStream['addEventListener']>): void {
     super.addEventListener(...args)
     if (args[0] === 'message' && #pipe in this && this.readStatus !== 'paused') this.#pipe.resume()

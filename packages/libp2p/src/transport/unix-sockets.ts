@@ -5,9 +5,9 @@ import type { Stats } from 'node:fs'
 import { connect } from 'node:net'
 
 /**
- * Removes the socket files that killed processes have left at the Unix addresses in `listen`, because they would
- * prevent listening. A socket in use, or a file that is not a socket, is left alone, and listening there fails with
- * `ERR_LISTEN`.
+ * Removes stale socket files at the Unix addresses in `listen`. Killed processes leave such files behind, and they
+ * would prevent listening. A socket in use is left alone, and so is a file that is not a socket. Listening there fails
+ * with `ERR_LISTEN`.
  */
 export async function removeStaleSockets(listen: readonly string[]): Promise<void> {
   for (const address of listen) {

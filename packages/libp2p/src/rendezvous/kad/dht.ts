@@ -95,9 +95,9 @@ class KadRendezvous implements RendezvousSession {
   readonly #background: readonly Promise<void>[]
   readonly #own: PublishedRecords
   /**
-   * Stops keeping connections to DHT peers that fail Mosaik's handshake. Such connections are kept while the DHT is
-   * joined, because a DHT may include nodes of any network. They are never kept for the private DHT of a node that
-   * requires a secret.
+   * Ends the exemption of DHT peers from Mosaik's handshake. While the DHT is joined, their connections stay open even
+   * if the handshake fails, because a DHT may include nodes of any network. A node that requires a secret grants no
+   * such exemption in the private DHT.
    */
   readonly #stopTolerating: () => void
   readonly #releaseRecords: () => void
@@ -324,8 +324,8 @@ interface BootstrapOptions {
   /** Returns true if the DHT's routing table has at least one peer. */
   readonly populated: () => boolean
   /**
-   * Runs identify with a connected bootstrap node, so that the DHT can add it to the routing table. Called while that
-   * table is empty. Never rejects.
+   * Runs libp2p's identify protocol with a connected bootstrap node, so that the DHT can add that node to its routing
+   * table. Called while the table is empty. Never rejects.
    */
   readonly introduce: (connection: Connection) => Promise<void>
 }

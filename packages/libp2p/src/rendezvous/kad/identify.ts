@@ -5,15 +5,14 @@ import { componentsOf, type ServiceHost } from '../../host.ts'
 
 const IDENTIFY_TIMEOUT = 5_000
 /**
- * Time for which changes to this node's addresses and protocols are batched before identify pushes them to the peers,
- * ms.
+ * Delay before libp2p's identify service pushes this node's changed addresses and protocols to its peers, ms. Changes
+ * within the delay are sent together.
  */
 const PUSH_MS = 1_000
 
 /**
- * Runs libp2p's identify and ping services, from which kad-dht learns which peers serve the DHT and at which addresses.
- * The services start only when a DHT is first joined, so that nodes without a DHT do not pay for them on every
- * connection.
+ * Runs libp2p's identify and ping services for kad-dht. They tell it which peers serve the DHT, and at which addresses.
+ * They add work to every connection, so they start only when a DHT is first joined.
  */
 export interface Identify {
   /** Starts identify and ping unless they are running, and identifies the peers that are already connected. */

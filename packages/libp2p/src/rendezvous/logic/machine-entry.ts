@@ -45,8 +45,8 @@ export function encodeEntry(addresses: readonly string[]): string {
 }
 
 /**
- * Parses a node's discovery file. Drops addresses that do not belong to this machine, because the machine's IP
- * addresses may have changed since the file was written. Returns undefined if the file is still being written.
+ * Parses a node's discovery file. Returns undefined if the file is still being written. The machine's IP addresses may
+ * have changed since the file was written, so addresses that it no longer has are dropped.
  *
  * @param hosts IP addresses of this machine
  */

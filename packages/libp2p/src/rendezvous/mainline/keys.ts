@@ -3,9 +3,8 @@ import { deriveId, type NetworkId, type PeerId, peerIdOf, publicKeyOf, secretKey
 import { type MainlineRecord, decodeRecord, encodeRecord } from './logic/record.ts'
 
 /**
- * Number of slots per network. A slot is a DHT key under which any node of the network may publish its addresses. The
- * number is high enough that some of the peers in the slots can be dialled, and low enough that a node can read every
- * slot.
+ * Number of slots per network. A slot is a DHT key under which any node of the network may publish its addresses. With
+ * too few slots, none of the listed peers might be reachable. With too many, a node could not read them all.
  */
 const SLOTS = 8
 const CIPHER = 'aes-256-gcm'

@@ -13,13 +13,13 @@ import { isRecordCurrent, type MainlineRecord, decodeRecord, chooseSlot, encodeR
  */
 const ISOLATED_BACKOFF = { initial: 1_000, factor: 1.6, max: 120_000, jitter: 0.25 } as const
 /**
- * Minimum pause between rounds of reading and publishing DHT records while the node has peers, ms. The actual pause is
- * up to a third longer. These rounds reconnect the two halves of a split network.
+ * Minimum pause between two accesses to the DHT while the node has peers, ms. The actual pause is up to a third longer.
+ * A connected node keeps reading and publishing records so that the two halves of a split network can reconnect.
  */
 const SETTLED_MS = 10 * 60_000
 /**
- * Interval at which a node checks for changes of its connections or addresses, ms. It does so while it waits to read
- * and publish DHT records again.
+ * Interval at which the node checks whether its connections or addresses have changed, ms. It polls only during the
+ * pause between two accesses to the DHT.
  */
 const POLL_MS = 1_000
 /** Time for which the result of looking up a peer is reused, ms. */

@@ -31,8 +31,8 @@ export class Mux implements PipeSource, PipeHost, MuxFrameHandler {
   readonly #pipes = new Map<number, MuxPipe>()
   readonly #waiting: Fifo<() => void> = createFifo()
   /**
-   * Id of the next stream that this side opens; `#latest` is the highest stream id that the peer has used. The dialer
-   * uses odd ids.
+   * `#next` is the id of the next stream that this side opens. `#latest` is the highest stream id that the peer has
+   * used. The dialer uses odd ids.
    */
   #next: number
   #latest: number

@@ -10,8 +10,8 @@ export const MAX_STREAM_WINDOW: number = 2 * 1024 * 1024
 /** Size of the send queue at which the writer must wait, bytes. */
 const HIGH_WATER_BYTES = 256 * 1024
 /**
- * Number of bytes above which a stream counts as a bulk transfer and gets lower priority. Counted are the bytes that
- * the stream has queued, or has sent since the connection's last ping (`Mark` frame).
+ * Threshold above which a stream counts as a bulk transfer and gets lower priority, bytes. It is compared with the
+ * stream's queued bytes plus those sent since the connection's last ping (`Mark` frame).
  */
 const BULK_BYTES = 16 * 1024
 /**
@@ -55,8 +55,8 @@ export class MuxPipe implements Pipe, SendSource {
   readonly #held: Fifo<Uint8Array> = createFifo()
   #inbound: 'open' | 'ended' | 'delivered' | 'stopped' = 'open'
   /**
-   * Receive-side flow control: the window size, the peer's remaining credit, and the bytes read since credit was last
-   * granted.
+   * Receive-side flow control, bytes. `#window` is the window size, and `#allowed` is the peer's remaining credit.
+   * `#taken` counts the bytes read since credit was last granted, at the time `#grantedAt`.
    */
   #window = INITIAL_STREAM_WINDOW
   #allowed = INITIAL_STREAM_WINDOW

@@ -2,8 +2,9 @@ import { createFifo, type Fifo } from '@mosaik/core'
 import { MuxFrameType, MUX_HEADER_BYTES, MAX_DATA_BYTES, writeHeader } from './frames.ts'
 
 /**
- * Initial and lowest limit on the bulk data that may be in flight (sent but not yet read by the peer) on a TLS
- * connection, bytes. The limit adapts to the path. It bounds how much bulk data a small message has to wait behind.
+ * Initial and lowest limit on the bulk data in flight on a TLS connection, bytes. Data is in flight from when it is
+ * sent until the peer has read it. The limit keeps small messages from waiting long behind bulk data, and adapts to the
+ * path.
  */
 export const MIN_FLIGHT_BYTES: number = 512 * 1024
 /**
@@ -13,13 +14,13 @@ export const MIN_FLIGHT_BYTES: number = 512 * 1024
 export const MAX_FLIGHT_BYTES: number = 16 * 1024 * 1024
 
 /**
- * Queueing delay that bulk data may cause, ms. Half a round-trip time is tolerated in addition. The limit on bulk data
- * in flight grows only while the measured delay stays below that sum.
+ * Tolerated queueing delay, ms. The limit on bulk data in flight grows only while the measured delay is less than this
+ * value plus half a round-trip time.
  */
 const TOLERATED_MS = 1
 /**
- * Factor by which the remembered minimum round-trip time is raised with each new sample, so that an old minimum is
- * forgotten after the route changes.
+ * Makes a connection forget its old minimum round-trip time after the route changes. Each new sample multiplies the
+ * remembered minimum by this factor.
  */
 const FORGET = 1.01
 
@@ -54,9 +55,8 @@ export interface MuxWriter {
 /** A stream that has something to send. */
 export interface SendSource {
   /**
-   * Returns true if the stream has recently sent so much that other streams take priority. `lap` is the number of pings
-   * (`Mark` frames) that the connection has sent so far. The stream counts its sent bytes from zero again after each
-   * ping.
+   * Returns true if the stream has recently sent so much that other streams take priority. "Recently" means since the
+   * connection's last ping (`Mark` frame). `lap` identifies that ping: it is the number of pings sent so far.
    */
   isBulk(lap: number): boolean
   /** Writes one data frame, and the end frame after the last one. Returns true if the stream can send more. */
@@ -69,8 +69,8 @@ export interface SendSource {
  */
 const MAX_CONTROLS = 16_384
 /**
- * Maximum number of bytes that one stream adds to a batch of frames before the next stream gets its turn: one data
- * frame and an end frame.
+ * Maximum size of one stream's turn in a batch of frames, bytes. A turn is one data frame and an end frame; then the
+ * next stream writes.
  */
 const TURN_BYTES: number = MUX_HEADER_BYTES + MAX_DATA_BYTES + MUX_HEADER_BYTES
 /** Capacity of a batch of frames, bytes: four stream writes of the maximum size, plus one ping (`Mark` frame). */

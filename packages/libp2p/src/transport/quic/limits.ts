@@ -50,8 +50,8 @@ export const DEFAULT_QUIC_LIMITS: QuicLimits = Object.freeze({
 })
 
 /**
- * Maximum number of pending calls to the native binding that accept a stream, per connection. It also limits the
- * streams accepted in one event-loop iteration.
+ * Maximum number of pending calls to the native `inboundStream`, per connection. Each call accepts one stream, so this
+ * also limits the streams accepted in one event-loop iteration.
  */
 export const MAX_ACCEPTS = 32
 

@@ -23,8 +23,8 @@ const POLL_MS = 100
 const IDLE_POLL_MS = 500
 
 /**
- * A QUIC listener on one UDP socket. The native side performs one handshake per pending accept call. The listener keeps
- * more calls pending than there are handshakes in progress, so that half-open handshakes block no other peer.
+ * A QUIC listener on one UDP socket. In the native binding, each handshake occupies one pending accept call. The
+ * listener always keeps spare calls pending, so that half-open handshakes cannot block other peers.
  */
 export class QuicListener extends TypedEventEmitter<ListenerEvents> implements Listener {
   readonly #init: ListenerInit
@@ -33,7 +33,7 @@ export class QuicListener extends TypedEventEmitter<ListenerEvents> implements L
   readonly #connections = new Set<QuicConnection>()
   #server: NativeServer | undefined
   #socket: UdpAddress | undefined
-  /** Counters of accept calls: those still pending, and those that have settled. */
+  /** Counters of accept calls to the native binding: `#waiting` are still pending, and `#answered` have settled. */
   #waiting = 0
   #answered = 0
   #pollTimer: NodeJS.Timeout | undefined

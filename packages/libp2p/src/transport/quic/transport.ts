@@ -51,8 +51,8 @@ export function isOwnQuic(transport: Transport): transport is Transport & OwnQui
 const MAX_ADDRESSES = 8
 const STAGGER_MS = 100
 /**
- * Part of the error message that the native binding gives when an overloaded listener refuses a dial. Such a dial is
- * retried up to `REFUSALS` times, with pauses that double and total about 2 s.
+ * Text in the native binding's error message that identifies a dial refused by an overloaded listener. Such a dial is
+ * retried up to `REFUSALS` times. The pauses double each time, and total about 2 s.
  */
 const REFUSED = 'refused to accept a new connection'
 const REFUSALS = 6

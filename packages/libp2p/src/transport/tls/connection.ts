@@ -75,8 +75,8 @@ export class TlsConnection extends AbstractMultiaddrConnection {
     socket.setNoDelay(true)
     enableTcpKeepAlive(socket)
     readChunks(socket, (chunk) => {
-      // A chunk that holds only a `Mark` frame is a ping from the peer. It does not prove that the connection works,
-      // because the peer's pings still arrive when the path is blocked in the other direction.
+      // Do not count a lone ping from the peer (a `Mark` frame) as proof that the connection works. The peer's pings
+      // still arrive when only the outbound direction is blocked.
       if (chunk.length !== MUX_HEADER_BYTES || chunk[0] !== MuxFrameType.Mark) keepAlive.received()
       this.#mux.push(chunk)
     })
@@ -134,9 +134,9 @@ export class TlsConnection extends AbstractMultiaddrConnection {
 }
 
 /**
- * Like `socket.on('data', onChunk)`, but bypasses the Readable while it is flowing and empty. The Readable schedules a
- * tick for each TLS record, which takes about a tenth of a busy reader's time. Node's `onread` option would avoid that,
- * but accepted TLS sockets do not have it.
+ * A faster `socket.on('data', onChunk)`. It bypasses the socket's Readable while that is flowing and empty. The
+ * Readable schedules a tick for each TLS record, which takes about a tenth of a busy reader's time. Node's `onread`
+ * option would avoid that, but accepted TLS sockets do not have it.
  */
 export function readChunks(socket: Readable, onChunk: (chunk: Buffer) => void): void {
   const push = socket.push.bind(socket)

@@ -15,8 +15,9 @@ const BUSY_MS = QUIET_MS / 64
 const [MANY, FEW] = [16, 4]
 
 /**
- * Returns the next check interval for the given traffic, ms. The peer is pinged when it has been silent for one
- * interval. The interval is long enough for several messages to pass, so that pings add little traffic.
+ * Returns the next check interval, ms. `traffic` is the number of reads and writes in the last interval. The peer is
+ * pinged after one interval of silence. The interval therefore spans several messages, so that pings add little
+ * traffic.
  */
 function nextInterval(interval: number, traffic: number): number {
   if (traffic < FEW) return Math.min(QUIET_MS, interval * 2)
@@ -98,7 +99,8 @@ export class KeepAlive {
   #count(): void {
     this.#traffic++
     if (this.#cancel !== undefined) return
-    // The first check comes after less than a full interval, so that time must not count as silence of the peer.
+    // The timer is starting, and its first check comes after less than a full interval. Pretend that data has arrived,
+    // so that this check does not find the peer silent.
     this.#hasReceived = true
     this.#arm()
   }

@@ -25,8 +25,8 @@ export class TlsListener extends TypedEventEmitter<ListenerEvents> implements Li
       void this.#acceptor.accept(socket)
     })
     const { host, port, family } = socketAddressOf(address)
-    // In a node:cluster worker, `exclusive` keeps the socket in this process. Without it, the socket would be reported
-    // to the primary process and shared through that process.
+    // `exclusive` keeps the socket in this process. In a node:cluster worker, it would otherwise be shared through the
+    // primary process.
     server.listen({ host, port, ipv6Only: family === 6, exclusive: true })
     await once(server, 'listening')
     server.on('error', (error) => this.safeDispatchEvent('error', { detail: error }))

@@ -125,21 +125,21 @@ function expectSoon(socket: Socket): void {
   const check = (): void => {
     if (socket.connecting) socket.destroy(new Error(`no answer over TCP within ${NEAR_MS} ms`))
   }
-  // Count the timeout in short steps, so that a long busy period of this process uses up only one step. During such a
-  // period the connection may succeed unnoticed. Node notices before the next `setImmediate` callback, but Deno needs
-  // more event-loop iterations.
+  // Count the timeout in short steps, so that a long busy period of this process uses up only one step. The socket may
+  // connect during that period, and the runtime needs time to notice. Node notices before the next `setImmediate`
+  // callback, but Deno needs more event-loop iterations.
   let steps = 0
   const timer = setInterval(() => ++steps === NEAR_STEPS && setImmediate(check), STEP_MS)
   socket.once('connect', () => clearInterval(timer)).once('close', () => clearInterval(timer))
 }
 
 /**
- * Calls `onStalled` if a TLS handshake is late because the path drops its large packets, and not because the peer is
- * busy.
+ * Detects a path that drops the large packets of a TLS handshake, and then calls `onStalled`. A handshake may also be
+ * late merely because the peer is busy.
  *
- * To tell the two apart, a second TCP connection is opened and ended at once. The peer serves its sockets in order, so
- * it closes that connection only after responding to any handshake that it has received. If the handshake is still
- * pending then, its packets were lost.
+ * To tell the two apart, this function opens a second TCP connection and ends it at once. The peer serves its sockets
+ * in order. So by the time it closes the second connection, it has responded to any handshake that reached it. If the
+ * handshake is still pending then, its packets were lost.
  */
 function detectStall(socket: TLSSocket, host: string, port: number, onStalled: () => void): void {
   enableTcpKeepAlive(socket)

@@ -61,8 +61,8 @@ class Reader {
   }
 
   /**
-   * Reads a dictionary key. Throws for a name that every JavaScript object inherits, because the library would mistake
-   * it for a field.
+   * Reads a dictionary key. Throws for a name that every JavaScript object inherits, such as `constructor`.
+   * `bittorrent-dht` would mistake such a name for a field.
    */
   #key(): string {
     const key = this.#string()

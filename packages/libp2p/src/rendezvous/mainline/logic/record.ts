@@ -48,11 +48,12 @@ const isRecent = (own: MainlineRecord, record: MainlineRecord | undefined): bool
   record !== undefined && Math.abs(own.at - record.at) <= RECORD_RENEWAL_MS
 
 /**
- * Chooses the slot (one of the network's shared DHT keys) to which this node should write its record `own`. Returns a
- * list of one slot, or an empty list if nothing should be written.
+ * Chooses where this node publishes its record, `own`. A slot is one of the network's shared DHT keys. Returns a list
+ * of one slot, or an empty list if nothing should be written.
  *
- * If a slot already holds this node's record, that slot is chosen, unless the record is up to date. Otherwise an empty
- * or old slot is chosen. A node that reaches none of the listed peers (`isIsolated`) may overwrite any slot.
+ * If a slot already holds this node's record, only that slot is written, and only when the record is outdated.
+ * Otherwise an empty or old slot is chosen. A node that reaches none of the listed peers (`isIsolated`) may overwrite
+ * any slot.
  *
  * @param slots the slots that could be read; `record` is undefined if a slot is empty or malformed
  * @param random a number in [0, 1), so that nodes that choose at the same time pick different slots
