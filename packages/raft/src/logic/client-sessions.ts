@@ -6,8 +6,8 @@ import { YoungMap } from './young-map.ts'
 /** Maximum number of client sessions in a group. Opening one more evicts the least recently used session. */
 export const MAX_SESSIONS = 4_096
 /**
- * Maximum number of command results that are cached per client session. It equals a member's limit on pending calls. A
- * session that exceeds it is evicted.
+ * Maximum number of cached command results per client session. A session with more results is evicted. The value equals
+ * the number of calls that one member may have pending.
  */
 export const MAX_SESSION_OUTCOMES = 65_536
 /**
@@ -23,7 +23,7 @@ export interface BatchOutcome {
 }
 
 /**
- * What the state machine should do with a batch:
+ * The result of checking a batch of commands for duplicates. It tells the state machine what to do with the batch:
  * - `new`: apply it.
  * - `unknown`: skip it, because its session is not open.
  * - an object: skip it, because it was applied before. `outcome` is the cached result, unless that has been discarded.
@@ -105,8 +105,8 @@ export class ClientSessions {
   }
 
   /**
-   * Whether a batch of commands that is resubmitted after a merge has already been applied. It may have arrived
-   * earlier, either directly from its client or as another resubmission.
+   * Detects duplicates among the batches that are resubmitted after a merge. Returns true if this batch has already
+   * been applied, either directly from its client or through another resubmission.
    */
   hasHad({ session, number }: Caller): boolean {
     return [session, proxySessionOf(session)].some((name) => {
@@ -116,8 +116,9 @@ export class ClientSessions {
   }
 
   /**
-   * Records that a batch resubmitted after a merge has been applied, under the session and number that its original
-   * client gave it. Returns the sessions that were evicted to make room, if any.
+   * Records that a resubmitted batch has been applied after a merge, so that later copies count as duplicates. The
+   * record uses the session and number that the original client gave the batch. Returns the sessions that were evicted
+   * to make room, if any.
    */
   count({ session, number, lowWater }: Caller, index: Index): (string | undefined)[] {
     const proxy = proxySessionOf(session)
@@ -173,14 +174,14 @@ function dropBetween(outcomes: YoungMap<number, BatchOutcome>, from: number, to:
 }
 
 /**
- * Maximum number of client sessions for which a leader remembers the log index of the `session-open` entry (16 times
- * `MAX_SESSIONS`). Beyond it, the oldest is forgotten.
+ * Maximum number of client sessions that `SessionOpenings` tracks (16 times `MAX_SESSIONS`). When one more is added,
+ * the oldest is forgotten.
  */
 const MAX_OPENINGS = 65_536
 
 /**
- * The log index at which each client session was opened. A leader uses this to avoid opening a session twice: the
- * session may have ended in between, and delayed copies of its commands would then be applied again.
+ * Keeps a leader from opening the same client session twice, by remembering the log index at which each was opened.
+ * Reopening a session that has ended would let delayed copies of its commands be applied again.
  */
 export class SessionOpenings {
   readonly #indexes = new Map<string, Index>()

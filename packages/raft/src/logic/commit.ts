@@ -31,9 +31,11 @@ function quorumIndex({ options, peers, stored }: State): Index {
 }
 
 /**
- * Advances the leader's commit index to the highest entry that a majority of the voters has stored. Only an entry of
- * the current term is committed this way; earlier entries are committed with it (Raft thesis, 3.6.2; figure 8 of the
- * paper). Call this after every change to a match index or to the configuration.
+ * Advances the leader's commit index to the highest entry that a majority of the voters has stored. Call this after
+ * every change to a match index or to the configuration.
+ *
+ * Only an entry of the current term is committed this way. Earlier entries are committed along with it (Raft thesis,
+ * 3.6.2; figure 8 of the paper).
  */
 export function advanceCommit(s: State): void {
   if (s.leading === undefined) return
@@ -65,8 +67,7 @@ export function applyCommitted(s: State): void {
     const { kind } = entry.data
     if (kind === 'commands' || kind === 'no-op' || kind === 'session-open') continue
     if (isLongWork(entry.data)) {
-      // An entry that is slow to apply gets an `apply` effect of its own, because the driver may spread that work over
-      // many event-loop iterations.
+      // Emit a slow entry in a separate `apply` effect. The driver may need many event-loop iterations to apply it.
       emitApply(s, from, index - 1)
       from = index
     } else if (kind === 'session-expire') continue

@@ -58,7 +58,7 @@ export function createCore(options: CoreOptions, prng: Prng, restored?: Restored
     step(event) {
       if (state.halted === undefined) {
         dispatch(state, event)
-        // A leader that has just halted still sends its final commit index to the followers.
+        // If this step has halted a leader, still send its final commit index to the followers.
         if (state.halted !== undefined) broadcastAppend(state)
         else finishStep(state)
       }
@@ -126,7 +126,8 @@ function dispatch(s: State, event: Event): void {
 }
 
 /**
- * Runs the work that is deferred to the end of each step, so that it happens once however many handlers asked for it.
+ * Runs the work that event handlers have deferred to the end of the step. Each task then runs once, even if several
+ * handlers requested it.
  */
 function finishStep(s: State): void {
   beginStamps(s)

@@ -5,7 +5,8 @@ import { type DivergenceCheck, isVoterPeer, type State } from './state.ts'
 import type { Index } from './types.ts'
 
 /**
- * Compares the leader's log hash at a committed index with this member's, and starts a divergence check if they differ.
+ * Detects diverged logs by comparing the leader's log hash at a committed index with this member's. If the hashes
+ * differ, this member asks all voters for theirs (a divergence check).
  */
 export function compareHash(s: State, index: Index, hash: number | undefined): void {
   if (hash === undefined || index > s.commit) return
@@ -52,7 +53,10 @@ function concludeDivergenceCheck(s: State, { index, hashes }: DivergenceCheck, o
   s.out.emit({ type: 'fatal', reason: s.halted })
 }
 
-/** Discards a divergence check that has run for an election timeout, so that the next heartbeat can start a new one. */
+/**
+ * Abandons a poll of the voters' log hashes (a divergence check) after an election timeout. The next heartbeat can then
+ * start a new poll.
+ */
 export function expireDivergenceCheck(s: State): void {
   if (s.divergenceCheck !== undefined && s.now - s.divergenceCheck.at >= s.options.timing.electionTimeout) s.divergenceCheck = undefined
 }

@@ -5,8 +5,8 @@ import type { Log } from './log.ts'
 import type { Index } from './types.ts'
 
 /**
- * The fields of the core's state that are copied into the header (`Envelope`) of each message and into each write to
- * the store.
+ * The part of the core's state that `EffectCollector` reads. It copies these fields into each message's header
+ * (`Envelope`) and into each write to the store.
  */
 export interface SenderState extends HardState {
   readonly options: { readonly me: { readonly incarnation: string } }
@@ -19,7 +19,10 @@ export interface SenderState extends HardState {
  */
 export type Durability = 'log' | 'vote' | 'nothing'
 
-/** Collects the effects of one step, and combines its changes to the log and the hard state into at most one write. */
+/**
+ * Collects the effects of one step of the Raft core. All changes that the step makes to the log and the hard state
+ * become a single write to the store.
+ */
 export class EffectCollector {
   #effects: Effect[] = []
   #write = 0
@@ -65,8 +68,8 @@ export class EffectCollector {
   }
 
   /**
-   * Queues a message for a peer. The envelope fields are added to the `content` object itself, because copying it would
-   * be the main cost of sending. The caller must therefore not reuse `content`.
+   * Queues a message for a peer. The caller must not reuse `content`, because this method adds the header fields
+   * (`Envelope`) to that object. Copying the object would be the main cost of sending.
    */
   send(to: PeerId, content: MessageBody, needs: Durability = 'vote'): void {
     const after = needs === 'log' ? this.currentWrite : needs === 'vote' ? this.#voteWrite : 0

@@ -20,9 +20,8 @@ export type Standing = 'voter' | 'learner' | 'observer'
 export type RefusalReason = 'no-leader' | 'busy' | 'leaving' | 'yielded'
 
 /**
- * An action that the Raft core asks its driver (the layer that does the I/O) to perform, or a change that the core
- * reports. The driver executes effects in order, except that a `send` is held back until the write that it depends on
- * is durable.
+ * An output of the Raft core: an action to perform, or a change to report. The driver (the layer that does the I/O)
+ * executes effects in order. Only a `send` may be delayed: it waits until the write that it depends on is durable.
  */
 export type Effect =
   | PersistEffect
@@ -31,8 +30,8 @@ export type Effect =
   /** Take a snapshot right after applying `snapshot.index`, then report `snapshot-taken`. */
   | { readonly type: 'take-snapshot'; readonly snapshot: SnapshotMeta }
   /**
-   * Fetch this snapshot from other members (the leader last) and install it, then report `snapshot-installed` or
-   * `snapshot-failed`.
+   * Fetch this snapshot from other members and install it, then report `snapshot-installed` or `snapshot-failed`. Ask
+   * the leader only after the other members.
    */
   | { readonly type: 'need-snapshot'; readonly snapshot: SnapshotMeta }
   /**
@@ -40,8 +39,8 @@ export type Effect =
    */
   | { readonly type: 'snapshot-settled'; readonly snapshot: SnapshotMeta }
   /**
-   * The store may discard the entries up to `upTo`, once it has saved the snapshot from the last `snapshot-settled`
-   * effect.
+   * The store may discard the log entries up to index `upTo`. It must first save the snapshot that the last
+   * `snapshot-settled` effect named.
    */
   | { readonly type: 'prune'; readonly upTo: Index }
   /** The read may now be served: the state machine has applied at least `index`. */
@@ -58,25 +57,27 @@ export type Effect =
   | { readonly type: 'membership'; readonly configuration: Configuration }
   | { readonly type: 'committed'; readonly index: Index }
   /**
-   * This lineage has ended: it has committed its last entry (`yield`) and will merge into the lineage `by`. The member
-   * keeps its log and state for now.
+   * This member's lineage has committed its last entry (`yield`), and the lineage `by` will absorb it. The member keeps
+   * its log and state for now.
    */
   | { readonly type: 'ended'; readonly by: LineageId }
   /**
-   * The leader has postponed the merge with lineage `other` until the members of both lineages are upgraded to a
+   * The leader has postponed the merge with lineage `other`. The members of both lineages must first be upgraded to a
    * version that can merge states.
    */
   | { readonly type: 'merge-postponed'; readonly other: LineageId }
   /**
-   * This member's lineage has ended in a merge or lost its majority, and the member can move to the lineage that `by`
-   * describes. The driver must fetch that lineage's `snapshot` without touching the current state, then archive the
-   * current log and restart the member from the snapshot as a new incarnation. If the fetch fails, it reports
+   * Move this member to another lineage, because its own has ended in a merge or lost its majority. `by` describes the
+   * other lineage's log.
+   *
+   * The driver first fetches that lineage's `snapshot`, without touching the current state. It then archives the
+   * current log and restarts the member from the snapshot as a new incarnation. If the fetch fails, the driver reports
    * `successor-failed`.
    */
   | { readonly type: 'need-successor'; readonly by: LogOutline; readonly snapshot: SnapshotMeta }
   /**
-   * This member cannot continue without discarding a vote or entries that it has acknowledged, so it has to rejoin as a
-   * new incarnation.
+   * This member must rejoin the group as a new incarnation. Continuing would require it to discard a vote or entries
+   * that it has already acknowledged.
    */
   | { readonly type: 'breach'; readonly reason: string }
   /** This member's log or state differs from the majority's, so it has to rejoin as a new incarnation. */

@@ -4,11 +4,15 @@ import { standingOf } from './state.ts'
 import type { State } from './state.ts'
 
 /**
- * After the connection to the leader breaks, the voters campaign one after another (a fast election). This is the delay
- * in ms between two successive voters on their first attempt. It doubles with each further attempt.
+ * Delay in ms between the campaigns of two successive voters in a fast election. Such an election starts when the
+ * connection to the leader breaks, and the voters campaign one after another. The delay doubles with each further
+ * attempt.
  */
 const SLOT_MS = 8
-/** Number of election attempts that a voter makes with a short timeout after the connection to its leader broke. */
+/**
+ * Maximum number of fast election attempts per voter. These attempts use a short timeout, and start when the connection
+ * to the leader breaks.
+ */
 export const FAST_ELECTIONS = 6
 
 /** Restarts the election timer with a new random timeout, so that voters do not all campaign at once. */

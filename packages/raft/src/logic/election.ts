@@ -13,15 +13,15 @@ import { isVoterPeer, standingOf, type State } from './state.ts'
 import type { Cursor } from './types.ts'
 
 /**
- * Whether this member may start an election. It must be a voter in a configuration written by its own lineage; a
- * configuration inherited from the parent lineage is not enough.
+ * Whether this member may start an election. It must be a voter, and its own lineage must have written the
+ * configuration. A configuration inherited from the parent lineage does not count.
  */
 export function canCampaign(s: State): boolean {
   if (s.lineage === undefined || s.installing !== undefined) return false
   if (s.log.configurationIndex <= (s.lineage.fork?.index ?? 0)) return false
   if (s.options.preference === 'observer' || !reachesEnoughMembers(s)) return false
-  // A member that is being removed from the voters can still campaign until its removal is committed, because it may be
-  // the only member that has the new configuration entry (Raft thesis, 4.2.2).
+  // A voter whose removal is not committed yet may still campaign. It may be the only member that has the new
+  // configuration entry (Raft thesis, 4.2.2).
   return standingOf(s) === 'voter' || (s.log.configurationIndex > s.commit && isVoter(s.log.formerConfiguration, s.options.me))
 }
 
@@ -101,7 +101,10 @@ export function isUpToDate(a: Cursor, b: Cursor): boolean {
   return a.term > b.term || (a.term === b.term && a.index >= b.index)
 }
 
-/** Handles a vote or pre-vote request. For a real vote with a higher term, `receive` has already adopted that term. */
+/**
+ * Handles a vote or pre-vote request. If a real vote request carries a higher term, the caller has already moved this
+ * member to that term.
+ */
 export function onVote(s: State, peer: Peer, m: VoteRequest): void {
   const verdict = decideVote(s, peer, m)
   if (verdict === 'granted' && !m.pre) {
@@ -115,8 +118,8 @@ export function onVote(s: State, peer: Peer, m: VoteRequest): void {
     becomeFollower(s, s.term, undefined)
   }
   s.out.send(peer.id.peerId, { type: 'vote-answer', pre: m.pre, campaign: m.campaign, verdict }, 'vote')
-  // The requester's log is behind this member's, so the requester cannot win. This member retries its own pre-vote at
-  // once, because the requester may have denied it a moment ago while still trusting the old leader.
+  // If the requester's log is behind this member's, the requester cannot win, so retry this member's own pre-vote now.
+  // The requester may have denied the last attempt because it still trusted the old leader.
   if (m.pre && s.role === 'pre-candidate' && s.fastElectionsLeft === 0 && !isUpToDate(m.last, s.log.last)) preCampaign(s)
 }
 
@@ -130,8 +133,8 @@ function decideVote(s: State, peer: Peer, m: VoteRequest): VoteVerdict {
 }
 
 /**
- * Breaks the tie between two members that request pre-votes at the same time: true if this member goes first. Otherwise
- * both would win the pre-vote and then split the real vote.
+ * Breaks the tie when this member and `peer` request pre-votes at the same time. Returns true if this member goes
+ * first. Without a tie-break, both would win the pre-vote and then split the real vote.
  */
 function hasPriorityOver(s: State, peer: Peer, m: VoteRequest): boolean {
   const isRival = s.fastElectionsLeft > 0 ? s.role === 'pre-candidate' : hasJustPreCampaigned(s) && !s.votes.has(peer.id.peerId)

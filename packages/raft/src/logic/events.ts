@@ -30,8 +30,8 @@ export type Event =
   /** The state machine has applied everything up to `index`. */
   | { readonly type: 'applied'; readonly index: Index }
   /**
-   * A bond with `member` has been established and authenticated. Any earlier incarnation of the same peer counts as
-   * gone for good.
+   * An authenticated bond with `member` has been established. The core then assumes that no earlier incarnation of that
+   * peer will return.
    */
   | { readonly type: 'bond-up'; readonly member: MemberId }
   /**
@@ -44,7 +44,8 @@ export type Event =
   /** A bonded peer has announced the protocol version that it speaks. */
   | ({ readonly type: 'peer-version'; readonly peerId: PeerId } & PeerStatus)
   /**
-   * The snapshot requested by `take-snapshot` is complete. `chunks` is its size: larger snapshots are taken less often.
+   * The driver has finished the snapshot that a `take-snapshot` effect requested. `root` is its root hash, and `chunks`
+   * is its size in chunks. Larger snapshots are taken less often.
    */
   | { readonly type: 'snapshot-taken'; readonly index: Index; readonly root: string; readonly chunks?: number }
   /** The snapshot has been fetched, verified and stored, and has replaced the state machine's state. */
@@ -54,8 +55,8 @@ export type Event =
   /** The snapshot of another lineage, which a `need-successor` effect requested, could not be fetched. */
   | { readonly type: 'successor-failed' }
   /**
-   * The driver reports a change in how this member's writes could survive a move to another lineage: by merging its
-   * state, or by resubmitting logged commands.
+   * The driver reports a change in this member's ability to carry its writes over to another lineage. A member can do
+   * so by merging its state, or by resubmitting the commands in its log.
    */
   | { readonly type: 'holdings'; readonly holdings: Holdings }
   /** An operator declares that the missing voters will not return, even those with a log on disk. */
@@ -66,13 +67,13 @@ export type Event =
   /** Transfer leadership to `to`, or by default to the best-suited voter. Any member may request this. */
   | { readonly type: 'transfer'; readonly to?: PeerId | undefined }
   /**
-   * Raise this node's preference for leadership. A lower preference is ignored, because a voter keeps its vote until it
-   * leaves.
+   * Raise this node's preference for leadership. An attempt to lower it is ignored, because a voter stays a voter until
+   * it leaves the group.
    */
   | { readonly type: 'preference'; readonly preference: Preference }
   /**
-   * This node has been in the network for `bootstrapDelay` and is bonded with every known member of the group. If this
-   * member has no lineage yet, it bootstraps one without further delay.
+   * Tells a member without a lineage to bootstrap one now. The driver sends this event once the node has been in the
+   * network for `bootstrapDelay` and is bonded with every known member.
    */
   | { readonly type: 'all-met' }
   /**

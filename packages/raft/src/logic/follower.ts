@@ -12,8 +12,8 @@ import type { State } from './state.ts'
 import type { Index } from './types.ts'
 
 /**
- * Accepts the sender of a leader-only message as the leader of the current term. Returns false if the term already has
- * another leader, which Raft rules out.
+ * Accepts `peer` as the leader of the current term, after it has sent a message that only leaders send. Returns false
+ * if the term already has another leader, which Raft should make impossible.
  */
 export function acceptLeader(s: State, peer: Peer): boolean {
   const { peerId } = peer.id
@@ -94,8 +94,8 @@ function haltOnConflict(s: State, index: Index): void {
 export function onHeartbeat(s: State, peer: Peer, m: HeartbeatRequest): void {
   s.isQuiescent = m.idle && s.heard !== undefined && m.commit === s.log.lastIndex && m.commit === s.commit
   if (m.answer) s.out.send(peer.id.peerId, { type: 'heartbeat-answer', round: m.round, idle: s.isQuiescent })
-  // Report this member's snapshot hash to the leader again, in case the first report was lost. Skip this for the
-  // heartbeats that confirm reads (they carry no log hash), because those are too frequent.
+  // Resend this member's snapshot hash to the leader, in case the first report was lost. Do so only for heartbeats that
+  // carry a log hash. The other heartbeats confirm reads, and are too frequent.
   if (m.hash !== undefined && s.taken.length > 0) reportSnapshot(s)
   if (s.installing !== undefined) return
   commitTo(s, Math.min(m.commit, s.log.lastIndex))
@@ -130,13 +130,15 @@ export function requestSnapshot(s: State, snapshot: SnapshotMeta): void {
   s.out.emit({ type: 'need-snapshot', snapshot })
 }
 
-/** Restarts the log after a snapshot that the driver has installed in the state machine. */
+/**
+ * Resets the log to start after a snapshot. Called once the driver has installed that snapshot in the state machine.
+ */
 export function onSnapshotInstalled(s: State, snapshot: SnapshotMeta): void {
   const isAwaited = s.installing?.index === snapshot.index
   s.installing = undefined
   if (!isAwaited || snapshot.index <= s.commit) return
-  // A snapshot taken before this lineage forked from its parent names the parent. Installing such a snapshot must not
-  // move the member back to the parent lineage.
+  // Adopt the snapshot's lineage record only if it names this member's own lineage. A snapshot from before a fork names
+  // the parent lineage, and must not move the member back there.
   if (snapshot.lineage.id === s.lineage?.id) s.lineage = snapshot.lineage
   // Any existing entries conflict with the snapshot. The store has already discarded them.
   s.log.reset(snapshot)

@@ -36,17 +36,17 @@ export function byReadiness(a: Peer, b: Peer): number {
 }
 
 /**
- * Sends `timeout-now` to the transfer's target once it has the whole log. The leader appends nothing during a transfer,
- * because a voter with a longer log would not vote for the target. The transfer is abandoned after an election timeout,
- * or when the target leaves.
+ * Advances a leadership transfer. Once the target has the whole log, the leader sends it `timeout-now`, which makes it
+ * start an election. The leader appends nothing meanwhile, because a voter with a longer log would not vote for the
+ * target. The transfer is abandoned after an election timeout, or when the target leaves.
  */
 export function advanceTransfer(s: State): void {
   const transfer = s.leading?.transfer
   if (s.leading === undefined || transfer === undefined) return
   if (s.now >= transfer.until || s.peers.get(transfer.to)?.isLeaving !== false) {
     s.leading.transfer = undefined
-    // A majority may have agreed on a snapshot's root hash during the abandoned transfer, when the leader could not
-    // append it to the log. Check again now.
+    // The leader could not append entries during the abandoned transfer. Check now whether a majority has agreed on a
+    // snapshot's root hash in the meantime.
     return reportSnapshot(s)
   }
   if (transfer.sent || s.peers.get(transfer.to)?.progress?.match !== s.log.lastIndex) return
@@ -59,16 +59,16 @@ export function onTimeoutNow(s: State): void {
 }
 
 /**
- * Number of election timeouts for which a peer must be without a leader before this follower asks to become the leader.
- * It is also the minimum pause between two such requests.
+ * Number of election timeouts that a peer must be without a leader before this follower asks to lead. `BRIDGE_INTERVAL`
+ * is the minimum pause between two such requests, in the same unit.
  */
 const BRIDGE_DELAY = 16
 const BRIDGE_INTERVAL = 64
 
 /**
- * Asks for leadership to be transferred to this follower if one of its peers has long been without a leader. A leader
- * replicates only to members that it is bonded with. If a firewall separates the leader from a member, a voter that
- * reaches both should lead instead.
+ * Requests leadership for this follower if one of its peers has long been without a leader. That can happen when a
+ * firewall separates the peer from the leader, which replicates only to members that it is bonded with. A voter that
+ * reaches both should then lead instead.
  */
 export function tickBridgeTransfer(s: State): void {
   const { merge, options } = s

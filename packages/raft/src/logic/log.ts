@@ -23,7 +23,7 @@ interface ConfigurationAt {
   readonly configuration: Configuration
 }
 
-/** The state of the log at the last pruned entry, just before the first retained one. */
+/** The log's position and metadata at its last pruned entry. The retained entries follow this position. */
 export interface LogBase {
   readonly index: Index
   readonly term: Term
@@ -39,14 +39,14 @@ const MAX_TERMS = 1_024
 const EMPTY: LogBase = { index: 0, term: 0, hash: 0, commands: 0, configuration: NO_VOTERS, configurationIndex: 0 }
 
 /**
- * The retained part of the Raft log, in memory. Parallel arrays hold cumulative values for each index: the running
- * hash, the byte count and the command count. With them, sizing a frame or comparing logs never has to scan entries.
+ * The retained part of the Raft log, in memory. For each index, the log also stores the running hash and the cumulative
+ * byte and command counts. It can therefore size a frame or compare logs without scanning entries.
  */
 export class Log {
   #base: LogBase = EMPTY
   /**
-   * One element per log index. The entries of a run (consecutive commands stored together) all refer to the same
-   * object.
+   * The retained entries, one element per log index. Consecutive commands may share one object (a run), which then
+   * appears once for each of their indexes.
    */
   #entries: Span[] = []
   #hashes: number[] = []
@@ -268,8 +268,8 @@ export class Log {
   }
 
   /**
-   * Returns the highest position at or below `index` whose term is at most `term`. This is the last place where the log
-   * can match another log that has `term` at `index`.
+   * Finds where this log may still match another log, whose entry at `index` has term `term`. Returns the highest
+   * position at or below `index` with a term of at most `term`.
    */
   candidateFor(index: Index, term: Term): Cursor {
     let at = Math.min(index, this.lastIndex)

@@ -12,7 +12,7 @@ export interface Envelope {
   readonly lineage: LineageId | undefined
   readonly term: Term
   /**
-   * The sender's incarnation. The message is dropped if this differs from the incarnation that established the bond.
+   * The sender's incarnation. The receiver drops the message unless this is the incarnation that established the bond.
    */
   readonly incarnation: string
 }
@@ -97,15 +97,16 @@ export interface AppendRequest {
   readonly entries: readonly Span[]
   readonly commit: Index
   /**
-   * Kind number of the first entry that this version does not understand, if the append has one. The decoder sets it,
-   * and `entries` then stops before that entry.
+   * Set by the decoder if the append has an entry that this version does not understand. The value is the kind number
+   * of the first such entry, and `entries` stops before it.
    */
   readonly unknown?: number
 }
 
 /**
- * The response to an append. Without `hint`, the follower's log matches the leader's up to `index` and is durable. With
- * `hint`, the follower rejected the append whose previous entry was at `index`.
+ * A follower's response to an append. If `hint` is undefined, the append succeeded: the follower's log is durable and
+ * matches the leader's up to `index`. Otherwise the append was rejected, and `index` is the index of its `previous`
+ * entry.
  */
 export interface AppendResponse {
   readonly type: 'append-answer'
@@ -126,7 +127,10 @@ export interface HeartbeatRequest {
   readonly hash: number | undefined
   /** False if the sender has stepped down, so that followers stop waiting for it. */
   readonly leading: boolean
-  /** Proposes quiescence: all followers are up to date, so activity on the bond can replace heartbeats. */
+  /**
+   * Whether the leader proposes to stop heartbeats (quiescence), because all followers are up to date. Activity on the
+   * bond then replaces the heartbeats.
+   */
   readonly idle: boolean
 }
 
@@ -164,9 +168,9 @@ export interface Proposal {
   readonly id: number
   readonly data: ProposedData | RunData
   /**
-   * Marks the start of a retransmission: from this proposal on, the member resends all pending proposals of the session
-   * in order. After refusing a proposal, the leader refuses the session's later ones until it sees this flag, so that
-   * they cannot overtake the refused one.
+   * Marks the start of a retransmission: from here on, the member resends the session's pending proposals in order. A
+   * leader that has refused one proposal also refuses the session's later ones until it sees this flag. This keeps them
+   * from overtaking the refused proposal.
    */
   readonly again?: true
 }
@@ -204,8 +208,8 @@ export interface SnapshotReport {
 }
 
 /**
- * Sent to all peers by a member that leaves the group. If `isLeaving` is true, the sender asks to be removed from the
- * voters and not to be promoted. If it is false, the message is the sender's final goodbye.
+ * A leaving member's message to all its peers. With `isLeaving` true, the sender announces its departure: it wants to
+ * stop being a voter, and must not be promoted. With `isLeaving` false, the message is the sender's final goodbye.
  */
 export interface DepartureMessage {
   readonly type: 'departure'
@@ -259,8 +263,9 @@ export interface EntriesRequest {
 }
 
 /**
- * The response to a `fetch` request for log entries. An empty `entries` has two meanings. If `previous` differs from
- * the request's, the requester should retry from that position. Otherwise there are no more entries.
+ * The response to a `fetch` request for log entries. If `entries` is empty and `previous` differs from the request's,
+ * the requester should retry from the new `previous`. If `entries` is empty and `previous` is unchanged, there are no
+ * more entries.
  */
 export interface EntriesResponse {
   readonly type: 'fetched'
@@ -304,7 +309,10 @@ export interface MergeMessage {
   readonly type: 'merge'
   /** The lineage to which the message is addressed. */
   readonly to: LineageId
-  /** The current facts about the sender's lineage that decide which lineage survives the merge. */
+  /**
+   * A current summary of the sender's lineage. The leaders compare their summaries to decide which lineage survives the
+   * merge.
+   */
   readonly claim: LineageSummary
   readonly stance: Stance
   /**
@@ -325,16 +333,18 @@ export interface SightingMessage {
 }
 
 /**
- * Asks a member of another lineage, one that has a leader, to offer its snapshot in a `state-offer`. When a follower
- * sends this message to its own leader, it asks the leader to trigger a snapshot.
+ * Requests a snapshot, so that a member can move to another lineage. The member sends this to a peer in that lineage,
+ * which must have a leader. The peer responds with a `state-offer`.
+ *
+ * A follower may also send this message to its own leader, to have it trigger a snapshot.
  */
 export interface StateRequest {
   readonly type: 'state-request'
 }
 
 /**
- * Offers the snapshot of a lineage that has a leader to a member of another lineage. That member can join by installing
- * the snapshot.
+ * Offers the sender's snapshot to a member of another lineage. The receiver can join the sender's lineage by installing
+ * the snapshot. Only a lineage that has a leader makes such offers.
  */
 export interface StateOffer {
   readonly type: 'state-offer'

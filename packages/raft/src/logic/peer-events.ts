@@ -33,7 +33,8 @@ export function onBondDown(s: State, peerId: PeerId, isBroken: boolean): void {
   if (peer === undefined) return
   s.peers.delete(peerId)
   if (peerId === s.leader) {
-    // The next bond may be with a restarted process, which has not agreed to quiescence.
+    // End quiescence (the idle mode without heartbeats). The peer may return as a restarted process, which has not
+    // agreed to that mode.
     s.isQuiescent = false
     if (isBroken) startFastElection(s)
   }
@@ -45,8 +46,9 @@ export function onBondDown(s: State, peerId: PeerId, isBroken: boolean): void {
 }
 
 /**
- * Handles a member that has sent its goodbye (`hasLeft`), or whose process has ended. An in-memory voter is then gone
- * for good. A durable voter may return as the same incarnation, so continuing without it could fork the lineage.
+ * Handles a member that is gone: it has sent its goodbye (`hasLeft`), or its process has ended. Only an in-memory voter
+ * then counts as gone for good. A durable voter may return as the same incarnation, so continuing without it could fork
+ * the lineage.
  */
 export function onPeerGone(s: State, member: MemberId, hasLeft: boolean): void {
   if (sameMember(s.peers.get(member.peerId)?.id, member)) onBondDown(s, member.peerId, true)

@@ -27,11 +27,11 @@ export class Peer {
   /** When the bond was established. */
   readonly since: number
   /**
-   * Whether some incarnation of this peer was a voter when the bond was established. Such a peer need not wait for
-   * `newcomerDelay` before it gets a vote.
+   * Whether the peer, in any incarnation, was already a voter when the bond was established. Such a peer may become a
+   * voter without waiting for `newcomerDelay`.
    */
   readonly isReturning: boolean
-  /** Time of the last message that the peer sent while it belonged to this member's lineage. */
+  /** When the peer last sent a message as a member of this lineage. */
   lastContactAt: number
   introduction: Introduction | undefined
   /** The replication progress of the peer. Set only while this member is the leader. */
@@ -46,11 +46,14 @@ export class Peer {
   leavingIndex = 0
   /** Whether this leader has told the peer that it may leave. */
   isReleased = false
-  /** Whether this leader is waiting for a response that confirms that the peer is alive. */
+  /** Whether this leader is waiting for the peer to respond, as proof that the peer is alive. */
   isProbed = false
-  /** The absent voters that the peer has reported. `since` is converted to this member's clock. */
+  /**
+   * The voters that the peer has reported as absent. `since` is the time of the last contact with the voter, converted
+   * to this member's clock. `isForGood` means that the voter will not return.
+   */
   readonly reports: Map<PeerId, Pick<Absence, 'incarnation' | 'since' | 'isForGood'>> = new Map()
-  /** Time since which the peer has been reporting that it belongs to this lineage but knows no leader. */
+  /** When the peer began to report that it has no leader. Set only for a peer in this member's lineage. */
   leaderlessSince: number | undefined
   /** The protocol version that the peer has announced, or 1 if it has announced none. */
   version = 1
@@ -97,8 +100,8 @@ export interface Absence {
   /** When any member last had contact with the voter. */
   since: number
   /**
-   * Whether some member observed the moment at which the voter disconnected. If none did, that time is unknown and
-   * `since` is set to `notedAt`.
+   * Whether any member saw the voter disconnect. If none did, the time of the last contact (`since`) is unknown. It is
+   * then set to the time when this member noticed the absence (`notedAt`).
    */
   isWitnessed: boolean
   /** Whether there is proof that this incarnation will not return. */

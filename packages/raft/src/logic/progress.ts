@@ -120,24 +120,25 @@ export class Progress {
   /** Index of the snapshot that was last offered to the follower. */
   snapshotIndex: Index = 0
   /**
-   * Index of the first snapshot offered since the follower entered the `snapshot` state. The follower may still be
-   * fetching that one, so the leader retains the log after it, within limits.
+   * Index of the first snapshot offered to the follower since it entered the `snapshot` state. The follower may still
+   * be fetching that snapshot, so the leader keeps the later log entries, up to a limit.
    */
   firstOffered: Index = 0
   /** The value of `match` at the follower's last heartbeat response. */
   matchAtHeartbeat: Index = -1
   resumedAt: number = -Infinity
   /**
-   * The latest time at which the follower is known to have been caught up. It is the send time of the last acknowledged
-   * append that reached the leader's commit index.
+   * The last time at which the follower was known to be caught up. The leader sets it when the follower acknowledges an
+   * append that included all committed entries. The value is that append's send time.
    */
   currentAt: number = -Infinity
   /** When entries were last sent to the follower (`#sentAt`), and when it last acknowledged new ones (`#matchedAt`). */
   #sentAt = -Infinity
   #matchedAt = -Infinity
   /**
-   * The oldest unacknowledged append that reached the leader's commit index when it was sent. Its acknowledgement shows
-   * that the follower was caught up at that time.
+   * The append that will show when the follower was last caught up, once it is acknowledged. It is the oldest
+   * unacknowledged append that included all entries committed at its send time. `last` is its last index, and `at` is
+   * its send time.
    */
   #current: { readonly last: Index; readonly at: number } | undefined
   readonly #window: WindowLimits
@@ -218,8 +219,8 @@ export class Progress {
   }
 
   /**
-   * Handles the rejection of the append that followed index `previous`; `candidate` is the last index that may match.
-   * Returns false if the rejection is stale.
+   * Handles the follower's rejection of an append. `previous` is the index just before that append's entries.
+   * `candidate` is the last index at which the logs may match. Returns false if the rejection is stale.
    */
   refused(previous: Index, candidate: Index): boolean {
     if (this.state === 'snapshot') return false
@@ -230,8 +231,8 @@ export class Progress {
   }
 
   /**
-   * Handles a heartbeat response from a follower that is making no progress. Appends may have been lost, so this allows
-   * one more to be sent. Probes back off exponentially.
+   * Allows one more append to a follower that responds to heartbeats but makes no progress. Earlier appends may have
+   * been lost. In the `probe` state, these retries back off exponentially.
    */
   resume(now: number): void {
     if (this.state === 'replicate') {

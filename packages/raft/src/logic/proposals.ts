@@ -21,15 +21,16 @@ function rejectionReason(s: State): RefusalReason | undefined {
 /** Whether the uncommitted part of the log would stay below its limits if it grew by `entries` and `bytes`. */
 function hasRoom({ log, commit, stored, options }: State, entries: number, bytes: number): boolean {
   const { uncommittedEntries, uncommittedBytes } = options.limits
-  // An entry can be committed by the followers before the leader's own disk has written it. Such entries also count
-  // towards the limits, which bounds the leader's queue of pending writes.
+  // Also count committed entries that the leader has not yet written to its own disk. The followers can commit an entry
+  // without the leader's disk, so its queue of pending writes would otherwise be unbounded.
   const settled = Math.min(commit, stored)
   return log.lastIndex + entries - settled < uncommittedEntries && log.bytesBetween(settled, log.lastIndex) + bytes < uncommittedBytes
 }
 
 /**
- * Maximum number of client sessions that the leader blocks at a time. After refusing a proposal, it blocks the session
- * so that later proposals cannot overtake the refused one. Beyond this limit, a session's proposals may be reordered.
+ * Maximum number of client sessions that the leader blocks at a time. It blocks a session after refusing one of its
+ * proposals, so that later ones cannot overtake it. Further sessions are not blocked, so their proposals may be
+ * reordered.
  */
 const MAX_REFUSING = 4_096
 
@@ -115,9 +116,9 @@ export function onForward(s: State, peer: Peer, proposals: readonly Proposal[]):
 }
 
 /**
- * Refuses proposals that were forwarded in an older term. Their sender may since have retried them with another leader,
- * seen them applied and left, so appending them could apply them twice. A sender that is still waiting resends them in
- * order.
+ * Refuses proposals that were forwarded in an older term, because appending them could apply them twice. Their sender
+ * may have retried them successfully with another leader, and then left the group. If the sender is still waiting, it
+ * resends them in order.
  */
 export function refuseStale(s: State, peer: Peer, proposals: readonly Proposal[]): void {
   for (const { data } of proposals) refuseSession(s.leading, data.session)
@@ -131,9 +132,9 @@ export function onForwardResponse(s: State, m: ForwardResponse): void {
 }
 
 /**
- * Tracks the client sessions that have lost a proposal on its way to the leader. Later proposals of such a session must
- * not overtake the lost one, so they are dropped until the client starts to resend (the `again` flag). The leader
- * blocks a session in the same way after refusing one of its proposals.
+ * Keeps a client session's proposals in order when one is lost on its way to the leader. The session's later proposals
+ * are dropped until the client starts to resend, which it marks with the `again` flag. The leader blocks a session in
+ * the same way after refusing one of its proposals.
  */
 export class LostProposals {
   readonly #sessions = new Set<string>()

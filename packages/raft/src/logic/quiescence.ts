@@ -2,9 +2,9 @@ import type { PeerId } from '@mosaik/core'
 import type { Peer } from './peer.ts'
 import { isVoterPeer, type State } from './state.ts'
 
-// An idle group sends no heartbeats. Once all followers are up to date and have agreed, the group is quiescent: any
-// activity on the bond with the leader's node, which all groups share, counts as a heartbeat. A leader that steps down
-// still announces it.
+// An idle group becomes quiescent: it stops sending heartbeats. This happens once all followers are up to date and have
+// agreed. Any activity on the bond with the leader's node then counts as a heartbeat, and all groups share that bond. A
+// leader that steps down still tells its followers.
 
 /** Whether all followers have the whole log and nothing is pending, so that the leader can propose quiescence. */
 export function isFullyReplicated(s: State): boolean {
@@ -23,8 +23,8 @@ export function isFullyReplicated(s: State): boolean {
 }
 
 /**
- * Whether a new peer is still waiting for `newcomerDelay` to pass before it gets a vote. The group must stay active
- * meanwhile, because a quiescent group gets few ticks and its clock runs slowly.
+ * Whether a new peer is still waiting for `newcomerDelay` to pass before it becomes a voter. The group must not become
+ * quiescent meanwhile: it would get few ticks, so its clock would run slowly.
  */
 function awaitsVote(s: State, peer: Peer): boolean {
   if (peer.introduction?.preference === 'observer' || isVoterPeer(s, peer)) return false
@@ -45,8 +45,9 @@ export function tryQuiesce(s: State): void {
 }
 
 /**
- * Whether a quiescent member can skip ticks: it has nothing pending, and the bonds that it depends on were active
- * within the last `ms`.
+ * Whether a quiescent member can skip ticks. It must have nothing pending, and its bonds must have been active within
+ * the last `ms`. A follower checks only the bond with its leader. `heard` maps each peer to the milliseconds since its
+ * bond was last active.
  */
 export function canQuiesce(s: State, heard: ReadonlyMap<PeerId, number>, ms: number): boolean {
   if (!s.isQuiescent || s.closing !== undefined || s.reads.asked !== undefined || s.installing !== undefined) return false
@@ -66,9 +67,9 @@ export function noteBondActivity(s: State, heard: ReadonlyMap<PeerId, number> | 
   if (s.leading !== undefined) {
     for (const peer of s.peers.values()) peer.lastContactAt = Math.max(peer.lastContactAt, s.now - (heard.get(peer.id.peerId) ?? Infinity))
   } else if (s.leader !== undefined) {
-    // Take the time since the last contact with the leader from the bond, because the core's clock lags in a quiescent
-    // group, which gets few ticks. Trust the bond's value only up to half an election timeout: a longer silence may be
-    // due to a stall of this process.
+    // Use the bond's idle time as the time since the last contact with the leader. The core's own clock lags, because a
+    // quiescent group gets few ticks. Trust the idle time only up to half an election timeout: a longer silence may
+    // come from a stall of this process.
     const silence = heard.get(s.leader) ?? Infinity
     const counted = Math.max(s.now - s.lastContactAt, s.options.timing.electionTimeout / 2)
     s.lastContactAt = s.now - Math.min(silence, counted)

@@ -40,8 +40,8 @@ export function requeueReads(s: State): void {
 }
 
 /**
- * Drops the read requests of a peer whose bond has ended. If the peer restarts, it reuses the same request numbers, and
- * could mistake an old read index for the response to a new read.
+ * Drops the read requests of a peer whose bond has ended. A restarted peer reuses its request numbers, so it could
+ * mistake a late response for the answer to a new read.
  */
 export function forgetReadsOf({ reads }: State, peerId: PeerId): void {
   const isOfOther = (read: RemoteRead): boolean => read.peerId !== peerId
@@ -50,8 +50,8 @@ export function forgetReadsOf({ reads }: State, peerId: PeerId): void {
 }
 
 /**
- * Starts a ReadIndex round on a leader, or requests a read index on a follower, and releases the reads that are ready.
- * Called at the end of every step.
+ * Advances the pending linearizable reads at the end of every step. A leader starts a ReadIndex round, and a follower
+ * asks the leader for a read index. Reads that are ready are then released.
  */
 export function advanceReads(s: State): void {
   const { reads } = s
@@ -134,9 +134,8 @@ export function onReadResponse(s: State, m: ReadResponse): void {
 }
 
 /**
- * Retries a read request that has timed out, and recounts the confirmations of the pending ReadIndex round. The recount
- * matters after a change of voters: the confirmations received so far may now form a majority, and no follower would
- * confirm the round again.
+ * Retries a read request that has timed out. Also recounts the confirmations of the pending ReadIndex round, because
+ * after a change of voters they may already form a majority. No follower would confirm that round again.
  */
 export function retryReads(s: State): void {
   const { reads } = s

@@ -22,9 +22,8 @@ import { onStateOffer, onStateRequest } from './lineage/merge-handoff.ts'
 import { onTimeoutNow, transferLeadership } from './leader-transfer.ts'
 
 /**
- * Maximum amount by which one message may raise the term. It is far more than the number of elections that a member can
- * have missed. The limit exists because terms end at 2⁵³ − 1, and a group that reaches that term can never elect a
- * leader again.
+ * Maximum amount by which one message may raise the term. The limit keeps a group from reaching the last term, 2⁵³ − 1,
+ * after which it could never elect a leader again. No member can have missed nearly this many elections.
  */
 const MAX_TERM_LEAP = 2 ** 24
 
@@ -86,8 +85,8 @@ function receiveAnyLineage(s: State, peer: Peer, m: Message): boolean {
 }
 
 /**
- * Handles the messages with which members copy log entries from each other while they have no leader. Terms are not
- * checked for these messages. Returns whether it handled the message.
+ * Handles the messages that copy log entries between members while there is no leader. Their terms are not checked.
+ * Returns false for any other type of message.
  */
 function receiveWithoutLeader(s: State, peer: Peer, m: Message): boolean {
   if (m.type === 'fetch') onFetch(s, peer, m)

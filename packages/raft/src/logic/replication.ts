@@ -9,8 +9,8 @@ import type { State } from './state.ts'
 import type { Cursor } from './types.ts'
 
 /**
- * Starts replicating to a peer, unless it belongs to another lineage. Probing starts at `last`, the end of the peer's
- * log if known, or else at the end of the leader's.
+ * Starts replicating to a peer, unless it belongs to another lineage. `last` is the position at which the search for
+ * matching logs begins. Pass the end of the peer's log if it is known; the default is the end of the leader's.
  */
 export function startReplication(s: State, peer: Peer, last: Cursor = s.log.last): void {
   if (s.leading === undefined || peer.progress !== undefined) return

@@ -22,8 +22,8 @@ export function setLeader(s: State, leader: PeerId | undefined): void {
   // Stop fetching log entries from other members now that there is a leader. The leader may advance this log beyond the
   // fetched one, and a late response would then truncate committed entries.
   if (leader !== undefined) s.recovery.fetching = undefined
-  // Leave quiescence when the leader is lost. With the rare ticks of a quiescent group, the election timers of all
-  // voters would fire at the same moment.
+  // End quiescence (the idle mode without heartbeats) when the leader is lost. A quiescent group ticks rarely, so the
+  // election timers of all voters would otherwise fire at the same moment.
   if (leader === undefined) s.isQuiescent = false
   s.out.emit({ type: 'leader', leader, term: s.term })
 }
@@ -35,9 +35,10 @@ export function setRole(s: State, role: Role): void {
 }
 
 /**
- * Starts a fast election after the connection to the leader broke, which usually means that its process has died.
- * Instead of waiting for the election timeout, the voters request pre-votes in turn. If the leader is alive, its other
- * followers deny them and nothing changes. After `FAST_ELECTIONS` attempts, the usual timeout applies again.
+ * Starts a fast election. Called when the connection to the leader breaks, which usually means that its process has
+ * died. The voters request pre-votes one after another, without waiting for the election timeout. If the leader is
+ * still alive, its other followers deny these requests and nothing changes. After `FAST_ELECTIONS` attempts, the usual
+ * timeout applies again.
  */
 export function startFastElection(s: State): void {
   setLeader(s, undefined)
@@ -46,8 +47,8 @@ export function startFastElection(s: State): void {
 }
 
 /**
- * Whether this member is the leader or had contact with it within an election timeout. It then denies votes (Raft
- * thesis, 4.2.3).
+ * Whether this member is the leader, or had contact with the leader within an election timeout. Such a member denies
+ * vote requests (Raft thesis, 4.2.3).
  */
 export function hasLiveLeader(s: State): boolean {
   return s.leader !== undefined && (s.role === 'leader' || s.now - s.lastContactAt < s.options.timing.electionTimeout)

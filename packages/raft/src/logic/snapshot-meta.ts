@@ -3,8 +3,8 @@ import type { Lineage, LineageFacts } from './lineage/lineage.ts'
 import type { Cursor, Index, LineageId, Term } from './types.ts'
 
 /**
- * A record in a snapshot's metadata that names a lineage which this one has absorbed or is about to absorb. It uses the
- * format of protocol version 1. See `lineage/binding.ts`.
+ * A merge record in a snapshot's metadata. `other` is a lineage that the snapshot's lineage has absorbed or is about to
+ * absorb. The record keeps the format of protocol version 1. See `lineage/binding.ts`.
  */
 export interface Meet {
   readonly other: LineageId

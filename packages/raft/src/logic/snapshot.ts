@@ -16,8 +16,8 @@ import { MERGE_VERSION } from './versions.ts'
  */
 const MAX_TAKEN = 4
 /**
- * Factor by which the interval between snapshots grows while the last snapshot's root hash is not committed yet. A
- * large state takes time to hash.
+ * Factor that lengthens the interval between snapshots while the last snapshot's root hash is uncommitted. The commit
+ * can be slow, because a large state takes time to hash.
  */
 const PENDING_FACTOR = 8
 /**
@@ -26,18 +26,19 @@ const PENDING_FACTOR = 8
  */
 const CHEAP_CHUNKS = 64
 /**
- * Maximum number of snapshot chunks to hash per `snapshotEntries` log entries. A larger state gets less frequent
- * snapshots. With the defaults, this amounts to hashing one state item per log entry.
+ * Limits the hashing work for snapshots to this many chunks per `snapshotEntries` log entries. A larger state therefore
+ * gets less frequent snapshots. With the defaults, the limit equals one state item per log entry.
  */
 const CHUNKS_PER_INTERVAL = 4
 /**
- * For this many ms after a snapshot of a large state, the next snapshot requires twice as many new log entries as
- * usual. Without this, snapshots would take a sixth of a busy member's time. The threshold in bytes is not doubled.
+ * Time in ms for which a snapshot counts as recent. During that time, a large state needs twice as many new log entries
+ * as usual for its next snapshot. Snapshots would otherwise take a sixth of a busy member's time. The threshold in
+ * bytes is not doubled.
  */
 const RECENT_MS = 10_000
 /**
- * Factor by which the leader may exceed `tailEntries` and `tailBytes`, to keep the entries needed by followers that are
- * still fetching an older snapshot.
+ * Factor by which the leader's retained log may exceed the `tailEntries` and `tailBytes` limits. The extra entries are
+ * for followers that are still fetching an older snapshot.
  */
 const FETCHER_FACTOR = 8
 
@@ -66,8 +67,8 @@ export function takeSnapshot(s: State, mark: Index): void {
 }
 
 /**
- * Returns the metadata for a snapshot at `index`. If that entry was inherited from an ancestor lineage, the metadata
- * names the ancestor, as `bindingOf` expects.
+ * Returns the metadata for a snapshot at `index`. The metadata names the lineage that wrote the entry at `index`, which
+ * may be an ancestor of the current one. `bindingOf` relies on this when it reads the metadata back.
  */
 function metaOf({ lineage, log }: State, index: Index, root: string): SnapshotMeta {
   const binding = log.bindingAt(index)
@@ -76,8 +77,8 @@ function metaOf({ lineage, log }: State, index: Index, root: string): SnapshotMe
 }
 
 /**
- * Makes the leader trigger a snapshot by appending a `snapshot-mark` entry, once the log has grown enough relative to
- * the size of the state (Raft thesis, 5.1.2).
+ * Triggers a snapshot on all members by appending a `snapshot-mark` entry. Only the leader does this, once the log has
+ * grown enough relative to the size of the state (Raft thesis, 5.1.2).
  */
 export function proposeMark(s: State): void {
   const { leading, log, options } = s
@@ -150,8 +151,9 @@ function tallyRoots(s: State, mark: Index, root: string): void {
 }
 
 /**
- * Compares a committed root hash with this member's own snapshot at index `mark`. If they match, that snapshot becomes
- * the current one and the log is pruned. Otherwise this member's state has diverged, and the member halts.
+ * Checks this member's snapshot at index `mark` against the committed root hash `root`. If the hashes match, the
+ * snapshot becomes the current one and the log is pruned. Otherwise this member's state has diverged, and the member
+ * halts.
  */
 export function settleSnapshot(s: State, mark: Index, root: string): void {
   if (mark <= (s.snapshot?.index ?? 0)) return

@@ -21,24 +21,25 @@ export interface Leadership {
   transfer: { readonly to: PeerId; readonly until: number; sent: boolean } | undefined
   heartbeatAt: number
   /**
-   * Client sessions whose proposals the leader refuses, so that they cannot overtake an earlier refused proposal. A
-   * session is unblocked when its client starts to resend (the `again` flag).
+   * Client sessions that are blocked because the leader has refused one of their proposals. Their later proposals are
+   * refused too, so that they cannot overtake it. A session is unblocked when its client starts to resend (the `again`
+   * flag).
    */
   readonly refusing: Set<string>
   /** The client sessions that the log has opened. Built on the first proposal of the term. */
   openings?: SessionOpenings
-  /** The latest snapshot root hash that each voter has reported. */
+  /** Each voter's latest snapshot report: the snapshot's log index (`mark`) and its root hash (`root`). */
   readonly reports: Map<PeerId, { readonly mark: Index; readonly root: string }>
   /** Index of the latest snapshot for which this leader has appended a `snapshot-root` entry. */
   rooted?: Index
   /**
-   * When this leader last started a leadership transfer on its own initiative, either because its store stalled or
-   * because other members are better suited to be voters.
+   * When this leader last started a leadership transfer on its own initiative. It does so if its store stalls, or if
+   * other members are better suited to be voters.
    */
   offeredAt?: number
   /**
-   * Whether this leader has appended the entry that makes the state machine start keeping stamps, the per-write
-   * metadata for merging states.
+   * Whether this leader has appended the entry that switches on stamps. Stamps record the command behind each write,
+   * and are needed to merge states.
    */
   hasBegunStamps?: boolean
 }
@@ -72,7 +73,10 @@ export interface State {
   lastContactAt: number
   /** Time after `lastContactAt` at which this member campaigns, in ms. */
   randomizedElectionTimeout: number
-  /** Remaining election attempts with a short timeout, after the connection to the leader broke. */
+  /**
+   * Number of fast election attempts that remain. These use a short timeout, and start when the connection to the
+   * leader breaks.
+   */
   fastElectionsLeft: number
   /** Highest log index that is durable in this member's store. */
   stored: Index
@@ -97,7 +101,7 @@ export interface State {
   snapshot: SnapshotMeta | undefined
   /** Local snapshots whose root hash is not committed yet, oldest first. */
   readonly taken: SnapshotMeta[]
-  /** The latest committed snapshot root hash. */
+  /** The latest committed snapshot root hash (`root`), with the log index of its snapshot (`mark`). */
   rooted: { readonly mark: Index; readonly root: string } | undefined
   installing: SnapshotMeta | undefined
   lastMark: Index
@@ -110,13 +114,13 @@ export interface State {
   recovery: RecoveryState
   merge: MergeState
   /**
-   * How this member's writes could survive a move to another lineage: by merging its state, or by resubmitting logged
+   * This member's ability to carry its writes over to another lineage, by merging its state or resubmitting logged
    * commands. Undefined until the driver has reported it.
    */
   holdings: Holdings | undefined
   /**
-   * Set once this lineage has ended in a merge by committing its `yield` entry, until the member moves to another
-   * lineage.
+   * Set when this lineage has ended in a merge, by committing its last entry (`yield`). It stays set until the member
+   * moves to another lineage.
    */
   ended: EndedLineage | undefined
   /** When this member started to leave the group, or undefined if it is not leaving. */
@@ -186,7 +190,7 @@ export interface DivergenceCheck {
   readonly hashes: Map<PeerId, number>
 }
 
-/** A follower's request for a read index. */
+/** A follower's request for a read index. `ticket` is the request's number, which the response repeats. */
 export interface RemoteRead {
   readonly peerId: PeerId
   readonly ticket: number

@@ -19,8 +19,8 @@ import { proposeMark } from './snapshot.ts'
 import { hasQuorumOf, isVoterPeer, type Leadership, type State } from './state.ts'
 
 /**
- * Maximum number of heartbeat intervals for which the leader may skip heartbeats because it is sending appends.
- * Heartbeats are still needed, since only they carry the log hash that detects divergence.
+ * Maximum number of heartbeat intervals for which appends may replace heartbeats. The leader cannot omit heartbeats
+ * entirely, because only they carry the log hash that detects diverged logs.
  */
 const MAX_INTERVALS = 4
 
@@ -75,8 +75,8 @@ function tickFollower(s: State): void {
 }
 
 /**
- * Whether the leader has had contact with a majority of the voters, and with `quorum` members, within an election
- * timeout (CheckQuorum; Raft thesis, 6.2).
+ * Whether the leader has had contact with enough members within an election timeout (CheckQuorum; Raft thesis, 6.2). It
+ * needs a majority of the voters, and at least as many members as the `quorum` option requires.
  */
 function hasQuorum(s: State, leading: Leadership): boolean {
   const { electionTimeout } = s.options.timing

@@ -20,8 +20,8 @@ export function onPeerVersion(s: State, peerId: PeerId, { version, hasStamps = f
 }
 
 /**
- * Whether every voter supports protocol `version`. Only then may the group use an entry kind, command or reply that is
- * new in that version. A voter without a bond counts as version 1, because it may return running older software.
+ * Whether every voter supports protocol `version`. Only then may the group use the entry kinds, commands and replies
+ * that this version added. A voter without a bond counts as version 1, because it may come back with older software.
  */
 export function everyVoterKnows(s: State, version: number): boolean {
   const { me } = s.options
@@ -34,8 +34,8 @@ export function everyVoterKnows(s: State, version: number): boolean {
 
 /**
  * Whether every bonded voter supports protocol `version`. Unlike `everyVoterKnows`, this ignores absent voters. That is
- * safe after a merge: every voter supported the version before the merge, and an absent voter cannot return with older
- * software, which could not open its store.
+ * safe after a merge, because every voter supported the version before the merge. An absent voter cannot return with
+ * older software, since that software could not open its store.
  */
 export function noVoterLacks(s: State, version: number): boolean {
   return s.log.configuration.voters.every((voter) => {

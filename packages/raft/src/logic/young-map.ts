@@ -1,15 +1,16 @@
 /**
- * The underlying Map is replaced by a copy after this many insertions, plus `INSERTIONS_PER_ENTRY` for each entry that
- * it holds.
+ * Minimum number of insertions before `YoungMap` replaces its underlying Map with a copy. Each entry that the Map holds
+ * raises this threshold by `INSERTIONS_PER_ENTRY`.
  */
 const MIN_INSERTIONS = 1_024
 const INSERTIONS_PER_ENTRY = 4
 
 /**
- * A Map for short-lived entries that reduces garbage-collection work. Once a Map's hash table is in V8's old
- * generation, every table that replaces it is allocated there too, and the discarded tables keep their entries alive
- * until a full collection. This class therefore copies its entries to a new Map periodically. Callers must not insert
- * while they iterate.
+ * A Map for short-lived entries, which reduces garbage-collection work by periodically copying itself to a new Map.
+ * Callers must not insert while they iterate.
+ *
+ * A long-lived Map keeps its hash table in V8's old generation, and each replacement table is allocated there too. The
+ * discarded tables then keep their entries alive until a full collection.
  */
 export class YoungMap<K, V> {
   #map: Map<K, V>
