@@ -63,9 +63,11 @@ const NOT_LINK_LOCAL =
 export type ReadAddress = { readonly address: string } | { readonly wanted: string }
 
 /**
- * Parses a multiaddr leniently and normalizes it: UDP without `/quic-v1` means QUIC, and a peer id may be a CID.
- * Rejects `host:port`, which could mean QUIC or TCP, by returning `wanted`. Does not check whether a transport can use
- * the address.
+ * Parses a multiaddr leniently and normalizes it. UDP without `/quic-v1` means QUIC, and a peer id may be a CID. Does
+ * not check whether a transport can use the address.
+ *
+ * For invalid input, the result's `wanted` describes what was expected. `host:port` counts as invalid, because it could
+ * mean QUIC or TCP.
  */
 export function readAddress(text: string): ReadAddress {
   if (text.startsWith('/')) return normalize(text)
@@ -113,9 +115,10 @@ export function dialAddresses(target: string): readonly [string, ...string[]] {
 }
 
 /**
- * Expands a port to the multiaddrs to listen on: one for QUIC and one for TCP (which also accepts TLS). `ip:port`
- * listens on that interface only; a port alone listens on each address in `wildcards`, such as `0.0.0.0` and `::`. Any
- * other string is returned unchanged, as a list of one.
+ * Expands a port to the multiaddrs to listen on: one for QUIC and one for TCP (which also accepts TLS).
+ *
+ * `ip:port` listens on that interface only. A port alone listens on each address in `wildcards`, such as `0.0.0.0` and
+ * `::`. Any other string is returned unchanged, as a list of one.
  *
  * Internal: shared by Mosaik's packages; programs should not need it.
  *

@@ -26,8 +26,8 @@ export interface ByteSink {
 }
 
 /**
- * A duplex byte stream to an authenticated peer. A reset is never reported as a clean end, pausing the reader applies
- * backpressure to the writer, and the stream closes when its connection does.
+ * A duplex byte stream to an authenticated peer. A reset is never reported as a clean end. Pausing the reader applies
+ * backpressure to the writer. The stream closes when its connection does.
  */
 export interface ByteStream {
   readonly peerId: PeerId
@@ -39,8 +39,8 @@ export interface ByteStream {
    */
   attach(sink: ByteSink): void
   /**
-   * Sends a copy of `chunk`. If `done` is given, the stream borrows the bytes instead: do not modify them until it
-   * calls `done`, which happens at most once and possibly never.
+   * Sends a copy of `chunk`. If the callback `done` is given, the stream borrows the bytes instead of copying them. Do
+   * not modify them until `done` is called. It is called at most once, and possibly never.
    *
    * Returns false if the caller should wait for `onDrain` before sending more. Does nothing once the stream has been
    * ended, closed or aborted.
@@ -126,15 +126,16 @@ export interface Endpoint extends AsyncDisposable {
   /** Returns the verified connection to a peer, or undefined if there is none. */
   connection?(peer: PeerId): ConnectionInfo | undefined
   /**
-   * Calls `listener` when a verified connection ends without either side closing it gracefully, which suggests that the
-   * peer crashed. Returns a function that removes the listener. If an endpoint lacks this method, its node does not
-   * detect crashed peers.
+   * Reports peers that may have crashed. Calls `listener` when a verified connection ends without a graceful close from
+   * either side. Returns a function that removes the listener.
+   *
+   * If an endpoint lacks this method, its node does not detect crashed peers.
    */
   onBroken?(listener: (peer: PeerId) => void): () => void
 
   /**
-   * Opens a stream to a peer. `to` is an address, with or without `/p2p/<id>`, or a peer id whose addresses are known
-   * from a connection or from `learn`.
+   * Opens a stream to a peer. `to` is an address, with or without `/p2p/<id>`, or a bare peer id. For a bare peer id,
+   * the endpoint must already know an address, from a connection or from `learn`.
    *
    * Rejects with `ERR_UNREACHABLE` (no response, a different peer, or an unsupported protocol),
    * `ERR_DIFFERENT_NETWORK`, `ERR_TIMEOUT` (after 10 s by default), `ERR_INVALID_OPTION` (`to` is not an address) or
@@ -144,8 +145,8 @@ export interface Endpoint extends AsyncDisposable {
   /** Opens a verified connection unless there already is one, and returns the peer's id. Rejects like `open`. */
   connect(to: string, options?: WaitOptions): Promise<PeerId>
   /**
-   * Resolves the DNS name in `address`. Returns one address, in the same form, for each IP address or `dnsaddr` record,
-   * at most 256: `shop:4001` gives `10.0.0.1:4001` and so on.
+   * Resolves the DNS name in `address`. Returns one address for each IP address or `dnsaddr` record, at most 256. The
+   * results have the same form as the input: `shop:4001` gives `10.0.0.1:4001` and so on.
    *
    * Rejects with `ERR_UNREACHABLE` (the name has no address), `ERR_TIMEOUT` (the resolver failed or took 10 s),
    * `ERR_INVALID_OPTION` or `ERR_CLOSED`. If an endpoint lacks this method, discovery treats each name as a single
@@ -157,8 +158,8 @@ export interface Endpoint extends AsyncDisposable {
   /** Closes the connection to a peer gracefully. Its open streams are reset. */
   disconnect(peer: PeerId): Promise<void>
   /**
-   * Signals that the caller no longer needs a connection that this node opened. The connection stays open while it has
-   * streams or the transport needs it. A later `open` or `connect` dials again.
+   * Tells the endpoint that the caller no longer needs the outbound connection to `peer`. The connection stays open
+   * while it has streams or the transport needs it. A later `open` or `connect` dials again.
    */
   release(peer: PeerId): void
   /** Remembers addresses at which a peer may be dialled. The number is limited, and the newest addresses are kept. */

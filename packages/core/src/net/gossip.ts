@@ -15,9 +15,9 @@ export type GossipVerdict = 'accept' | 'ignore' | 'reject'
 /** Best-effort broadcast to all nodes that have joined a topic, over the existing connections. */
 export interface Gossip {
   /**
-   * Joins a topic. `receive` is called once for each message from another node and decides whether it is forwarded; it
-   * must not throw. Messages with identical content are filtered for about two minutes. Throws `ERR_ALREADY_EXISTS` if
-   * the topic is already joined.
+   * Joins a topic. `receive` is called once for each message from another node, and must not throw. Its result decides
+   * whether the message is forwarded. Duplicates of a message are dropped for about two minutes. Throws
+   * `ERR_ALREADY_EXISTS` if the topic is already joined.
    */
   join(topic: string, receive: (data: Uint8Array, from: PeerId) => GossipVerdict): GossipTopic
 }

@@ -6,9 +6,11 @@ import type { Logger } from '../log/logger.ts'
 import type { Clock } from '../time/clock.ts'
 
 /**
- * The secret of a network: a string (its UTF-8 bytes, untrimmed) or bytes, or a list of two during a rotation. Two
- * nodes connect if they have a secret in common. `false` stands for no secret, so `[secret, false]` also admits nodes
- * that have none.
+ * The secret of a network, as bytes or as a string. A string stands for its UTF-8 bytes, untrimmed. To rotate the
+ * secret, give a list of two.
+ *
+ * Two nodes connect if they have a secret in common. `false` stands for no secret, so `[secret, false]` also admits
+ * nodes that have none.
  */
 export type NetworkSecret = string | Uint8Array | false | readonly (string | Uint8Array | false)[]
 
@@ -22,8 +24,8 @@ export interface NetworkSecrets {
   /** Returns this node's secrets: none, one or two. */
   values(): readonly Uint8Array[]
   /**
-   * Reports a secret mismatch with a peer, and returns the error with which a dial to that peer should fail. Logs a
-   * warning at most once in ten minutes for each kind of mismatch.
+   * Logs a warning that a peer has no secret in common with this node. Each kind of mismatch is logged at most once in
+   * ten minutes. Returns the error for a failed dial to that peer.
    */
   report(peer: PeerId, mismatch: SecretMismatch): MosaikError
 }
@@ -73,8 +75,8 @@ export function createNetworkSecrets(options: { readonly secret?: NetworkSecret 
 }
 
 /**
- * Returns true for the `ERR_DIFFERENT_NETWORK` that is caused by a peer with the same network name but no secret in
- * common with this node.
+ * Returns true if `error` is an `ERR_DIFFERENT_NETWORK` caused by mismatched secrets. The peer then has the same
+ * network name as this node, but no secret in common with it.
  *
  * Internal: shared by Mosaik's packages; programs should not need it.
  *
@@ -85,12 +87,12 @@ export function isSecretMismatch(error: unknown): boolean {
 }
 
 /**
- * Builds the `secret` option from the values of `MOSAIK_NETWORK_SECRET` and `MOSAIK_PREVIOUS_NETWORK_SECRET`, or of
- * their flags. Returns undefined if neither is set. A previous secret of `none` means `false`, and an empty one is
- * ignored.
+ * Builds the `secret` option from `MOSAIK_NETWORK_SECRET` (`current`) and `MOSAIK_PREVIOUS_NETWORK_SECRET`
+ * (`previous`), or from the equivalent flags. Returns undefined if neither is set. A `previous` of `none` admits nodes
+ * without a secret, and an empty `previous` is ignored.
  *
- * Throws `ERR_INVALID_OPTION` if the current secret is empty, is `none`, or is missing while a previous one is set: a
- * deployment that lost its secret must not start an open network.
+ * A deployment that lost its secret must not start an open network. So this throws `ERR_INVALID_OPTION` if `current` is
+ * empty or `none`, or if only `previous` is set.
  *
  * Internal: shared by Mosaik's packages; programs should not need it.
  *

@@ -19,8 +19,9 @@ export interface Rendezvous {
    */
   join(table: RendezvousTable): Promise<RendezvousSession>
   /**
-   * Calls `found` with dialable addresses whenever a peer of this network is discovered on this machine, on the local
-   * network or in the Mainline DHT. Returns a function that removes the listener.
+   * Calls `found` with a peer's dialable addresses whenever a peer of this network is discovered. Peers may be
+   * discovered on this machine, on the local network or in the Mainline DHT. Returns a function that removes the
+   * listener.
    */
   onLocalPeer(found: (addresses: readonly string[]) => void): () => void
 }

@@ -12,9 +12,11 @@ export interface WebFaces {
 }
 
 /**
- * Builds the `readable` and `writable` properties for an implementation of {@link ByteStream}. Both are created and
- * attached on first access. The byte stream is paused while nothing reads, `write` waits during backpressure, `cancel`
- * and `abort` reset the stream, and a reset puts both Web streams into the error state.
+ * Builds the Web streams `readable` and `writable` for an implementation of {@link ByteStream}. Both are created and
+ * attached on first access.
+ *
+ * The byte stream is paused while nothing reads, and `write` waits during backpressure. `cancel` and `abort` reset the
+ * byte stream. A reset puts both Web streams into the error state.
  */
 export function webFaces(stream: ByteStreamCalls): WebFaces {
   let streams: WebFaces | undefined
@@ -50,7 +52,7 @@ function attachStreams(stream: ByteStreamCalls): WebFaces {
       start: (controller) => void (writer = controller),
       write: (chunk) => {
         if (!isBytes(chunk)) throw new MosaikError('ERR_INVALID_OPTION', 'a byte stream accepts only Uint8Array chunks')
-        const { promise } = drained // get the promise for the next drain before calling `send`, which may report a drain synchronously
+        const { promise } = drained // Take the promise for the next drain first, because `send` may report a drain synchronously.
         return stream.send(chunk) ? undefined : promise
       },
       close: () => {

@@ -85,8 +85,8 @@ function writeTo(fd: number, offset: number, bytes: Uint8Array): Promise<void> {
 }
 
 /**
- * Creates missing parents one by one, because `mkdir` with `recursive` reports a read-only file system as a missing
- * parent.
+ * Creates a directory and its missing parents, one at a time. It avoids the `recursive` option of `mkdir`, which
+ * misreports a read-only file system as a missing parent.
  */
 async function makeDirectory(path: string): Promise<void> {
   try {
@@ -111,7 +111,7 @@ async function makeDirectory(path: string): Promise<void> {
 }
 
 /**
- * Makes changes to a directory's entries durable. Does nothing on Windows, which cannot sync a directory and whose file
+ * Makes changes to a directory's entries durable. Does nothing on Windows, which cannot sync a directory. Its file
  * systems journal such changes anyway.
  */
 async function syncDirectory(path: string): Promise<void> {
@@ -125,8 +125,8 @@ async function syncDirectory(path: string): Promise<void> {
 }
 
 /**
- * Makes a path absolute. A path that contains `..` is not normalized, because removing a `..` that follows a symbolic
- * link would give a different directory.
+ * Makes a path absolute. A path that contains `..` is not normalized. After a symbolic link, collapsing `..` would give
+ * a different directory.
  */
 function absolute(path: string): string {
   if (isAbsolute(path)) return path

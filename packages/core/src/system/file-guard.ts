@@ -4,8 +4,8 @@ import { stat } from 'node:fs/promises'
 /** Resolution of file timestamps: a directory can change twice within this time and keep the same timestamp. */
 const TIMESTAMP_MS = 50
 /**
- * Maximum time in milliseconds for which an unchanged directory timestamp lets `verify` skip checking the files. This
- * covers file systems with very coarse timestamps.
+ * `verify` skips checking the files while the directory's timestamp is unchanged, but for at most this many
+ * milliseconds. The limit protects against file systems with very coarse timestamps.
  */
 const RECHECK_MS = 1_000
 

@@ -46,8 +46,8 @@ export async function lock(path: string): Promise<DiskLock> {
   return {
     verify: (paths) => guard.verify(paths.length === 0 ? [] : [path, ...paths]),
     unlock: async () => {
-      // Remove the file that names the locking process, unless the directory was replaced: that file then belongs to
-      // another process. The locks are released in either case.
+      // Remove the `.holder` file, which names the locking process. If the directory was replaced, leave the file
+      // alone, because it belongs to another process. Release the locks in either case.
       await guard
         .verify([path])
         .then(() => rm(holderPath, { force: true }))
@@ -61,9 +61,11 @@ export async function lock(path: string): Promise<DiskLock> {
  * Takes a POSIX record lock, or returns undefined if it is already held. It uses SQLite, the only part of Node that
  * locks files; nothing is stored in the database.
  *
- * The lock is SQLite's shared lock, held by a query that is left unfinished. Taking it includes running an empty
- * exclusive transaction, which fails if another connection also holds a shared lock. Repeating that transaction renews
- * the lock: when it ends, SQLite sets the shared lock in the kernel again, without releasing it first.
+ * An unfinished query holds SQLite's shared lock. An empty exclusive transaction then checks for other holders: it
+ * fails if another connection has a shared lock too.
+ *
+ * Repeating that transaction renews the lock. At the end of each one, SQLite sets the shared lock in the kernel again,
+ * without releasing it first.
  */
 async function takeRecordLock(path: string): Promise<Disposable | undefined> {
   const { DatabaseSync } = await import('node:sqlite')
@@ -86,7 +88,7 @@ async function takeRecordLock(path: string): Promise<Disposable | undefined> {
     return {
       [Symbol.dispose]: () => {
         clearInterval(renewal)
-        query.return?.() // Ends the SQLite query that holds the lock. Until now, this reference has kept the query from being garbage-collected.
+        query.return?.() // End the SQLite query that holds the lock. Referring to it here also protects it from garbage collection until now.
         opened.close()
       },
     }
@@ -109,8 +111,9 @@ const HAS_EXLOCK = ['darwin', 'freebsd', 'netbsd', 'openbsd'].includes(process.p
 const NO_LOCK: AsyncDisposable = { [Symbol.asyncDispose]: async () => {} }
 
 /**
- * Takes a lock for `path` that is tied to one descriptor, so closing other descriptors of the file does not release it.
- * Returns undefined if any process or thread already holds it.
+ * Takes the second lock on `path`, which backs up the POSIX record lock. This lock is tied to one descriptor, so
+ * closing other descriptors of the file does not release it. Returns undefined if any process or thread already holds
+ * it.
  *
  * Windows needs no such lock, because its record locks are tied to a handle. If the system refuses this kind of lock,
  * as a sandbox may, only the record lock applies.

@@ -15,7 +15,10 @@ export const systemLogger: Logger = namespaceLogger('mosaik')
 
 type Line = (...args: unknown[]) => void
 
-/** Writes one line to stderr. The line is lost when the pipe is closed or the disk is full, since there is no other place to report that. */
+/**
+ * Writes one line to stderr. If the pipe is closed or the disk is full, the line is dropped silently, because there is
+ * nowhere to report the failure.
+ */
 function print(...args: unknown[]): void {
   const { stderr } = process
   stderr.write(`${format(...args)}\n`, (error) => {
@@ -46,8 +49,8 @@ function line(namespace: string): Line {
 }
 
 /**
- * Returns a log function that writes even if `DEBUG` does not select its namespace. In that case it omits the time,
- * colour and stack trace, because most warnings describe something that the user can fix.
+ * Returns a log function for warnings or errors, which writes even if `DEBUG` does not select `namespace`. It then
+ * omits the time, colour and stack trace, because most warnings describe something that the user can fix.
  */
 function warningLine(namespace: string): Line {
   const write = debugLine(namespace)

@@ -3,8 +3,8 @@ import { readFileSync, readlinkSync } from 'node:fs'
 import type { LocalProcesses } from '../net/endpoint.ts'
 
 /**
- * Length of the first part of a process id: a hash of the boot id and pid namespace. The pid (u32) and the start time
- * in clock ticks (u64) follow it.
+ * A process id has three parts: a hash of the boot id and pid namespace, the pid (u32), and the start time in clock
+ * ticks (u64). This is the length of the hash.
  */
 const SCOPE_BYTES = 16
 const ID_BYTES = SCOPE_BYTES + 4 + 8
@@ -39,8 +39,8 @@ function watch(self: Buffer, id: Buffer): (() => boolean) | undefined {
   if (id.length !== ID_BYTES || id.equals(self) || self.compare(id, 0, SCOPE_BYTES, 0, SCOPE_BYTES) !== 0) return undefined
   const pid = id.readUInt32BE(SCOPE_BYTES)
   const start = id.readBigUInt64BE(SCOPE_BYTES + 4)
-  // Watch only a process that is visible now. One hidden by the `hidepid` mount option of `/proc` would later be
-  // mistaken for one that has exited.
+  // Watch a process only if it is visible now. The `hidepid` mount option of `/proc` can hide a running process, which
+  // would then look as if it had exited.
   if (startOf(pid) !== start) return undefined
   return () => {
     const found = startOf(pid)

@@ -34,18 +34,20 @@ const tasks = new Set<(willExit: boolean) => Promise<void>>()
 let first: StopRequest | undefined
 
 /**
- * Runs `task` at the first SIGINT or SIGTERM, and returns a function that unregisters it. When all registered tasks
- * have finished, the process exits, unless the program has its own listener for that signal. The task's argument
- * `willExit` is true if the process will exit. A task that rejects sets the exit code to 1. A second signal exits
- * immediately with code 1.
+ * Runs the shutdown function `task` at the first SIGINT or SIGTERM. Returns a function that unregisters it.
+ *
+ * The process exits when all registered tasks have finished. However, it keeps running if the program has its own
+ * listener for that signal. The task's argument `willExit` tells it which case applies.
+ *
+ * A task that rejects sets the exit code to 1. A second signal exits immediately with code 1.
  *
  * Internal: shared by Mosaik's packages; programs should not need it.
  *
  * @category Internal
  */
 export function onStopSignal(task: (willExit: boolean) => Promise<void>): () => void {
-  // The handler counts the program's own listeners. It is prepended so that it runs before those added with `once` have
-  // removed themselves.
+  // `stop` checks whether the program has its own listeners for the signal. It must run first, because listeners added
+  // with `once` remove themselves when they run.
   if (tasks.size === 0 && first === undefined) for (const signal of SIGNALS) process.prependListener(signal, stop)
   tasks.add(task)
   return () => {

@@ -212,8 +212,8 @@ class StreamEnd implements ByteStream {
   }
 
   /**
-   * Called after the other end has read data. Tells this end's writer that it may send again (`onDrain`) if at most
-   * half of the flow-control window is still in flight.
+   * Lets this end's writer send again (`onDrain`) once at most half of the flow-control window is in flight. It is
+   * called after the other end has read data.
    */
   #drain(inFlightBytes: number): void {
     if (!this.#blocked || this.#closed || inFlightBytes > this.#windowBytes / 2) return

@@ -30,9 +30,10 @@ const CAPACITY = 4096
 const SHOWN_REASONS = 5
 
 /**
- * Creates a cache of accepted tickets, keyed by validator, ticket, peer and network, so that a signature is verified
- * once instead of at every change of the catalog. Rejections are not cached, because a ticket may become valid later
- * (`nbf`) and rejected peers are rarely checked again.
+ * Creates a cache of accepted tickets, so that a signature is not verified again at every change of the catalog.
+ * Results are keyed by validator, ticket, peer and network.
+ *
+ * Rejections are not cached. A ticket may become valid later (`nbf`), and rejected peers are rarely checked again.
  *
  * Internal: shared by Mosaik's packages; programs should not need it.
  *
@@ -62,9 +63,11 @@ export function createTicketCache({ capacity = CAPACITY }: TicketCacheOptions = 
 }
 
 /**
- * Checks that a peer's tickets satisfy all validators, and returns the time at which the peer's admission expires. Each
- * validator stays satisfied until the last ticket that it accepted expires. The result is the earliest such time among
- * the validators, or `'never'` if there are no validators.
+ * Checks that each validator accepts at least one of a peer's tickets. Returns the time at which the peer's admission
+ * expires, or `'never'` if there are no validators.
+ *
+ * A validator stays satisfied until all the tickets that it accepted have expired. The admission expires as soon as one
+ * validator is no longer satisfied.
  *
  * Throws `ERR_INVALID_TICKET` if a validator accepts none of the tickets. The message lists the reasons, and
  * `error.cause` is the first one.

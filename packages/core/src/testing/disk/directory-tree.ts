@@ -164,8 +164,8 @@ export class DirectoryTree {
 }
 
 /**
- * Keeps moves between directories atomic across a power cut. `kept` lists the operations that survive in each
- * directory; the lists are truncated until every move survives in both of its directories or in neither.
+ * Keeps moves between directories atomic across a power cut. `kept` lists the surviving operations of each directory.
+ * This function truncates those lists until every move survives in both of its directories or in neither.
  */
 function keepPairs(kept: Map<string, Step[]>, directories: ReadonlyMap<string, Directory>): void {
   const isHalf = ({ twin }: Step): boolean =>

@@ -16,7 +16,8 @@ export class FileContent {
   #syncedSize = 0
   #unsynced: Change[] = []
   /**
-   * Copy-on-write flags: true if the buffer is shared with a copy of the file, or between the live and synced versions.
+   * Copy-on-write flags for the buffers `#live` and `#synced`. A flag is true while its buffer is shared, either with
+   * the other buffer or with a copy of the file.
    */
   #isLiveShared = false
   #isSyncedShared = false
@@ -58,8 +59,8 @@ export class FileContent {
   }
 
   /**
-   * Simulates a power cut. Synced data survives. Of each unsynced write, a random part survives: nothing, all, a
-   * prefix, or some sectors.
+   * Simulates a power cut. Synced data survives. Each unsynced write is randomly lost, kept whole, or reduced to a
+   * prefix or to some of its sectors.
    */
   cutPower(prng: Prng): void {
     for (const change of this.#unsynced) {

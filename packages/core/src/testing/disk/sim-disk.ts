@@ -68,7 +68,10 @@ export function simDisk({ seed }: SimDiskOptions): SimDisk {
 
 class MemoryDisk implements SimDisk {
   calls = 0
-  /** Number of times that `killAll` has run. A mount that was created before the latest run rejects all calls. */
+  /**
+   * Counts the calls to `killAll`. A mount from before the latest `killAll` belongs to a dead process, and rejects all
+   * calls.
+   */
   #incarnation = 0
   #fault: DiskFault | undefined
   #faultAt = 0

@@ -41,8 +41,9 @@ export interface Packet {
 }
 
 /**
- * Maximum number of packets that one end queues while its route is blocked; beyond that, the connection fails. Reaching
- * the limit indicates a bug in a higher layer, since flow control allows less even if every stream is busy.
+ * Maximum number of packets that one end queues while its route is blocked. Beyond that, the connection fails. Flow
+ * control keeps the queue shorter even if every stream is busy, so reaching the limit indicates a bug in a higher
+ * layer.
  */
 const MAX_WAITING = 100_000
 const HEADER_BYTES = 16
@@ -148,8 +149,8 @@ export class ConnectionEnd implements StreamConnection {
   }
 
   /**
-   * Checks whether the other end is still reachable, and starts or cancels the timer after which this end detects the
-   * loss.
+   * Checks whether the other end is still reachable. If it is not, starts a timer that simulates the delay until this
+   * end notices the loss. If it is, cancels that timer.
    */
   reassess(): void {
     const { other, host } = this
@@ -158,8 +159,8 @@ export class ConnectionEnd implements StreamConnection {
     if (this.state !== 'alive' || host.state === 'dead' || (other.state === 'alive' && !isSilent) || other.#sentGoodbye) {
       return this.#cancelLossTimer()
     }
-    // If the peer has closed the connection but is still running and reachable, it rejects the next keep-alive packet,
-    // which reveals the loss. In all other cases, only the idle timeout detects the loss.
+    // `answered` means that the peer has closed the connection but is still running and reachable. It then rejects the
+    // next keep-alive packet, which reveals the loss. In all other cases, only the idle timeout detects the loss.
     const answered = other.state === 'dead' && !isSilent && !this.#isCut()
     if (this.#lossTimer !== undefined && (this.#lossTimer.answered || !answered)) return
     this.#cancelLossTimer()

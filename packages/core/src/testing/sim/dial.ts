@@ -16,8 +16,8 @@ export interface DialEndpoint extends ConnectionOwner {
   /** Returns this endpoint's end of its connection to `peer`, if it believes that connection to be alive. */
   liveEnd(peer: PeerId): ConnectionEnd | undefined
   /**
-   * Returns true if this endpoint is itself in the middle of a handshake with `peer`: it has dialled, received the
-   * `answer` packet, and is waiting to be accepted.
+   * Detects simultaneous dials. Returns true if this endpoint has dialled `peer`, has received the handshake's first
+   * reply, and is waiting to be accepted.
    */
   isAnsweredBy(peer: PeerId): boolean
   /** Registers a verified connection, replacing any older one to the same peer. */
@@ -37,9 +37,12 @@ export const DIAL_MS = 5000
 const HANDSHAKE_BYTES = 1200
 
 /**
- * One attempt to dial one address. The handshake takes two round trips: `hello`, then `answer` with the acceptor's id;
- * `proof` with the dialer's network, then `welcome`. It restarts every second, in case a packet was lost. If two nodes
- * dial each other simultaneously, the dial by the smaller peer id wins.
+ * One attempt to dial one address. The handshake takes two round trips. The dialer sends `hello`, and the acceptor
+ * replies with its id in `answer`. The dialer then names its network in `proof`, and the acceptor replies with
+ * `welcome`.
+ *
+ * The handshake restarts every second, in case a packet was lost. If two nodes dial each other simultaneously, the dial
+ * by the smaller peer id wins.
  */
 export class DialAttempt {
   readonly #medium: Medium

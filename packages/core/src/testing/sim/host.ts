@@ -58,8 +58,9 @@ export class SimHost implements EventOwner {
 }
 
 /**
- * Creates a clock that runs on virtual time. Its timers belong to the simulated process `owner`, or to no process if
- * `owner` is undefined.
+ * Creates a clock that runs on virtual time. Its timers belong to the simulated process `owner`, if one is given.
+ * `epochMs` returns the clock's wall-clock time at the start of the simulation. `rate` is its speed relative to virtual
+ * time.
  */
 export function timelineClock(timeline: Timeline, owner: EventOwner | undefined, epochMs: () => number, rate = 1): Clock {
   return {

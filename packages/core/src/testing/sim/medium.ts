@@ -43,8 +43,8 @@ export class Medium {
   }
 
   /**
-   * Returns how long a node takes to learn that a running peer has already closed their connection: up to a second
-   * until the next keep-alive, plus one round trip for the rejection.
+   * Returns how long a node takes to learn that a running peer has closed their connection. The node sends its next
+   * keep-alive within a second, and the peer's rejection arrives one round trip later.
    */
   refusedMs(a: SimHost, b: SimHost): number {
     return this.network.roundTrip(a, b) / 1000 + a.prng.float() * 1000

@@ -1,7 +1,10 @@
 import { compareBytes } from '../../id/unique-id.ts'
 import type { NetworkSecrets, SecretMismatch } from '../../net/network-secret.ts'
 
-/** Returns why a node with the secrets `own` does not connect to one with the secrets `other`, or undefined if it does. */
+/**
+ * Compares this node's network secrets (`own`) with a peer's (`other`). Returns why the two cannot connect, or
+ * undefined if they can.
+ */
 export function secretMismatch(own: NetworkSecrets, other: NetworkSecrets): SecretMismatch | undefined {
   if (own.isOpen && other.isOpen) return undefined
   if (own.values().length === 0) return 'missing-on-this-node'

@@ -21,7 +21,8 @@ interface Subscription {
   readonly receive: (data: Uint8Array, from: PeerId) => GossipVerdict
   readonly neighbours: WatchSource<ReadonlySet<PeerId>>
   /**
-   * Deduplication keys of the gossip messages already received, each with the time at which it was seen, oldest first.
+   * The gossip messages already received, oldest first. Maps each message's deduplication key to the time when it was
+   * seen.
    */
   readonly seen: Map<string, number>
   /** Time at which expired keys were last removed from `seen`. */

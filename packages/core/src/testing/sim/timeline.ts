@@ -10,7 +10,10 @@ const nextTurn: (task: () => void) => unknown = setImmediate
  * per iteration is safe and saves system calls.
  */
 const STEPS_PER_ITERATION = 32
-/** Number of steps without virtual time advancing after which the simulation is assumed to be in an endless loop. */
+/**
+ * Detects endless loops: the simulation is assumed to be stuck after this many steps in which virtual time does not
+ * advance.
+ */
 const STANDSTILL_STEPS = 1_000_000
 
 interface Waiter {
@@ -70,11 +73,14 @@ export class Timeline {
     this.#turn.push({ owner, task })
   }
 
-  /** Reschedules, for the current time, the events that became due while `owner` was paused. */
+  /**
+   * Called when the paused process `owner` resumes. The events that became due during the pause are rescheduled for the
+   * current time.
+   */
   release(owner: EventOwner): void {
     for (const event of owner.backlog.splice(0)) {
       if (event.task === undefined) continue
-      event.at = this.now // the event keeps its original sequence number, so it runs before events that were scheduled later for the same time
+      event.at = this.now // The event keeps its sequence number, so it runs before newer events that are due at the same time.
       this.#queue.push(event)
     }
   }

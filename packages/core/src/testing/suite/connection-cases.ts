@@ -151,8 +151,8 @@ export const connectionCases: readonly EndpointCase[] = [
       const [a, b, gone] = [await rig.create(), await rig.create(), await rig.create()]
       const dead = addressOf(gone)
       await rig.wait(gone.close(), 'the endpoint to close')
-      // Start these calls in the same event-loop iteration as `close`, so that they are still pending when the endpoint
-      // closes. Any later, some transports would already have rejected the unreachable address.
+      // These calls must still be pending when the endpoint closes, so start them in the same event-loop iteration as
+      // `close`. After that iteration, some transports would already have rejected the unreachable address.
       const calls = [a.open(dead, ECHO), a.connect(addressOf(b)), a.connections.changed()]
       const cut = Promise.all(calls.map((call) => assertRejectsWith(rig, call, 'ERR_CLOSED')))
       await rig.wait(Promise.all([a.close(), a.close(), cut]), 'the endpoint to close')

@@ -92,8 +92,8 @@ interface Member {
 }
 
 /**
- * Creates a star of one hub and `leaves` nodes, and waits until all have joined the topic and see their neighbours. The
- * hub is first in the result.
+ * Creates one hub with `leaves` nodes connected to it, and returns them all, the hub first. Waits until all have joined
+ * the topic and see their neighbours. `judge` decides whether the hub forwards a message.
  */
 async function hub(rig: Rig, leaves: number, judge?: (text: string) => GossipVerdict): Promise<Member[]> {
   const members: Member[] = []

@@ -4,8 +4,8 @@ import type { NetworkSecret } from '../../net/network-secret.ts'
 import type { Clock } from '../../time/clock.ts'
 
 /**
- * The two functions of a test runner that a suite needs. Those of vitest work as they are; `node:test` needs a wrapper
- * that passes the timeout as an option.
+ * The two test-runner functions that a suite needs. Vitest's `describe` and `it` work as they are. `node:test` needs a
+ * wrapper that passes the timeout as an option.
  */
 export interface SuiteRunner {
   describe(name: string, body: () => void): unknown
