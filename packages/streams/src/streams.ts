@@ -148,8 +148,8 @@ class NodeStreams implements Streams, PeerFollower {
   }
 
   /**
-   * Returns the producer that should handle a subscribe request. Normally this is the stream's current producer. A
-   * request that resumes a subscription of a closing producer goes to that closing producer instead.
+   * Returns the producer that should handle a subscribe request. Normally this is the stream's current producer.
+   * However, a producer that is closing still handles requests to resume its own subscriptions.
    */
   #producerOf({ stream, resume }: Subscribe): StreamProducer | undefined {
     if (resume !== undefined) for (const producer of this.#leaving.keys()) if (producer.keeps(resume.id)) return producer
@@ -161,8 +161,8 @@ class NodeStreams implements Streams, PeerFollower {
     // Close consumers first, so that local producers need not drain their queues for them.
     const consumers = [...this.#consumers].map((consumer) => consumer.close(CloseReasons.GracefulShutdown))
     for (const producer of this.#producers.values()) void producer.close()
-    // If the node's shutdown times out, the discovery service closes without waiting for streams to finish. In that
-    // case, stop delivering queued items.
+    // Stop delivering queued items if the discovery service closes first, which happens when the node's shutdown times
+    // out. The wait below never resolves; it rejects when discovery closes.
     this.#context.discovery.catalog.until(() => false).catch(() => this.#leaving.forEach((_, producer) => producer.cutOff()))
     await Promise.all([...consumers, ...this.#leaving.values()])
     this.#context.endpoint.unhandle(STREAMS_PROTOCOL) // unregister the protocol last, so that consumers can still reconnect while queued items are being delivered

@@ -1,10 +1,7 @@
 import type { CloseReason, Datum, Duration, PeerId, StreamId, TicketValidator, WaitOptions, Watch } from '@mosaik/core'
 import type { PeerEntry } from '@mosaik/discovery'
 
-/**
- * The information about a peer that `require` rules and conditions receive: its newest catalog entry and its round-trip
- * time.
- */
+/** A peer's newest catalog entry, plus its round-trip time. It is passed to `require` rules and to conditions. */
 export interface PeerView extends PeerEntry {
   /** Smoothed round-trip time in ms. Undefined until it has been measured, and 0 for this node. */
   readonly rtt: number | undefined
@@ -43,9 +40,11 @@ export interface BackoffOptions {
    * Time without a stable connection after which the consumer stops retrying. Default 300 s; 0 stops at the first
    * failure. A producer that has reached `maxConsumers` is retried forever.
    *
-   * After giving up, the consumer tries again when its own catalog entry or the producer's changes, or when a lost or
-   * unreachable producer gets a new connection. A consumer that was too slow also tries again once it has read its
-   * whole queue.
+   * After giving up, the consumer tries again in three cases:
+   *
+   * - Its own catalog entry or the producer's changes.
+   * - A lost or unreachable producer gets a new connection.
+   * - The consumer was too slow, and has now read its whole queue.
    */
   giveUpAfter?: Duration
 }
@@ -146,7 +145,7 @@ export interface ConsumerOptions<T> {
  * `consumer` sections apply to that side only.
  *
  * `require` and `requireTicket` accumulate: a peer must satisfy every one that is given, at any level. For other
- * options, the value passed to `produce` or `consume` overrides the section, which overrides the top level.
+ * options, a section overrides the top level, and a value passed to `produce` or `consume` overrides both.
  */
 export interface StreamDefaults<T> {
   /**
@@ -175,8 +174,8 @@ export interface StreamDef<T, Input = never> {
 export type { Datum }
 
 /**
- * Cumulative counts. A producer counts accepted data that matched at least one consumer, a consumer counts the data
- * that the application has read, and a channel counts the data that passed through it.
+ * Cumulative counts of data. A producer counts the accepted data that matched at least one consumer. A consumer counts
+ * the data that the application has read. A channel counts the data that passed through it.
  */
 export interface Stats {
   readonly datums: number
@@ -205,8 +204,8 @@ export interface ChannelInfo {
   /** The peer's newest entry and round-trip time. */
   readonly peer: PeerView
   /**
-   * The state of the subscription. `connecting` includes waiting to retry and, at a producer, waiting for the
-   * consumer's node to reconnect. Terminated channels are no longer listed in `consumers` or `producers`.
+   * The state of the subscription. `connecting` includes the wait before a retry. At a producer, it also includes the
+   * wait for the consumer's node to reconnect. Terminated channels are no longer listed in `consumers` or `producers`.
    */
   readonly state: 'connecting' | 'connected' | 'terminated'
   /** Counts of the data that passed through this channel. */
@@ -274,9 +273,9 @@ export interface Producer<T, Input = never> extends End {
   /**
    * Waits until the producer is online and has room, then accepts the datum. Sends take effect in call order.
    *
-   * Rejects with `ERR_INVALID_DATUM`, `ERR_TOO_LARGE` (over 16 MiB encoded), `ERR_OFFLINE` (65 536 sends or 256 MiB are
-   * already waiting) or `ERR_CLOSED`, each with `error.datum`, or with the signal's reason. A rejected datum is not
-   * sent.
+   * A rejected datum is not sent. An abort rejects with the signal's reason. The other errors carry `error.datum`:
+   * `ERR_INVALID_DATUM`, `ERR_TOO_LARGE` (over 16 MiB encoded), `ERR_OFFLINE` (65 536 sends or 256 MiB are already
+   * waiting) and `ERR_CLOSED`.
    */
   send(datum: T | Input, options?: WaitOptions): Promise<void>
   /**

@@ -11,8 +11,8 @@ import { Redialer } from './redialer.ts'
 import { TicketRefusals } from './ticket-refusals.ts'
 
 /**
- * The result of checking a peer against rules and tickets: allowed until a time (ms since the epoch), or refused with a
- * reason.
+ * The result of checking a peer against rules and tickets. Either the peer is allowed `until` a time (ms since the
+ * epoch), or it is refused with a `reason`.
  */
 export type AdmissionDecision =
   | { readonly allowed: true; readonly until: number | 'never' }
@@ -88,8 +88,8 @@ export class StreamsContext extends PeerContext implements ChannelContext {
   }
 
   /**
-   * Measures the round-trip time to the peer, so that `require` rules can use it, and starts probing the peer
-   * periodically. Waits at most 1 s. Does nothing if there is no `require` rule.
+   * Measures the round-trip time to the peer for use in `require` rules, waiting at most 1 s. Also starts probing the
+   * peer periodically. Does nothing if there is no `require` rule.
    */
   async measured(rules: PeerRules, peerId: PeerId): Promise<void> {
     if (rules.require.length === 0 || peerId === this.endpoint.id) return

@@ -97,8 +97,8 @@ export class StreamMetrics {
 }
 
 /**
- * Sums items and their bytes, and updates the counters once per event-loop iteration or when the metrics are read.
- * Updating them for each item would cost as much as handling the item.
+ * Batches updates of the item and byte counters, because one update costs as much as handling an item. The counters are
+ * updated once per event-loop iteration, and whenever the metrics are read.
  */
 export class BatchedCounter {
   readonly #node: Pick<Endpoint, 'clock' | 'metrics'>

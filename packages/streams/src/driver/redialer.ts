@@ -3,10 +3,7 @@ import type { Endpoint, PeerId } from '@mosaik/core'
 
 /** Backoff between attempts to reach a peer whose connection was lost. Delays are in ms. */
 export const REDIAL_PAUSES = { initial: 50, factor: 2, max: 1000, jitter: 0.5 }
-/**
- * Maximum number of concurrent dials. While the limit is reached, a further peer's attempt is skipped, and that peer is
- * dialled after its next backoff delay.
- */
+/** Maximum number of concurrent dials. Further attempts are skipped, and retried after their next backoff delay. */
 const MAX_DIALS = 8
 
 /**

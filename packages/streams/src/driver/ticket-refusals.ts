@@ -64,9 +64,9 @@ export class TicketRefusals {
 const NAME = /^[a-z][a-z0-9-]{0,39}$/
 
 /**
- * Returns a short reason for a ticket refusal, suitable as a metric label. It uses `value.reason` from the validator's
- * error if there is one (`jwtValidator` sets `expired`, `bad-signature` …). Otherwise it returns `missing` if the peer
- * has no ticket for that validator, and `invalid` if it has one.
+ * Returns a short reason for a ticket refusal, suitable as a metric label. If the validator's error has a
+ * `value.reason`, that is used; `jwtValidator` sets `expired` or `bad-signature`, for example. Otherwise the reason is
+ * `missing` if the peer has no ticket for that validator, and `invalid` if it has one.
  */
 function refusalName(error: unknown): string {
   const cause = error instanceof Error ? error.cause : undefined

@@ -6,8 +6,8 @@ import { RingBuffer } from './ring-buffer.ts'
  * A producer's queue for one subscription. It holds the sent items that the consumer node has not yet acknowledged,
  * followed by the unsent items.
  *
- * Subscriptions normally share an item's bytes. The bytes are copied if keeping them would retain a large encoder
- * buffer that mostly holds unrelated items.
+ * Subscriptions normally share an item's bytes. However, the bytes may be a small part of a large encoder buffer. They
+ * are then copied, so that the queue does not keep that whole buffer alive.
  */
 export class Backlog {
   /** The items, each with its sequence number. */
@@ -19,8 +19,9 @@ export class Backlog {
   #sentBytes = 0
 
   /**
-   * If `keeps` is true, sent items are retained until they are acknowledged. `getsAll` means that the subscription has
-   * no filter and the producer has already moved each item into a pooled buffer, so no further copy is needed.
+   * If `keeps` is true, sent items are retained until they are acknowledged. If `getsAll` is true, items are never
+   * copied. Pass true if the subscription has no filter and the producer has already moved each item into a pooled
+   * buffer.
    */
   constructor(keeps: boolean, getsAll: boolean = false) {
     this.#slabs = getsAll ? undefined : createSlabAllocator()

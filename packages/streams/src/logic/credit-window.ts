@@ -6,8 +6,8 @@ export interface Capacity {
 
 /**
  * Tracks a subscription's flow-control credit: how many items and bytes the producer may still send. The consumer node
- * grants credit, and each sent item uses some of it. The producer tracks the credit to know whether it may send, and
- * the consumer node to decide when to grant more.
+ * grants credit, and each sent item uses some of it. Both sides use this class. The producer checks whether it may
+ * send, and the consumer node decides when to grant more.
  */
 export class CreditWindow {
   #items = 0
@@ -36,16 +36,16 @@ export class CreditWindow {
   }
 
   /**
-   * Whether the producer still holds more than three quarters of the maximum credit `whole`, so that no grant is needed
-   * yet.
+   * Whether the producer has enough credit that no new grant is needed yet. Enough means more than three quarters of
+   * `whole`, the maximum credit.
    */
   isAmple(whole: Capacity): boolean {
     return this.#items * 4 > whole.items * 3 && this.#bytes * 4 > whole.bytes * 3
   }
 
   /**
-   * Returns the additional credit to grant so that the total reaches `room`, the free queue space. Returns undefined if
-   * no grant is needed. Credit is never taken back.
+   * Returns how much more credit to grant, so that the producer's credit covers `room`, the free queue space. Returns
+   * undefined if no grant is needed. Credit is never taken back.
    */
   missing(room: Capacity): Capacity | undefined {
     const items = Math.max(0, room.items - this.#items)

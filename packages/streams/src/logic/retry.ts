@@ -15,8 +15,9 @@ export class RetrySchedule {
   }
 
   /**
-   * Records a failed attempt, or the end of a connection made at `connectedAt`. Returns the delay before the next
-   * attempt, or undefined to give up, which happens only if `mayGiveUp`.
+   * Records a failed attempt or an ended connection, and returns the delay before the next attempt. `connectedAt` is
+   * the time at which that connection was made, if there was one. Returns undefined to give up, but only if `mayGiveUp`
+   * is true.
    */
   failed(now: number, connectedAt: number | undefined, mayGiveUp = true): number | undefined {
     if (connectedAt !== undefined && now - connectedAt >= STABLE_CONNECTION_MS) this.reset()

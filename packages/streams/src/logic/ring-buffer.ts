@@ -72,7 +72,7 @@ export class RingBuffer<T> {
 
 const SMALLEST = 16
 /**
- * Only a buffer with a capacity above this shrinks when it becomes empty. A busy queue empties often, and should not be
+ * An emptied buffer shrinks only if its capacity is above this. A busy queue empties often, and should not be
  * reallocated each time.
  */
 const LARGE = 4096

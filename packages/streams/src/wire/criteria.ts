@@ -9,9 +9,9 @@ export interface EncodedCriteria {
 }
 
 /**
- * Validates and encodes a consumer's `where` filter. Returns undefined if it is missing or empty. Throws
- * `ERR_INVALID_OPTION` if it is invalid. An `undefined` value in the filter is invalid too, since it would silently
- * match everything.
+ * Validates and encodes a consumer's `where` filter. Returns undefined if the filter is missing or empty, and throws
+ * `ERR_INVALID_OPTION` if it is invalid. A field set to `undefined` counts as invalid, since it would silently match
+ * everything.
  */
 export function resolveWhere(where: unknown): EncodedCriteria | undefined {
   if (where === undefined) return undefined

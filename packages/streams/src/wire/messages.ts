@@ -8,7 +8,7 @@ export interface Subscribe {
   /** Proof that the sender knows the network id, bound to both peer ids. */
   readonly proof: UniqueId
   readonly stream: StreamId
-  /** `updatedAt` of the consumer's own entry. It lets the producer notice that its copy of the entry is outdated. */
+  /** The `updatedAt` time of the consumer node's catalog entry. With it, the producer can detect an outdated copy. */
   readonly version: number
   /** The initial flow-control credit: how many items and bytes the producer may send. */
   readonly credit: Credit
@@ -35,9 +35,9 @@ export interface Credit {
 }
 
 /**
- * A credit message with zero items and bytes, by which a consumer node announces that it can resume after a lost
- * connection. It is sent right after the Start message of a producer with `lagging: 'wait'`. Producers of release 0.1.0
- * treat it as an ordinary credit, and consumers of that release never send it.
+ * The message with which a consumer node announces that it can resume after a lost connection. It is a credit message
+ * for zero items and bytes. The node sends it right after the Start message, if the producer uses `lagging: 'wait'`.
+ * Producers of release 0.1.0 treat it as an ordinary credit, and consumers of that release never send it.
  */
 export const CAN_RESUME: Credit = Object.freeze({ items: 0, bytes: 0 })
 

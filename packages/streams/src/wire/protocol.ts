@@ -13,8 +13,8 @@ export const MAX_CRITERIA_BYTES: number = 16 * 1024
 /** Maximum number of items for which a producer may hold flow-control credit. Granting more is a protocol violation. */
 export const MAX_CREDIT_ITEMS: number = 2 ** 20
 /**
- * The flow-control window: the maximum number of encoded bytes that a producer may have sent and the consumer's
- * application has not yet read. It is twice the maximum datum size, so any datum fits in half a window.
+ * The flow-control window, in encoded bytes. It limits how much data a producer may send ahead of what the consumer's
+ * application has read. It is twice the maximum datum size, so any datum fits in half a window.
  */
 export const WINDOW_BYTES: number = 2 * MAX_DATUM_BYTES
 

@@ -65,7 +65,9 @@ export class StreamConsumer implements Consumer<unknown>, UpstreamHost {
   #dropped = 0
   #invalid = 0
   #invalidWarnedAt = Number.NEGATIVE_INFINITY
-  /** The next warning is logged when the total of missed items reaches this number. It grows by powers of ten. */
+  /**
+   * The total of missed items at which the next warning about them is logged. This threshold grows by powers of ten.
+   */
   #nextWarning = 1
   readonly #faults = new Set<number>()
   #readable: ReceivingStream | undefined

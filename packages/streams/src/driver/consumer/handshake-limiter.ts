@@ -3,8 +3,9 @@ import type { Clock, PeerId } from '@mosaik/core'
 import { HANDSHAKE_TIMEOUT_MS, PENDING_HANDSHAKES } from '../../wire/protocol.ts'
 
 /**
- * Maximum number of concurrent subscription handshakes with one peer; further ones wait. It is half of the number that
- * the peer accepts, because the peer may still be checking handshakes that this node has abandoned.
+ * Maximum number of concurrent subscription handshakes with one peer; further ones wait. This is only half of the
+ * peer's own limit. The margin is needed because the peer may still be checking handshakes that this node has
+ * abandoned.
  */
 const MAX_HANDSHAKES = PENDING_HANDSHAKES.perPeer / 2
 

@@ -14,8 +14,8 @@ interface Waiter {
 export const END: IteratorResult<unknown, undefined> = Object.freeze({ done: true, value: undefined })
 
 /**
- * The items that a consumer has received and the application has not yet read, from all producers in order of arrival.
- * The queue has no limit of its own; each producer's `Upstream` limits how many items it adds.
+ * A consumer's queue of received items that the application has not yet read. It holds the items of all producers, in
+ * order of arrival. The queue has no limit of its own; each producer's `Upstream` limits how many items it adds.
  */
 export class ItemQueue {
   /** The decoded items, each with its encoded size. */
@@ -68,8 +68,9 @@ export class ItemQueue {
   }
 
   /**
-   * Implements `next()` for an async iterator. Resolves to the next item, or to `END` once the queue is closed or
-   * `leave` is called. It takes no abort signal, to avoid adding a listener for every wait.
+   * Implements `next()` for the async iterator that `iteration` identifies. Resolves to the next item, or to `END` once
+   * the queue is closed or `leave` has ended this read. It takes no abort signal, to avoid adding a listener for every
+   * wait.
    */
   step(iteration: object): Promise<IteratorResult<unknown, undefined>> {
     if (this.#closed !== undefined) return Promise.resolve(END)

@@ -7,8 +7,8 @@ const HIGH_WATER_BYTES = 256 * 1024
 
 /**
  * Creates both ends of an in-process byte stream from this node to itself. Bytes arrive in a later event-loop
- * iteration, as they do from the network, so a producer and a consumer that feed each other cannot starve the event
- * loop.
+ * iteration, as they do from the network. Otherwise a producer and a consumer that feed each other could starve the
+ * event loop.
  */
 export function localPair(self: PeerId, clock: Clock): { readonly dialer: ByteStream; readonly acceptor: ByteStream } {
   const dialer = new LocalStream(self, 'outbound', clock)
@@ -117,7 +117,7 @@ class LocalStream implements ByteStream {
     this.other.#drain()
   }
 
-  /** Lifts the backpressure on this end once the other end's unread bytes have fallen to half of `HIGH_WATER_BYTES`. */
+  /** Lets this end send again, once the unread bytes at the other end have fallen to half of `HIGH_WATER_BYTES`. */
   #drain(): void {
     if (!this.#blocked || this.#closed || this.other.#bytes > HIGH_WATER_BYTES / 2) return
     this.#blocked = false

@@ -39,13 +39,13 @@ export interface Subscriber {
    */
   onItem(bytes: Uint8Array, lagging: Lagging): void
   /**
-   * Called with the number of items that the producer has dropped. With `lagging: 'disconnect'`, these are the items
-   * missed since the producer ended the previous subscription for being too slow.
+   * Called with the number of items that the producer has dropped. With `lagging: 'disconnect'`, a producer ends a
+   * subscription that is too slow. The next subscription then gets the number of items missed in between.
    */
   onDropped(count: number, lagging: Lagging): void
   /**
-   * Called once when the subscription ends, unless the subscriber has left. `lost` means that the connection failed and
-   * neither side chose to end it.
+   * Called once when the subscription ends, unless the subscriber has left. `lost` is true if the connection failed,
+   * and false if either side chose to end the subscription.
    */
   onEnded(reason: CloseReason, lost: boolean): void
 }
@@ -94,7 +94,7 @@ export class Subscription {
   #lagging: Lagging | undefined
   /** Whether the producer has accepted the subscription on the current link, by sending its Start message. */
   #started = false
-  /** The id with which to resume this subscription. Undefined unless the producer keeps it after a lost connection. */
+  /** The id for resuming this subscription after a lost connection. Undefined unless the producer has sent one. */
   #id: UniqueId | undefined
   #received = 0
   /** Cuts short the delay before the next attempt to resume the subscription. */
@@ -107,7 +107,7 @@ export class Subscription {
    * and not an item.
    */
   #escaped = false
-  /** Whether a subscriber has freed space that has not yet been granted to the producer as credit. */
+  /** Whether a consumer has freed queue space, and the producer has not yet been granted credit for that space. */
   #owing = false
   #granting = false
 
@@ -158,8 +158,9 @@ export class Subscription {
   }
 
   /**
-   * Connects to the producer, and reconnects after a lost connection for as long as the producer may still hold the
-   * subscription. The initial flow-control credit is computed from the current subscribers' free queue space.
+   * Runs the subscription: connects to the producer, and reconnects after a lost connection. It keeps trying only while
+   * the producer may still hold the subscription. The initial flow-control credit is computed from the current
+   * subscribers' free queue space.
    */
   async run(): Promise<void> {
     const { clock, prng } = this.#options.context
@@ -237,8 +238,8 @@ export class Subscription {
   #subscribe(producer: PeerId): Uint8Array {
     const { context, stream, where } = this.#options
     const { endpoint, discovery } = context
-    // It is not known yet whether the producer waits for slow consumers, so grant only as much credit as the fullest
-    // queue has room for.
+    // Grant only as much credit as the fullest consumer queue has room for. This node may not yet know whether the
+    // producer waits for slow consumers.
     const credit = commonCapacity(
       this.#subscribers.map(({ room }) => room),
       true,

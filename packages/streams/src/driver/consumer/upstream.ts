@@ -19,8 +19,8 @@ export interface UpstreamHost {
   readonly settings: ConsumerSettings
   readonly subscriptions: SubscriptionPool
   /**
-   * Whether the consumer is closed. `require` rules and codecs are application code, so any call to them may close the
-   * consumer.
+   * Whether the consumer is closed. Application code, such as a `require` rule or a codec, may close the consumer
+   * whenever it is called.
    */
   readonly isClosed: boolean
   /** Decodes and queues an item. Throws if the item is invalid. */
@@ -69,8 +69,8 @@ export class Upstream implements Subscriber {
   #measured = false
   #seenRtt: number | undefined
   /**
-   * Whether this node has already synced catalogs with the producer after being refused as `UnknownPeer` (401). Reset
-   * when the subscription starts, or when either node's catalog entry changes.
+   * Whether this node has already reacted to an `UnknownPeer` (401) refusal by syncing catalogs with the producer.
+   * Reset when the subscription starts, or when either node's catalog entry changes.
    */
   #synced = false
   /** Whether the previous subscription ended because the connection was lost, and not by the producer's decision. */
@@ -80,9 +80,9 @@ export class Upstream implements Subscriber {
   /** Whether this consumer was disconnected as `TooSlow`, and has not yet been told how many items it missed. */
   #wasCutOff = false
   /**
-   * Set when this consumer's queue was full, so that it had to leave a subscription that it shares with other local
-   * consumers. `received` is the number of items that the subscription had received before the first missed one. On
-   * rejoining, the consumer uses that number to compute how many items it missed.
+   * Used to count the items that this consumer misses after a full queue has forced it out of a shared subscription.
+   * `received` is the subscription's item count just before the first missed item. On rejoining, the consumer subtracts
+   * that from the current count.
    */
   #left: { readonly subscription: Subscription; readonly received: number } | undefined
   #cancelRetry: () => void = () => {}
@@ -148,8 +148,8 @@ export class Upstream implements Subscriber {
   }
 
   /**
-   * Called when the application has read all queued items while there is no subscription. If the consumer had stopped
-   * retrying because it was too slow, it has now caught up and reconnects.
+   * Called when the application has emptied the queue while there is no subscription. A consumer that gave up retrying
+   * after being disconnected as too slow has now caught up, so it reconnects.
    */
   #drained(): void {
     if (this.#phase === 'dormant' && this.#slow) {
@@ -172,7 +172,7 @@ export class Upstream implements Subscriber {
   }
 
   onItem(bytes: Uint8Array, lagging: Lagging): void {
-    if (this.#subscription === undefined) return // this consumer unsubscribed while another one was handling the same item
+    if (this.#subscription === undefined) return // an earlier consumer's callback for this same item has caused this consumer to unsubscribe
     const isFull = this.#queued >= this.bufferSize || this.#queuedBytes >= WINDOW_BYTES
     if (isFull && lagging === 'drop') return this.onDropped(1, lagging)
     if (isFull && lagging === 'disconnect') return this.#leaveTooSlow(this.#subscription)
@@ -184,7 +184,7 @@ export class Upstream implements Subscriber {
     }
   }
 
-  /** Adds a decoded item to the queue's size and the channel's statistics, just before the item is queued. */
+  /** Counts a decoded item towards the queue's size and the channel's statistics. Called just before it is queued. */
   count(bytes: number): void {
     this.#queued += 1
     this.#queuedBytes += bytes
@@ -195,8 +195,8 @@ export class Upstream implements Subscriber {
   }
 
   onDropped(count: number, lagging: Lagging): void {
-    // With `lagging: 'disconnect'`, the producer reports the items that were missed after it disconnected a slow
-    // consumer. Ignore that count if this consumer was not the slow one, and merely shares the new subscription.
+    // With `lagging: 'disconnect'`, the count tells a consumer what it missed while disconnected for being slow. Other
+    // local consumers may share the new subscription, and they must ignore the count.
     if (lagging === 'disconnect' && !this.#wasCutOff) return
     this.#wasCutOff = false
     if (lagging !== 'disconnect' && this.channel !== undefined) this.channel.dropped += count
@@ -288,7 +288,10 @@ export class Upstream implements Subscriber {
     this.#afterEnd(reason, subscription.leave(this, reason))
   }
 
-  /** Cleans up after a channel has ended, and plans a retry if the producer still offers the stream. */
+  /**
+   * Cleans up after a channel has ended, and plans a retry if the producer still offers the stream. `reason` decides
+   * how to retry. `held` is the final close reason that the channel reports, which may not be known yet.
+   */
   #afterEnd(reason: CloseReason, held: CloseReason | Promise<CloseReason>): void {
     const { context } = this.#host
     const channel = this.channel
@@ -301,7 +304,8 @@ export class Upstream implements Subscriber {
     channel?.terminate(held)
     this.#host.onFault(reason, this.peerId)
     context.logger.debug('channel to %s ended: %s %s', this.peerId, reason.name, reason.detail ?? '')
-    // A connection that delivered no items because the local queue was still full must not reset the retry backoff.
+    // A long-lived connection normally resets the retry backoff. Prevent that if it delivered no items and ended as too
+    // slow, which means that the local queue was still full.
     const proven = this.#slow && channel?.datums === 0 ? undefined : channel?.connectedAt
     if (this.#entry?.streams.has(this.#host.stream) === true) this.#planNext(reason, proven)
     else this.#cancelExpiry()
@@ -332,8 +336,9 @@ export class Upstream implements Subscriber {
   }
 
   /**
-   * Whether the consumer was disconnected for being slow, but has since emptied its queue. Such a consumer must never
-   * give up retrying. Only reading a queued item would make it reconnect, and its queue has no items left.
+   * Whether the consumer was disconnected for being slow, but has since emptied its queue. Such a consumer must not
+   * give up retrying. After giving up, it would reconnect only when the application reads a queued item, and none is
+   * left.
    */
   get #hasCaughtUp(): boolean {
     return this.#slow && this.#queued === 0

@@ -112,8 +112,8 @@ export class SubscriptionAcceptor {
   }
 
   /**
-   * Whether a catalog sync might get the peer admitted. True if the `require` rules or ticket checks refuse this node's
-   * copy of the peer's catalog entry, but the subscribe request says that a newer entry exists.
+   * Whether syncing catalogs might get the peer admitted. This requires two things. The peer's known catalog entry
+   * fails the `require` rules or ticket checks, and its request shows that a newer entry exists.
    */
   #isOutdated(peerId: PeerId, { version }: Subscribe, rules: PeerRules): boolean {
     const entry = this.#known(peerId)

@@ -25,8 +25,8 @@ import { GracePeriod } from './grace-period.ts'
 /** The producer that owns a `Downstream`. */
 export interface DownstreamHost {
   /**
-   * Called when a `send` that is blocked by this consumer may proceed: either the consumer's queue has room again, or
-   * the send has waited for the maximum time.
+   * Called when this consumer no longer blocks a waiting `send`. Either its queue has room again, or the send has
+   * waited for the maximum time.
    */
   onRoom(): void
   /** Called when the connection is lost and the subscription waits to be resumed. */
@@ -36,8 +36,8 @@ export interface DownstreamHost {
 }
 
 /**
- * Maximum number of items queued for a subscription whose connection is lost and may be resumed. Sends wait once the
- * queue reaches this count, or `WINDOW_BYTES` bytes.
+ * Maximum number of items queued for a subscription while it waits to be resumed after a lost connection. Sends wait
+ * once the queue holds this many items, or `WINDOW_BYTES` bytes.
  */
 const SUSPENDED_ITEMS = 65_536
 
@@ -58,11 +58,12 @@ export interface DownstreamOptions {
 }
 
 /**
- * The producer's end of one subscription: a queue of encoded items, sent as fast as the consumer's credit and the link
- * allow. Every matching item gets a sequence number, and the consumer is notified of the size of each gap.
+ * The producer's end of one subscription. It queues encoded items, and sends them as fast as the consumer's credit and
+ * the link allow. Every item that matches the filter gets a sequence number. If items are skipped, the consumer is told
+ * how many.
  *
- * Under `lagging: 'wait'` the subscription outlives its link. It keeps the items that the consumer node has not
- * confirmed, and that node can resume it for `KEEP_MS` after a lost connection.
+ * With `lagging: 'wait'`, the subscription survives a lost connection for `KEEP_MS`, so that the consumer node can
+ * resume it. For that purpose it keeps sent items until that node has acknowledged them.
  */
 export class Downstream implements Countable {
   readonly channel: Channel
@@ -119,8 +120,8 @@ export class Downstream implements Countable {
     this.grace = new GracePeriod({
       clock: context.clock,
       sent: this.channel,
-      // If this consumer was just disconnected as too slow, sends do not wait for it during `STABLE_CONNECTION_MS`.
-      // Otherwise it would delay the other consumers each time it reconnects.
+      // After a consumer was disconnected as too slow, sends do not wait for it for the first `STABLE_CONNECTION_MS` of
+      // its new subscription. Otherwise it would delay the other consumers each time it reconnects.
       from: context.clock.monotonic() + (options.missed > 0 ? STABLE_CONNECTION_MS : 0),
       rtt: () => context.rttOf(entry.peerId),
       onSpent: () => this.#host.onRoom(),
@@ -263,8 +264,8 @@ export class Downstream implements Countable {
   }
 
   /**
-   * Releases the subscription's resources. `closed` is the close reason that the channel reports, which can differ from
-   * `reason` if the consumer node closed first.
+   * Releases the subscription's resources. `reason` is passed to the producer, and `closed` is the close reason that
+   * the channel reports. The two can differ if the consumer node closed first.
    */
   #end(reason: CloseReason, closed: CloseReason | Promise<CloseReason> = reason): void {
     if (this.#over) return
@@ -307,9 +308,9 @@ export class Downstream implements Countable {
     const { items, bytes } = this.#window
     if (items > MAX_CREDIT_ITEMS || bytes > WINDOW_BYTES)
       throw protocolViolation('the consumer granted more flow-control credit than the protocol allows')
-    // Bound the producer's memory use: limit the sum of the granted credit and the sent items that await
-    // acknowledgement. The limit is doubled because a correct consumer node may send one grant without an
-    // acknowledgement, before it has received the id that makes the subscription resumable.
+    // Bound the producer's memory use, by limiting the unused credit plus the sent items that are not yet acknowledged.
+    // Allow twice the usual limit, because a correct consumer node may send one grant that acknowledges nothing. That
+    // happens before it has received the id for resuming the subscription.
     if (items + sent > 2 * MAX_CREDIT_ITEMS || bytes + sentBytes > 2 * WINDOW_BYTES)
       throw protocolViolation('the consumer keeps granting credit without acknowledging the items it received')
   }

@@ -38,8 +38,8 @@ export const TAKEN: Promise<void> = Promise.resolve()
 const OK: Sent<never> = Object.freeze({ ok: true })
 
 /**
- * Distributes each sent datum to a producer's subscriptions. A datum is encoded once. Then it is either handed to all
- * matching subscriptions in one step, or its send waits, and later sends queue behind it.
+ * Distributes each sent datum to a producer's subscriptions. A datum is encoded once, and handed to all matching
+ * subscriptions in one step. If that is not yet possible, the send waits, and later sends queue behind it.
  */
 export class Fanout {
   datums = 0
@@ -155,15 +155,15 @@ export class Fanout {
     // once, and let all of them share that copy.
     const item = this.#options.lagging === 'wait' ? this.#slabs.adopt(bytes) : bytes
     for (const downstream of matching) if (!downstream.push(item)) this.#lag(downstream)
-    this.missedItems.count(datum) // also counts the datum as missed by slow consumers that the loop above has just disconnected
+    this.missedItems.count(datum) // count after the loop above, so that slow consumers that it has just disconnected also count this datum as missed
     this.datums += 1
     this.bytes += bytes.length
     return true
   }
 
   /**
-   * Whether a send should briefly wait for a consumer with a full queue (see `GracePeriod`), although another consumer
-   * has room. With `lagging: 'drop'`, the send never waits if a consumer on another node has room.
+   * Whether a send should briefly wait because some consumers have a full queue while others have room. `GracePeriod`
+   * limits that wait. With `lagging: 'drop'`, the send never waits if a consumer on another node has room.
    */
   #waitsInGrace(matching: readonly Downstream[]): boolean {
     let waits = false
@@ -216,8 +216,8 @@ export class Fanout {
   }
 
   /**
-   * With `lagging: 'disconnect'`, keeps a timer running while a send is waiting for queue space. After `STALL_MS` it
-   * disconnects the stalled consumers, so that they cannot block the producer forever.
+   * Keeps stalled consumers from blocking the producer forever, with `lagging: 'disconnect'`. A timer runs while a send
+   * is waiting for queue space, and disconnects those consumers after `STALL_MS`.
    */
   #watchStall(): void {
     const blocked = this.#options.lagging === 'disconnect' && this.#waiting.size > 0 && this.#options.isOnline()

@@ -1,13 +1,13 @@
 import type { Clock } from '@mosaik/core'
 
 /**
- * Maximum time in ms that sends wait for a consumer with a full queue while other consumers have room. The actual limit
- * is this value plus twice the consumer's round-trip time.
+ * Base length of a consumer's grace period, in ms; twice its round-trip time is added. The grace period is how long
+ * sends may wait for a consumer with a full queue while other consumers have room.
  */
 export const GRACE_MS = 500
 /**
- * Once a consumer has been sent this many items or bytes, its grace period (the time that sends may wait for it) starts
- * afresh.
+ * Sends may wait only a limited time for a consumer with a full queue. That allowance is renewed whenever the consumer
+ * has been sent this many items or bytes.
  */
 const RENEWAL = { datums: 1_024, bytes: 1024 * 1024 }
 
@@ -22,10 +22,13 @@ export interface GracePeriodOptions {
 }
 
 /**
- * Limits how long sends wait for a consumer with a full queue before it is treated as slow. Some waiting is needed: in
- * a burst, the nearest consumer frees its queue first, and more distant ones follow a round trip later without being
- * slow. Only time spent waiting counts, since a producer that keeps its event loop busy cannot receive the consumers'
- * credit messages.
+ * Limits how long sends wait for a consumer with a full queue, before that consumer is treated as slow.
+ *
+ * Some waiting is needed. In a burst, the nearest consumer frees its queue first, and distant ones follow a round trip
+ * later without being slow.
+ *
+ * Only the time that sends spend waiting counts towards the limit. At other times the producer may keep its event loop
+ * busy, and so cannot receive the consumers' credit messages.
  */
 export class GracePeriod {
   readonly #options: GracePeriodOptions

@@ -11,15 +11,15 @@ interface Absence {
 }
 
 /**
- * Counts the items that consumers miss after being cut off for being slow, so that they can be told the number when
- * they reconnect.
+ * Counts the items that a slow consumer misses while it is disconnected. The consumer is told the number when it
+ * reconnects.
  */
 export class MissedItems {
   readonly #absent = new Map<string, Absence>()
 
   /**
-   * Starts counting for a subscription that was disconnected as too slow. `absence.missed` starts at the number of its
-   * unsent items.
+   * Starts counting missed items for a subscription that was disconnected as too slow. `key` identifies the
+   * subscription. The count starts at `absence.missed`, the number of items that were still unsent.
    */
   begin(key: string, absence: Absence): void {
     if (this.#absent.size >= MAX_ABSENT) this.#absent.delete(this.#absent.keys().next().value as string)

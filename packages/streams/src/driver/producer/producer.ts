@@ -27,7 +27,7 @@ export interface ProducerParts {
   readonly onClose: (done: Promise<void>) => void
 }
 
-/** The close reason for a subscription that was waiting to be resumed when its consumer node restarted. */
+/** The close reason used when a consumer node restarts while its subscription is waiting to be resumed. */
 const RESTARTED: CloseReason = { ...CloseReasons.UnexpectedClose, detail: 'the consumer node has restarted' }
 
 /** A subscribe request that has passed the rules and ticket checks. */
@@ -220,8 +220,8 @@ export class StreamProducer implements Producer<unknown> {
   }
 
   /**
-   * Called when a rule or ticket check has refused a peer's subscribe request. If the peer has a suspended subscription
-   * with the same filter, this ends that subscription too.
+   * Ends a peer's suspended subscription, because the peer's new subscribe request has failed a rule or ticket check.
+   * Only a subscription with the same filter as that request is ended.
    */
   dismiss(peerId: PeerId, subscribe: Subscribe, reason: CloseReason): void {
     const key = subscriptionKey(peerId, subscribe)
