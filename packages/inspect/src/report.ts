@@ -166,15 +166,15 @@ export interface CollectionReport {
   /** Values that merges have displaced, if any. Its `latest` list is empty if the node withholds names. */
   readonly displaced?: DisplacedSummary
   /**
-   * The settings that another program must pass to `defineMap` or another define function, along with the name, to open
-   * the same collection.
+   * The collection's settings. To open the same collection, another program must pass these and the name to `defineMap`
+   * or another define function.
    */
   readonly definition: CollectionDefinition
 }
 
 /**
- * The settings of a collection. Pass `options` to the define function unchanged: omitting an option differs from
- * setting its default.
+ * The settings of a collection. Pass `options` to the define function unchanged, because an omitted option is not
+ * equivalent to one that is set to its default value.
  */
 export interface CollectionDefinition {
   readonly options: {

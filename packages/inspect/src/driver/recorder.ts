@@ -29,7 +29,8 @@ async function followCatalog(discovery: Discovery, history: EventHistory, signal
     if (event.type === 'departed') history.removed(event.peerId, clock.monotonic(), clock.now())
     else if (event.type !== 'lagged') history.updated(event.entry, clock.monotonic())
     else {
-      // Skip the buffered events, because they are older than the current catalog.
+      // This reader has fallen behind and missed events. Resubscribe and compare with the current catalog instead,
+      // because the buffered events are older than that catalog.
       void events.return?.()
       events = discovery.events({ signal })[Symbol.asyncIterator]()
       compare()

@@ -7,7 +7,7 @@ import { withoutGroupNames } from '../logic/withheld-names.ts'
 import type { CollectionReport, DiskReport, GroupReport, LinkReport, NodeFacts, NodeReport, StreamReport, Traffic } from '../report.ts'
 import type { Inspected } from '../types.ts'
 
-/** Time after which an unresponsive disk, such as an unreachable network mount, is left out of the report, in ms. */
+/** Timeout for reading a disk's usage, in ms. A slower disk, such as an unreachable network mount, is not reported. */
 const DISK_MS = 1000
 /** Maximum number of round-trip times that one report measures, in addition to those already known. */
 const MAX_MEASURED = 32
@@ -127,7 +127,7 @@ export class NodeReporter {
       try {
         return [[id, await deadline(clock, DISK_MS, async () => store.space?.() as Promise<StoreSpace>, late)]]
       } catch {
-        return [] // The group that writes to this disk reports the failure itself.
+        return [] // Leave this disk out of the report. The group that writes to the disk reports the failure itself.
       }
     }
     const disks = new Map<string, DiskReport>()

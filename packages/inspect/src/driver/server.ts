@@ -17,8 +17,8 @@ const LINK_MS = 20_000
 /** Time for which a report is cached, in ms, so that many concurrent readers cost no more than one. */
 const CACHE_MS = 100
 /**
- * A report stays cached for an extra `CACHE_COST_FACTOR` times as long as it took to encode, so that encoding reports
- * uses at most a tenth of the CPU.
+ * Limits the encoding of reports to a tenth of the CPU. A report's time in the cache is extended by its encoding time,
+ * multiplied by this factor.
  */
 const CACHE_COST_FACTOR = 9
 

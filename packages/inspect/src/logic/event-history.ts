@@ -20,11 +20,11 @@ export const VISITOR_TAG = 'mosaik-visitor'
 const MAX_PER_TOPIC = 64
 export const MAX_HISTORY: number = 3 * MAX_PER_TOPIC
 /**
- * Age at which a catalog entry expires with the default `purgeAfter`, in ms. If an entry is removed at this age, its
- * node never announced its departure.
+ * Age at which a catalog entry expires with the default `purgeAfter`, in ms. If a removed entry is at least this old,
+ * its node is recorded as `lost`, because it never announced its departure.
  */
 const EXPIRED_MS = 300_000
-/** Maximum expected delay, in ms, between a restarted node connecting and its new catalog entry arriving. */
+/** Maximum expected time from a restarted node's first connection to the arrival of its new catalog entry, in ms. */
 const ENTRY_MS = 5_000
 
 type Undated = Omit<NodeEventReport, 'age'> | Omit<GroupEventReport, 'age'>
@@ -68,8 +68,8 @@ export class EventHistory {
       return
     }
     if (wasUp) this.#restarted(before, now)
-    // A peer that has been running longer than this node has not just joined. Compare uptimes rather than start times,
-    // because the two clocks may differ.
+    // Count a peer as newly joined only if it started after this node. Compare uptimes rather than start times, because
+    // the two clocks may differ.
     const isYounger = entry.updatedAt - entry.startedAt < now - this.#startedAt
     // A lost node's catalog entry expires during a long partition. When the node returns, its entry looks new, so check
     // for an earlier `lost` event.
@@ -100,8 +100,9 @@ export class EventHistory {
   }
 
   /**
-   * Handles the restart of a peer that appeared to be up. If the peer's outage went unnoticed, records a `lost` event
-   * now. If a `returned` event was recorded because the new process was mistaken for the old one, removes that event.
+   * Corrects the history when a peer that appeared to be up turns out to have restarted. `run` is the catalog entry of
+   * its old process. If the outage went unnoticed, this records a `lost` event now. If the new process was mistaken for
+   * the old one, this removes the resulting `returned` event.
    */
   #restarted(run: PeerEntry, now: number): void {
     const { nodes } = this.#topics

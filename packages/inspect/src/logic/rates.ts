@@ -3,9 +3,9 @@ import type { ChannelReport, NodeReport, StreamReport, Traffic } from '../report
 const NOTHING: Traffic = { items: 0, bytes: 0, dropped: 0 }
 
 /**
- * Takes two reports of one node, and returns the later one with its `rate` fields set to the rates per second between
- * them. Useful for dashboards that poll. A stream or channel that appears only in the later report is counted from
- * zero.
+ * Computes traffic rates from two reports of one node, for example in a dashboard that polls. Returns the later report
+ * with its `rate` fields filled in, per second. A stream or channel that appears only in the later report is counted
+ * from zero.
  */
 export function withRates(before: NodeReport, after: NodeReport): NodeReport {
   const seconds = Math.max(1, after.at - before.at) / 1000
@@ -24,7 +24,10 @@ export function withRates(before: NodeReport, after: NodeReport): NodeReport {
   return { ...after, streams }
 }
 
-/** Computes a rate. Counters that have decreased belong to a recreated producer or consumer, and count from 0. */
+/**
+ * Computes the traffic per second. If a counter has decreased, the producer or consumer was recreated, so it is counted
+ * from 0.
+ */
 function rateOf(before: Traffic = NOTHING, after: Traffic, seconds: number): Traffic {
   const from = after.items < before.items || after.dropped < before.dropped ? NOTHING : before
   return {

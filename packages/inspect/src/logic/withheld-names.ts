@@ -2,8 +2,8 @@ import { shortId } from '@mosaik/core'
 import type { GroupId, LoggedWarning } from '@mosaik/core'
 
 /**
- * Matches the "group NAME" or "collection NAME" prefix of a warning. The pattern need not know the name, so it also
- * hides the names of groups that have since been closed.
+ * Matches the "group NAME" or "collection NAME" prefix of a warning, so that the name can be hidden. It matches any
+ * name, and so also covers groups that have since been closed.
  */
 const TITLE = /^(group|collection) .*?(?=(?: waits)?: )/
 

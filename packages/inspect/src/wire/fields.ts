@@ -2,8 +2,8 @@ import { isPeerId, isUniqueId, singleLine } from '@mosaik/core'
 import type { CanonicalValue, PeerId, UniqueId } from '@mosaik/core'
 
 /**
- * Tolerant access to a record that another version may have written. Unknown fields are ignored. A field that is
- * missing or has the wrong type reads as undefined, or as the accessor's default.
+ * Reads the fields of a record tolerantly, since another version of Mosaik may have written it. Unknown fields are
+ * ignored. A field that is missing or has the wrong type reads as undefined, or as the method's default.
  */
 export class ReportFields {
   readonly #record: Readonly<Record<string, unknown>>
