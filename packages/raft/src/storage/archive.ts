@@ -9,9 +9,9 @@ import { segmentNumber, segmentPath } from './wal/segment.ts'
 import { LogState, readRange } from './wal/state.ts'
 
 /**
- * Limits on the number of ended lineages that stay on disk. A lineage is normally deleted once it is no longer among
- * the latest 3. If its commands have not yet been handed over (resubmitted to the current lineage), it is kept as long
- * as it is among the latest 16.
+ * Limits on the number of ended lineages that stay on disk. An ended lineage is "handed over" once its commands have
+ * been resubmitted to the current lineage. Such a lineage is kept while it is among the latest 3. Any other is kept
+ * while it is among the latest 16.
  */
 const MAX_HANDED_OVER = 3
 const MAX_NOT_HANDED_OVER = 16
@@ -29,11 +29,13 @@ export function retainedLineages(ended: readonly ArchivedLineage[]): readonly Ar
 }
 
 /**
- * Moves any remaining files of the most recently ended lineage into its archive directory, and deletes the archives
- * that are no longer retained. This also completes a move that a crash has interrupted.
+ * Archives the most recently ended lineage by moving its remaining files into its archive directory. This also
+ * completes a move that a crash has interrupted. Then deletes the archives that are no longer retained.
  *
- * A new lineage takes effect when its first segment file is durable, so all earlier segment files belong to the ended
- * lineage. The `accept` callback runs before any file is changed, and may throw to abort.
+ * A new lineage takes effect when its first segment file is durable. All earlier segment files therefore belong to the
+ * ended lineage.
+ *
+ * `accept` receives the new lineage's start record before any file is changed, and may throw to abort.
  */
 export async function archiveEnded(disk: Disk, directory: string, accept: (start: SegmentStart) => void): Promise<void> {
   const names = await disk.list(directory)
@@ -76,7 +78,7 @@ async function remove(disk: Disk, directory: string): Promise<void> {
 
 /**
  * Returns a read-only view of an ended lineage that is archived below `root`. Its segments are read on the first
- * request for entries.
+ * request for entries. The `handedOver` callback records that the lineage has no commands left to resubmit.
  */
 export function endedLog(disk: Disk, root: string, ended: ArchivedLineage, handedOver: () => Promise<void>): EndedLog {
   const directory = `${root}/${ended.directory}`
@@ -105,14 +107,15 @@ export function endedLog(disk: Disk, root: string, ended: ArchivedLineage, hande
 }
 
 /**
- * Number of bytes to read from the start of a segment file to get both the segment's header and the header of its first
- * frame.
+ * Number of bytes to read from the start of a segment file. This covers the segment's header and the header of its
+ * first frame.
  */
 const HEAD_BYTES = 512
 
 /**
- * Returns a segment's start record if that record is alone in the segment's first frame, as it is when a new lineage
- * begins. Otherwise returns undefined. Throws if the segment has a newer format than this version can read.
+ * Reads the start record of a segment that may begin a new lineage. In such a segment, the first frame holds only that
+ * record. Returns undefined if the first frame holds anything else. Throws if the segment has a newer format than this
+ * version can read.
  */
 async function readStart(disk: Disk, directory: string, number: number): Promise<SegmentStart | undefined> {
   const path = segmentPath(directory, number)

@@ -13,8 +13,8 @@ export interface Extent {
 }
 
 /**
- * Validates a write against the log's index range `now`. Returns the index range after the write, and the write's size
- * in bytes. Throws if the write is invalid.
+ * Validates a write, and throws if it is invalid. `now` is the log's index range before the write. Returns the index
+ * range after the write, and the write's size in bytes.
  */
 export function checkWrite({ reset, truncateFrom, entries = [], hardState }: LogWrite, now: Extent): Extent & { readonly bytes: number } {
   let { before, last } = now
@@ -115,14 +115,14 @@ export async function* chunksUntilAborted(chunks: NewSnapshot['chunks'], signal:
       yield next.value
     }
   } finally {
-    // Close the iterator of chunks without waiting for it, because its `return` may hang just like its `next`.
+    // Close the chunk iterator, but do not wait for that: its `return()` may hang, just like its `next()`.
     Promise.resolve(iterator.return?.()).catch(() => {})
   }
 }
 
 /**
- * Returns a deep copy of a write, so that the caller may reuse its buffers immediately. A field that should hold bytes
- * but does not is left as it is, so that `checkWrite` rejects it afterwards.
+ * Returns a deep copy of a write, so that the caller may reuse its buffers immediately. This function does not
+ * validate. If a byte field has the wrong type, it is passed on unchanged, and `checkWrite` rejects it later.
  */
 export function copyWrite({ reset, truncateFrom, entries, hardState, isImmutable }: LogWrite, slabs: SlabAllocator): LogWrite {
   return {

@@ -50,7 +50,6 @@ const OPTIONS = optionNames<FileLogOptions>('fileLog', { disk: true, segmentByte
  * data with `ERR_STORAGE`, naming the file and the byte offset. In addition to `cacheBytes`, the store uses about 100
  * bytes of memory per entry.
  *
- *
  * ```ts
  * const group = groups.join({ key, machine, storage: fileLog('/var/lib/orders') })
  * ```
@@ -74,7 +73,7 @@ class FileLog implements LogStore {
   #opening = false
   #closing: Promise<void> | undefined
   #saving = false
-  /** True while `succeed` switches from the ended lineage to the next one. */
+  /** True while the store switches from the ended lineage to the next one (see the method `succeed`). */
   #isEnding = false
   /** The index range that the log will have once all accepted writes have completed. */
   #planned: Extent = { before: 0, last: 0 }
@@ -181,8 +180,8 @@ class FileLog implements LogStore {
         await store.snapshots.discard(file)
         throw error
       }
-      // If this write fails, only the next `open` can tell whether the old or the new snapshot is current, so the files
-      // of both snapshots are kept.
+      // If this write fails, either the old or the new snapshot may be current on disk. Only the next `open` can tell
+      // which, so keep the files of both.
       await done
       await store.snapshots.use(file)
       return file.mark
@@ -237,7 +236,10 @@ class FileLog implements LogStore {
     return this.close()
   }
 
-  /** Writes a snapshot's files, then calls `use`. That callback must make the new snapshot the current one. */
+  /**
+   * Writes a snapshot's files, and then passes them to the callback `use`, which must make the new snapshot the current
+   * one.
+   */
   async #save<T>(snapshot: NewSnapshot, use: (store: OpenStore, file: SnapshotFile) => Promise<T>): Promise<T> {
     const store = this.#needOpen()
     checkNewSnapshot(snapshot)

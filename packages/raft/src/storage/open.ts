@@ -51,7 +51,7 @@ export async function openDirectoryStore(options: StoreOptions, ownership: Store
       const opened = { fresh, clean: (fresh || read.isSealed) && found.cut === undefined, cut: found.cut }
       return { store: new DirectoryStore(options, { lock, snapshots }, log), opened }
     } catch (error) {
-      // Errors during cleanup are ignored, so that the error that made opening fail is the one reported.
+      // Ignore errors during cleanup, so that the caller receives the original error.
       await snapshots.close().catch(() => {})
       await lock.unlock()
       throw error

@@ -32,8 +32,8 @@ export class SnapshotDirectory {
   }
 
   /**
-   * Verifies the snapshot with the number `current` (0 if there is none), and deletes all other snapshot files and
-   * temporary files.
+   * Opens and verifies the current snapshot. `current` is its number, or 0 if there is none. Deletes all other snapshot
+   * files and temporary files.
    */
   async open(current: number): Promise<void> {
     this.#number = current

@@ -13,8 +13,8 @@ export interface SnapshotFile {
   readonly number: number
   readonly mark: SnapshotMark
   /**
-   * The snapshot's files, in the order of their chunks. The annex (an optional extra file for chunks that older
-   * releases cannot read) comes before the main file.
+   * The snapshot's files, in the order of their chunks: first the annex, if there is one, and then the main file. The
+   * annex is an extra file for chunks that older releases cannot read.
    */
   readonly parts: readonly ChunkFile[]
 }
@@ -38,8 +38,8 @@ interface Work {
   /** Signal that aborts the wait for the snapshot's next chunk. */
   readonly signal: AbortSignal
   /**
-   * Rejects if the store's directory has been replaced by another. Writing the snapshot could then overwrite a
-   * different store's snapshot.
+   * Checks that the store's directory has not been replaced, and rejects if it has. This prevents the write from
+   * overwriting a different store's snapshot.
    */
   readonly verify: () => Promise<void>
 }
@@ -75,8 +75,8 @@ export async function writeSnapshot(disk: Disk, directory: string, number: numbe
 }
 
 /**
- * Reads and verifies a whole snapshot. `names` lists the files in the directory. An annex (extra chunk file) is ignored
- * if it has this snapshot's number but was written for a different snapshot.
+ * Reads and verifies a whole snapshot. `names` lists the files in the directory. A snapshot may have an annex, which is
+ * an extra file of chunks. An annex that was written for a different snapshot is ignored, even if its number matches.
  */
 export async function openSnapshot(disk: Disk, directory: string, number: number, names: readonly string[]): Promise<SnapshotFile> {
   const main = await openPart(disk, `${directory}/${snapshotName(number)}`, false)
@@ -104,7 +104,8 @@ export function countChunks({ offsets }: ChunkFile): number {
 interface ReadPart extends ChunkFile {
   readonly head: Described
   /**
-   * Set only in an annex (a snapshot's extra chunk file): the checksum of the main snapshot file that it belongs to.
+   * In an annex (a snapshot's extra chunk file), this is the checksum of the matching main snapshot file. Undefined in
+   * a main file.
    */
   readonly belongsTo: number | undefined
 }

@@ -41,9 +41,9 @@ export interface NewSnapshot {
   /** The state, in chunks of up to 16 MiB each. `readSnapshot` returns the same chunks. */
   readonly chunks: Iterable<Uint8Array> | AsyncIterable<Uint8Array>
   /**
-   * Number of chunks at the start of `chunks` that older releases cannot read. A store may keep these chunks in a
-   * separate place that older releases ignore, as `fileLog` does, so that an upgrade can be rolled back. `readSnapshot`
-   * returns all chunks either way. Default 0.
+   * Number of leading chunks that older releases cannot read. To allow rolling back an upgrade, a store may keep these
+   * chunks where older releases do not look. `fileLog` does so. `readSnapshot` returns all chunks either way. Default
+   * 0.
    */
   readonly annexChunks?: number
 }
@@ -81,7 +81,7 @@ export interface NextHistory {
   readonly name: string
 }
 
-/** The log of a lineage that the store held before the current one, as it was when that lineage ended. */
+/** The log of an earlier lineage of this store. It shows the entries as they were when that lineage ended. */
 export interface EndedLog {
   /** The name that was passed to `succeed`. */
   readonly name: string
@@ -89,13 +89,13 @@ export interface EndedLog {
   readonly directory: string
   /** Index of the oldest entry, or `last.index + 1` if there is none. */
   readonly first: Index
-  /** Position of the newest entry or, if there is none, the position up to which the log was pruned. */
+  /** Position of the newest entry. If the log is empty, this is the position up to which it was pruned. */
   readonly last: Cursor
   /** Reads entries of the ended lineage, like `LogStore.entries`. */
   entries(from: Index, to: Index, maxBytes?: number): Promise<readonly LogEntry[]>
   /**
-   * Durably records that this lineage's commands have been handed over, meaning that none remains to be resubmitted to
-   * the current lineage. `LogStore.ended` then no longer returns this lineage, but its files stay on disk. Idempotent.
+   * Durably records that this lineage has no commands left to resubmit to the current lineage. Afterwards
+   * `LogStore.ended` no longer returns this lineage, but its files stay on disk. Idempotent.
    */
   handedOver(): Promise<void>
 }
@@ -109,8 +109,9 @@ export interface Opened {
   /**
    * The incomplete write that `open` removed from the end of the log, if any.
    *
-   * The last write counts as interrupted by a crash if bytes are missing at the end of a disk sector, of the write, or
-   * of the file. Such a write was never acknowledged, unless the disk itself lost the bytes afterwards.
+   * `open` assumes that a crash interrupted the last write if bytes are missing in one of three places: at the end of a
+   * disk sector, at the end of the write, or at the end of the file. Such a write was never acknowledged, unless the
+   * disk itself lost the bytes afterwards.
    */
   readonly cut: CutTail | undefined
 }
@@ -150,8 +151,8 @@ export interface LogStore extends AsyncDisposable {
   /** Index of the oldest entry, or `last.index + 1` if there is none. 1 for a fresh store. */
   readonly first: Index
   /**
-   * Position of the newest entry or, if there is none, the position up to which the log was pruned.
-   * `{ term: 0, index: 0 }` for a fresh store.
+   * Position of the newest entry. If the log is empty, this is the position up to which it was pruned. A fresh store
+   * has `{ term: 0, index: 0 }`.
    */
   readonly last: Cursor
   /** Total size of the entries, in bytes. */
@@ -169,13 +170,14 @@ export interface LogStore extends AsyncDisposable {
   /** Shorthand for `write({ hardState })`. */
   setHardState(bytes: Uint8Array): Promise<void>
   /**
-   * Returns the entries `from` to `to`, inclusive, or none if `to` is below `from`. With `maxBytes`, it stops before
-   * the entry that would exceed that total, but always returns the first entry. The caller must not change the bytes.
+   * Returns the entries `from` to `to`, inclusive, or none if `to` is below `from`. `maxBytes` limits the total size of
+   * the returned entries. The first entry is returned even if it exceeds that limit. The caller must not change the
+   * bytes.
    */
   entries(from: Index, to: Index, maxBytes?: number): Promise<readonly LogEntry[]>
   /**
-   * Returns the term of an entry, or of the position just before `first` (index 0 has term 0). Returns undefined for
-   * any other index.
+   * Returns the term of the entry at `index`. The index just before `first` also has a known term, and index 0 has term
+   * 0. Returns undefined for any other index outside the log.
    */
   termAt(index: Index): Promise<Term | undefined>
   /**
@@ -184,24 +186,28 @@ export interface LogStore extends AsyncDisposable {
    */
   prune(upTo: Index): Promise<void>
   /**
-   * Replaces the current snapshot, atomically with the write `also`: after a crash, either both are stored or neither.
-   * The log is not shortened; call `prune`, or pass `reset` in `also`.
+   * Replaces the current snapshot. `also` is an optional log write that is stored atomically with it: after a crash,
+   * either both are stored or neither. Saving a snapshot does not shorten the log. For that, call `prune`, or pass
+   * `reset` in `also`.
    *
    * Rejects with `ERR_ALREADY_EXISTS` while another snapshot is being saved. If iterating `chunks` throws, it rejects
    * with that error and changes nothing.
    */
   saveSnapshot(snapshot: NewSnapshot, also?: LogWrite): Promise<SnapshotMark>
   /**
-   * Returns the verified chunks of the snapshot that is current at this call, starting at chunk number `from` (default
-   * 0).
+   * Returns the verified chunks of the current snapshot, starting at chunk number `from` (default 0). "Current" refers
+   * to the time of this call.
    */
   readSnapshot(from?: number): AsyncIterable<Uint8Array>
   /**
    * Ends the store's current lineage and starts the next one from `snapshot`, in one atomic step. The old lineage is
-   * archived in the returned directory, and the new log continues directly after `snapshot.at`. After a crash, the next
-   * `open` finds either the old lineage unchanged, or the new one (`snapshot` and `next.hardState`) with the old one
-   * intact in the archive. The store keeps the last three ended lineages, and up to sixteen that are not yet marked
-   * with `EndedLog.handedOver`.
+   * archived in the returned directory, and the new log continues directly after `snapshot.at`.
+   *
+   * After a crash, the next `open` finds one of two states. Either the old lineage is unchanged, or the new one
+   * (`snapshot` and `next.hardState`) is current and the old one is intact in the archive.
+   *
+   * The store keeps the last three ended lineages. It keeps up to sixteen if they are not yet marked with
+   * `EndedLog.handedOver`.
    *
    * The old lineage accepts writes until `chunks` ends. From then until the promise resolves, writes are rejected with
    * `ERR_SUPERSEDED`. The call rejects with `ERR_ALREADY_EXISTS` while a snapshot is being saved. If iterating `chunks`

@@ -13,9 +13,10 @@ const CASE_LIMIT_MS = 60_000
 
 /**
  * Registers the conformance suite for an implementation of `LogStore`. `builder` is called for each case and must
- * provide fresh storage. Cases are skipped if they need something that the store lacks: a `crash` method in the
- * builder, durability, or the optional methods `succeed` and `ended`. A store that has one of those two methods must
- * have both.
+ * provide fresh storage.
+ *
+ * Some cases need a durable store, a `crash` method in the builder, or the optional methods `succeed` and `ended`.
+ * These cases are skipped if that feature is missing. A store must have both `succeed` and `ended`, or neither.
  *
  * ```ts
  * import { describe, it } from 'vitest'

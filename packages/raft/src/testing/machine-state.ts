@@ -4,8 +4,8 @@ import type { AnyMachine } from '../driver/machine-host.ts'
 import type { SnapshotItem, StateMachine } from '../types.ts'
 
 /**
- * Captures a machine's current state, and returns a function that reads it as items later. A machine without keyed
- * items yields one item with an empty key.
+ * Captures a state machine's current state. The returned function reads that state later, as a list of key-value items.
+ * If the machine's state is not keyed, the list has one item with an empty key.
  */
 export function viewOf(machine: AnyMachine): () => SnapshotItem[] {
   if (isKeyed(machine)) {

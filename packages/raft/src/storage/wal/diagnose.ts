@@ -7,8 +7,8 @@ import { sectorEnd, stripMarks, SECTOR_MARK, sectorOf } from './sectors.ts'
 const SECTOR_BYTES = 512
 
 /**
- * The reason why a frame is unreadable. If `torn`, a crash interrupted the write, so the frame was never acknowledged
- * as durable. Otherwise the frame was written completely and has been corrupted since.
+ * The reason why a frame is unreadable. A torn frame is one whose write was interrupted by a crash, so it was never
+ * acknowledged as durable. Any other unreadable frame was written completely and has been corrupted since.
  */
 export interface Diagnosis {
   readonly torn: boolean
@@ -34,9 +34,12 @@ export function isMarked({ marks }: SegmentBytes, from: number, to: number): boo
 }
 
 /**
- * Decides whether the unreadable frame at `at` is torn (partly written before a crash) or corrupt. Preallocated space
- * is filled with zeros, whereas a completely written sector or frame always ends with a non-zero byte. The frame is
- * therefore torn if it or one of its sectors ends with a zero, or if the file ends inside it.
+ * Decides whether the unreadable frame at `at` is torn (partly written before a crash) or corrupt. `expected` is the
+ * sequence number that the frame should have.
+ *
+ * Preallocated space is filled with zeros, but a completely written sector or frame always ends with a non-zero byte. A
+ * zero at the end of the frame, or of one of its sectors, therefore shows that the frame is torn. The frame is also
+ * torn if the file ends inside it.
  */
 export function diagnoseFrame(segment: SegmentBytes, at: number, expected: number): Diagnosis {
   const { bytes, marks, salt } = segment
@@ -55,7 +58,8 @@ export function diagnoseFrame(segment: SegmentBytes, at: number, expected: numbe
 
 /**
  * Decides whether a segment file with an unreadable header is torn (partly written before a crash) or corrupt. `raw` is
- * the file's content. Without the header the file's format is unknown, so formats 1 and 2 are both tried.
+ * the file's content, and `expected` is the sequence number that its first frame should have. Without the header the
+ * file's format is unknown, so formats 1 and 2 are both tried.
  */
 export function diagnoseSegment(raw: Buffer, expected: number): Diagnosis {
   const gathered = stripMarks(raw)
@@ -67,9 +71,11 @@ export function diagnoseSegment(raw: Buffer, expected: number): Diagnosis {
 }
 
 /**
- * Decides whether an unreadable header, of a segment or of a frame, is torn (partly written before a crash) or corrupt.
- * A header is always followed by more data. So if any later byte in the same sector is non-zero, including the sector's
- * final marker byte, the header was written completely and is corrupt.
+ * Decides whether an unreadable segment header or frame header is torn (partly written before a crash) or corrupt.
+ * `marks` holds the last byte of each disk sector, which is non-zero once the sector is completely written.
+ *
+ * A header is always followed by more data. A non-zero byte later in the same sector therefore proves that the header
+ * was written completely. In that case the header is corrupt.
  */
 function diagnoseHead(bytes: Buffer, marks: Uint8Array, at: number, length: number): Diagnosis {
   const cut = torn('the file ends within a header')
@@ -83,9 +89,10 @@ function diagnoseHead(bytes: Buffer, marks: Uint8Array, at: number, length: numb
 
 /**
  * Decides whether an unreadable frame in the old file format 1 is torn (partly written before a crash) or corrupt. That
- * format has no marker byte at the end of each sector, so an all-zero sector may be either unwritten or real data. If
- * flipping one bit would make the frame valid, it counts as corrupt. A frame that has several corrupt bits and also an
- * all-zero sector cannot be told apart from a torn one.
+ * format has no marker byte at the end of each sector, so an all-zero sector may be either unwritten or real data.
+ *
+ * The frame counts as corrupt if flipping one bit would make it valid. This test has a limit: a frame with several
+ * corrupt bits and an all-zero sector looks the same as a torn frame.
  */
 function diagnoseFirstFormat(bytes: Buffer, at: number, head: FrameHead | undefined, expected: number): Diagnosis {
   if (hasFlippedBit(bytes, at, expected)) return corrupt('one bit of the frame has changed since it was written')
@@ -134,9 +141,9 @@ function areZero(bytes: Uint8Array, from: number, to: number): boolean {
 }
 
 /**
- * Maximum size of a record that is tested for a single flipped bit. The longer a record, the more likely it is that a
- * partly written one passes this test by chance, and is wrongly reported as corrupt. At this size, that happens in one
- * of 8 000 crashes that interrupt the record.
+ * Maximum size of a record that is tested for a single flipped bit. The limit keeps false alarms rare: a partly written
+ * record may pass the test by chance, and is then wrongly reported as corrupt. The chance grows with the record's size.
+ * At this size, it is 1 in 8 000 for a record that a crash has interrupted.
  */
 const MAX_BYTES = 64 * 1024
 
@@ -170,9 +177,9 @@ function isOneOff(bytes: Buffer, from: number, end: number): boolean {
 }
 
 /**
- * Returns the XOR of a record's stored checksum and its actual checksum, assuming that the record has this `length`.
- * The result shows which bits differ. Returns undefined if such a record would be too long, or would extend beyond the
- * frame.
+ * Returns the bits in which a record's stored checksum differs from its computed one (their XOR). The record starts at
+ * `at`, and its body is assumed to have `length` bytes. Returns undefined if such a record would be too long, or would
+ * not fit in the frame, which ends at `end`.
  */
 function changeOf(bytes: Buffer, at: number, length: number, end: number): number | undefined {
   const body = at + RECORD_HEAD
@@ -182,7 +189,8 @@ function changeOf(bytes: Buffer, at: number, length: number, end: number): numbe
 
 function isOfOneBit(change: number, length: number): boolean {
   if (isBit(change)) return true // The flipped bit is in the stored checksum itself.
-  // Lookup table: entry `b` is the change in a CRC-32 that results from XORing the last byte of its input with `b`.
+  // This table predicts how a CRC-32 changes when its input changes. If the last input byte is XORed with `b`, the
+  // CRC-32 is XORed with `changes[b]`.
   const changes = Array.from({ length: 256 }, (_, byte) => (crc32(Buffer.of(byte)) ^ crc32(Buffer.of(0))) >>> 0)
   const states = [1, 2, 4, 8, 16, 32, 64, 128].map((bit) => changes[bit] as number)
   for (let i = 0; i < length; i++) {

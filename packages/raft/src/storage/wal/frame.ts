@@ -83,8 +83,8 @@ export interface SegmentBytes {
   /** Offset of the first frame. */
   readonly begin: number
   /**
-   * Seed for the checksums of this segment's frame headers. If an entry happens to contain frames of another log, the
-   * seed prevents them from being mistaken for frames of this log.
+   * Seed for the checksums of this segment's frame headers. An entry's payload may happen to contain frames of another
+   * log. The seed keeps recovery from mistaking those for frames of this log.
    */
   readonly salt: number
 }
@@ -112,7 +112,8 @@ export function openSegment(path: string, raw: Buffer): SegmentBytes | undefined
 }
 
 /**
- * The records of one write. The control records (all records other than log entries) take effect before the entries.
+ * The records of one write: log entries, and control records such as a truncation or a new hard state. The control
+ * records take effect before the entries.
  */
 export interface FramePart {
   readonly controls: readonly ControlRecord[]
@@ -178,7 +179,8 @@ export function encodeWalFrame(
 }
 
 /**
- * One record of a frame: a control record, an entry that is still encoded, or an unknown record from a later version.
+ * One record of a frame. It is a control record (such as a new hard state), a log entry that is still encoded, or an
+ * unknown record from a later version.
  */
 export type FrameItem = { readonly control: ControlRecord } | { readonly entry: RawRecord } | UnknownRecord
 

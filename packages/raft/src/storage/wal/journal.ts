@@ -16,8 +16,8 @@ import type { LogState } from './state.ts'
 const PREALLOCATION = Buffer.alloc(512 * 1024)
 const SMALL_FRAME_BYTES = 64 * 1024
 /**
- * Maximum size of the buffer that is reused for encoding frames. Only the frame of a single very large write needs
- * more.
+ * Maximum size of the buffer that is reused for encoding frames. A frame exceeds this size only if it holds a single
+ * very large write.
  */
 const MAX_KEPT_BYTES = WAL_BATCH_BYTES + 512 * 1024
 /** Approximate overhead of one entry or control record, on disk and in the queue, in bytes. */
@@ -89,8 +89,8 @@ export class Journal {
   }
 
   /**
-   * Queues a write, and resolves when it is durable and applied to the state. Writes that share a frame get the same
-   * promise.
+   * Queues a write, and resolves when it is durable and applied to the in-memory state. `payload` is the write's size
+   * in bytes. Writes that share a frame get the same promise.
    */
   submit(part: FramePart, payload: number): Promise<void> {
     if (this.failure !== undefined) throw this.failure
@@ -143,8 +143,8 @@ export class Journal {
   }
 
   /**
-   * Starts a new lineage by durably writing a new segment that contains only `start`. This journal writes nothing
-   * afterwards.
+   * Starts a new lineage by durably writing a new segment file. That file contains only the record `start`, which holds
+   * the lineage's initial state. This journal writes nothing afterwards.
    */
   async succeed(start: SegmentStart): Promise<void> {
     try {
@@ -173,8 +173,8 @@ export class Journal {
   }
 
   /**
-   * Appends a `sealed` record, which marks a clean shutdown, and closes the file. If the next `open` finds this record,
-   * it knows that any unreadable bytes are corruption and not a write that a crash interrupted.
+   * Appends a `sealed` record, which marks a clean shutdown, and closes the file. The record tells the next `open` that
+   * no crash interrupted a write, so any unreadable bytes must be corruption.
    */
   async close(): Promise<void> {
     await this.idle()
@@ -210,9 +210,9 @@ export class Journal {
   }
 
   /**
-   * Writes and syncs one frame, then applies it to the in-memory state. `isAcknowledged` means that a caller will be
-   * told that the frame is durable. In that case this also checks that the store's files have not been deleted, moved
-   * or replaced.
+   * Writes and syncs one frame, then applies it to the in-memory state. `isAcknowledged` is true if a caller waits to
+   * learn that the frame is durable. For such a frame, the method also checks that the store's files have not been
+   * deleted, moved or replaced.
    */
   async #commit(given: readonly FramePart[], isAcknowledged = true): Promise<void> {
     const { state, segmentBytes, disk, directory } = this.#options
@@ -223,8 +223,8 @@ export class Journal {
     const sequence = this.#sequence + 1
     const offsets: number[] = []
     const { block, salt, end } = encodeWalFrame(sequence, parts, active, (at) => offsets.push(at), this.#allocate)
-    // Check that the store's files are still in place while the frame is being written. The write takes longer, so the
-    // check adds no delay.
+    // Check that the store's files are still in place. The check runs in parallel with the write and is faster, so it
+    // adds no delay.
     const verified = isAcknowledged ? this.#verify() : undefined
     verified?.catch(() => {}) // Avoids an unhandled rejection if the write fails first.
     await this.#write(active, block)
@@ -272,8 +272,8 @@ export class Journal {
   }
 
   /**
-   * Extends the file with zeros beyond `after`. Returns false if that is unnecessary, or fails because the disk is
-   * nearly full.
+   * Preallocates file space by writing zeros beyond the offset `after`. Returns false if no preallocation is needed, or
+   * if it fails because the disk is nearly full.
    */
   async #preallocate(active: ActiveSegment, at: number, after: number): Promise<boolean> {
     const end = Math.min(at + PREALLOCATION.length, this.#options.segmentBytes)
@@ -291,8 +291,8 @@ export class Journal {
 
   async #roll(): Promise<ActiveSegment> {
     const { disk, directory } = this.#options
-    // Check first that the store's directory has not been replaced, so that the new segment file is not created in a
-    // different directory.
+    // Check first that the store's directory has not been replaced. Otherwise the new segment file would be created in
+    // the wrong directory.
     await this.#verify()
     const previous = this.#segments.at(-1)
     const segment = newSegment(directory, this.nextSegment, SEGMENT_FORMAT)
@@ -305,8 +305,9 @@ export class Journal {
   }
 
   /**
-   * Deletes the segment files that are no longer needed. There are two kinds: the oldest segments, up to the first one
-   * that still holds a live log entry, and segments that already held no live entry when their successor was started.
+   * Deletes the segment files that are no longer needed. An entry is "live" while it is still part of the log. All
+   * segments before the first one with a live entry are deleted. So is any segment that had no live entry when the next
+   * segment was started.
    */
   async #removeEmpty(): Promise<void> {
     const segments = this.#segments

@@ -192,8 +192,8 @@ function getNumber(from: Buffer, at: number): number {
 }
 
 /**
- * The first record of every segment file. It repeats the store's whole state except the log entries, so that an earlier
- * segment can be deleted once its entries are no longer needed.
+ * The first record of every segment file. It repeats the store's whole state except the log entries. An earlier segment
+ * can therefore be deleted as soon as its entries are no longer needed.
  */
 export interface SegmentStart {
   readonly segment: number
@@ -275,8 +275,8 @@ function startOf(value: unknown): { readonly type: 'start'; readonly start: Segm
 }
 
 /**
- * Returns true if `value` has at least the first `needed` fields listed in `fields`, and no field that is not listed
- * there.
+ * Checks the field names of a decoded record. `fields` lists all allowed names, and the first `needed` of them are
+ * required.
  */
 function hasFields(value: unknown, fields: readonly string[], needed: number): boolean {
   if (typeof value !== 'object' || value === null) return false

@@ -23,7 +23,10 @@ export interface Recovered {
 }
 
 export interface RecoverOptions {
-  /** True for an archived lineage. Its files are never changed, and a torn write in them counts as corruption. */
+  /**
+   * True if the directory holds an archived lineage. Recovery then changes no file, and treats a partly written frame
+   * as corruption.
+   */
   readonly isEnded?: boolean
   /**
    * Called after all segments have been read and before any file is changed. It may throw to abort opening the store.
@@ -90,7 +93,7 @@ class SegmentReader {
       throw corrupt(path, offset, `${diagnosis?.detail ?? 'the log segment is empty'}, although the file had been written completely`)
     if (diagnosis !== undefined) this.cut = { file: path, offset, bytes: length - offset }
     if (mayBeCut) this.#accept()
-    // A segment whose first frame is torn contains nothing, so it is deleted.
+    // If a crash interrupted the segment's first frame, the segment holds no data. Delete it.
     if (read?.lastFrame === undefined) return this.#remove(path)
     if (mayBeCut) await this.#settle(read.reading, read.lastFrame, read.end)
     this.segments.push(read.reading.segment)
@@ -116,8 +119,8 @@ class SegmentReader {
     const head = readHead(bytes, at, salt)
     const items = head === undefined ? undefined : readItems(bytes, at, head)
     const expected = this.sequence + 1
-    // Sequence numbers may have a gap before a segment's first frame, if the previous segment was deleted because none
-    // of its entries was needed any more.
+    // Allow a gap in the frame sequence numbers at the start of a segment if the previous segment file is missing. A
+    // segment is deleted once none of its entries is needed.
     const skips = at === begin && this.segments.at(-1)?.number !== segment.number - 1
     const isNext = head !== undefined && (skips ? head.sequence >= expected : head.sequence === expected)
     if (items === undefined || !isNext || !isMarked(reading, at, head.end)) {
@@ -158,9 +161,11 @@ class SegmentReader {
   }
 
   /**
-   * Makes the log's last frame durable by writing and syncing it again, and truncates any torn write after it. The
-   * frame may exist only in the page cache, because its sync was never requested or has failed. Syncing alone is not
-   * enough, because repeating a failed sync without a new write has no effect.
+   * Makes the log's last frame durable, and truncates any partly written data after it. `lastFrame` and `end` are the
+   * offsets at which that frame starts and ends.
+   *
+   * The frame may exist only in the page cache, because its sync was never requested or has failed. Repeating a failed
+   * sync has no effect without a new write. The frame is therefore written again before it is synced.
    */
   async #settle(reading: Reading, lastFrame: number, end: number): Promise<void> {
     const at = lastFrame === reading.begin ? 0 : lastFrame // The segment header is written together with the first frame.

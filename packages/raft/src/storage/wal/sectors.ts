@@ -6,9 +6,9 @@ const SECTOR_BYTES = 512
  */
 const LOG_BYTES = SECTOR_BYTES - 1
 /**
- * Last byte of every completely written sector. Preallocated space is zero, and no single flipped bit turns this value
- * into zero or back. A sector that was never completely written can therefore be told apart from one that was corrupted
- * later, whatever the entries contain.
+ * Last byte of every completely written sector. It lets recovery tell an unfinished sector from a corrupted one,
+ * whatever the entries contain. An unfinished sector ends with a zero, because preallocated space is zero. No single
+ * flipped bit turns this value into zero or back.
  */
 export const SECTOR_MARK = 0xa5
 

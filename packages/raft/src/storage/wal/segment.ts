@@ -7,8 +7,8 @@ export interface Segment {
   /** Number of entries in the segment that have not been pruned, truncated or replaced. */
   live: number
   /**
-   * True if none of the segment's entries was still part of the log when the next segment was started. The next segment
-   * repeats all other state, so this one can be deleted.
+   * True if this segment can be deleted, because all its entries had already left the log when the next segment was
+   * started. The next segment repeats all other state.
    */
   isObsolete: boolean
 }

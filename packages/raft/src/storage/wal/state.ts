@@ -117,9 +117,10 @@ export class LogState {
   }
 
   /**
-   * Applies a segment's start record, which holds the store's state at the time when the segment was started. Earlier
-   * segments may have been deleted since, so the entries replayed so far may not match this state. In that case the end
-   * of the replayed log is moved backwards, or forwards over pruned entries.
+   * Applies a segment's start record, which holds the store's state from when the segment was started. The entries
+   * replayed so far may not match that state, because earlier segments may have been deleted since. The replayed log is
+   * therefore adjusted to end at the record's `last` index. Extra entries are dropped, and missing entries count as
+   * pruned.
    */
   #begin({ owner, group, since, ended, hardState, snapshot, boundary, last }: SegmentStart): void {
     this.owner = owner
@@ -193,8 +194,8 @@ export async function readRange(
 export type FileOf = (segment: Segment) => DiskFile | undefined
 
 /**
- * Returns the entries in `slots`, whose indexes start at `first`. Entries that are not cached are read from disk and
- * verified.
+ * Returns consecutive log entries, starting at index `first`. `slots` gives the location of each entry on disk. Entries
+ * that are not cached are read from disk and verified.
  */
 async function readEntries(disk: Disk, first: Index, slots: readonly EntrySlot[], fileOf: FileOf): Promise<LogEntry[]> {
   const entries: LogEntry[] = []

@@ -35,7 +35,10 @@ export class PlainLog {
     return copy
   }
 
-  /** Returns `count` entries of `term` that follow the last one, each with distinct bytes. It does not append them. */
+  /**
+   * Generates the next `count` entries of this log, without appending them. All have the given `term`, and each has
+   * distinct bytes.
+   */
   next(count: number, term: Term, size = 40): LogEntry[] {
     const first = this.last.index + 1
     return Array.from({ length: count }, (_, i) => makeEntry(first + i, term, size))
@@ -49,7 +52,7 @@ export function makeEntry(index: Index, term: Term, size = 40): LogEntry {
   return { index, term, bytes }
 }
 
-/** Asserts that a store has the same content as `plain`, at every index. */
+/** Asserts that a store has the same content as the reference model `plain`, at every index. */
 export async function assertSame(store: LogStore, plain: PlainLog): Promise<void> {
   const { before, last, entries } = plain
   assert.equal(store.first, before.index + 1, 'first')

@@ -4,14 +4,14 @@ import type { LogStore } from '../../storage/types.ts'
 import { assertSame } from './plain-log.ts'
 import type { LogRig, LogStoreBuilder, LogStoreCase } from './types.ts'
 
-/** Runs one case, and closes the stores that it opened even if it fails. */
+/** Runs one test case. Afterwards it closes all stores that the case has opened, even if the case has failed. */
 export async function runLogCase(testCase: LogStoreCase, builder: LogStoreBuilder): Promise<void> {
   const places = new Map<LogStore, string>()
   const rig = createRig(builder, places)
   try {
     await testCase.run(rig)
   } finally {
-    for (const store of places.keys()) await store.close().catch(() => {}) // after a crash there may be nothing to close
+    for (const store of places.keys()) await store.close().catch(() => {}) // Ignore errors, because a crashed store may have nothing left to close.
     await builder[Symbol.asyncDispose]?.()
   }
 }

@@ -3,7 +3,10 @@ import type { PlainLog } from './plain-log.ts'
 
 /** Creates the stores for one test case. If the builder is disposable, the suite disposes of it after the test case. */
 export interface LogStoreBuilder extends Partial<AsyncDisposable> {
-  /** Returns a store that is not open yet. Durable stores that are created with the same `place` share their data. */
+  /**
+   * Returns a store that is not open yet. `place` names the storage location: durable stores with the same `place` must
+   * share their data.
+   */
   create(place: string): LogStore
   /**
    * Stops a store as a machine crash would: unacknowledged writes may be lost. Without this method the crash cases are

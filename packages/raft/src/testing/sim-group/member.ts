@@ -13,7 +13,7 @@ import type { SimHandle, SimMachine, SimMember, SimMemberOptions, SimPlace, SimS
 
 const KEY = groupKey('simulated group')
 
-/** The objects of a simulated member that last from one start of its process until it stops. */
+/** The objects that belong to one run of a simulated member's process. A restart replaces them. */
 interface Run<M> {
   readonly endpoint: Endpoint
   readonly discovery: Discovery

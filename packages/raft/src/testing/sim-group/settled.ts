@@ -7,7 +7,8 @@ import type { SimMachine } from './types.ts'
 const DEFAULT_MAX_VOTERS = 5
 
 /**
- * Returns the member that all of `members` regard as their leader, or undefined if there is no such member among them.
+ * Returns the leader that all `members` agree on. Returns undefined if they disagree, or if their leader is not one of
+ * them.
  */
 export function commonLeader<M extends SimMachine>(members: readonly ClusterMember<M>[]): ClusterMember<M> | undefined {
   const leader = members.find(({ group }) => group.isLeader)
@@ -33,7 +34,8 @@ export function unsettledReasons<M extends SimMachine>(members: readonly Cluster
       if (!isDurable && standings.get(id) === 'voter') lacks.push(`${name} is a voter, but only members with a durable store should be`)
     }
   }
-  // Until the leader has applied an entry of its own term, its log may hold earlier entries that are not committed yet.
+  // A new leader may hold uncommitted entries from earlier terms. They are known to be committed only once it has
+  // applied an entry of its own term.
   if (group.position.value.term !== group.term) lacks.push(`${leader.name} has not yet applied an entry of its term ${group.term}`)
   for (const member of members) {
     const { lineage, position, committed } = member.group

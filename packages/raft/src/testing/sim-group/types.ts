@@ -75,8 +75,8 @@ export type SimMembers<M extends SimMachine> = SimMember<M> | readonly SimMember
 
 export interface SettledOptions {
   /**
-   * Expected number of voters. Default: the number of members that may vote, limited to `maxVoters`. From three
-   * upwards, it is rounded down to an odd number.
+   * Expected number of voters. Default: the number of members that may vote, but at most `maxVoters`. A default of
+   * three or more is rounded down to an odd number.
    */
   readonly voters?: number
   /** Timeout in virtual time. Default 60 s. */
@@ -113,17 +113,18 @@ export interface SimGroup<M extends SimMachine> extends AsyncDisposable {
   /** Advances virtual time by `duration`. */
   pass(duration: Duration): Promise<void>
   /**
-   * Advances time until `holds` returns true. Rejects with an error that names `what` after `within` (default 60 s).
+   * Advances time until `holds` returns true. `what` describes the condition for the error message. Rejects if the
+   * condition is still false after `within` (default 60 s).
    */
   until(holds: () => boolean, what: string, within?: Duration): Promise<void>
   /** Advances time until all `members` (default: all running ones) follow the same leader, and returns that leader. */
   leader(members?: readonly SimMember<M>[]): Promise<SimMember<M>>
   /**
-   * Advances time until `members` (default: all running ones) are settled, and returns their leader. Settled means that
-   * they are in one lineage and agree on a leader among them, that the expected number of them are voters, and that all
-   * have applied every committed entry, including one from the leader's term.
+   * Advances time until `members` (default: all running ones) are settled, and returns their leader. Settled members
+   * are in one lineage and agree on a leader among them. The expected number of them are voters. Each has applied every
+   * committed entry, including one from the leader's term.
    *
-   * Rejects with an `ERR_TIMEOUT` that says what is missing, or at once if the group has failed on a member.
+   * Rejects with an `ERR_TIMEOUT` that says what is missing. Rejects at once if the group has failed on a member.
    */
   settled(members?: readonly SimMember<M>[], options?: SettledOptions): Promise<SimMember<M>>
   /**
@@ -150,8 +151,8 @@ export interface SimGroup<M extends SimMachine> extends AsyncDisposable {
   /** Crashes a member and cuts its power, so its disk keeps only some of the writes that were not synced. */
   cutPower(member: SimMember<M>): void
   /**
-   * Restarts a member with the same key and disk and a new state machine, crashing it first if it is not gone. With
-   * `wiped`, its disk is emptied.
+   * Restarts a member with the same key and disk, and a new state machine. A member that is still running or paused is
+   * crashed first. With `wiped`, its disk is emptied.
    */
   restart(member: SimMember<M>, options?: SimMemberOptions<M> & { readonly wiped?: boolean }): Promise<SimMember<M>>
   /** Pauses a member as `SIGSTOP` would: its incoming messages and timers wait until `resume`. */

@@ -93,8 +93,8 @@ export const applyCases: readonly StateMachineCase[] = [
 ]
 
 /**
- * Calls every method of the state machine. No assertions are needed here, since `TestedMachine` checks that each call
- * is synchronous, does not throw, and uses no clock, randomness or timer.
+ * Calls every method of the state machine. No assertions are needed here, because the wrapper `TestedMachine` checks
+ * each call. A call must be synchronous, must not throw, and must use no clock, randomness or timer.
  */
 function playAll(history: History): void {
   const replica = history.replica()

@@ -48,7 +48,10 @@ export interface StateMachineCase {
   /** The rule that this test case checks, as a sentence. */
   readonly name: string
   readonly needs?: 'queries' | 'items' | 'no context'
-  /** Checks the rule. Throws an error that names the rule, the command and the seed if it is broken. */
+  /**
+   * Checks the rule on one random command sequence. If the rule is broken, throws an error that names the rule, the
+   * command and the seed.
+   */
   readonly run: (history: History) => void
 }
 
@@ -125,19 +128,28 @@ export class History {
     }
   }
 
-  /** Returns a value after encoding and decoding it with its codec. */
+  /**
+   * Encodes a value and decodes it again, using the machine's codec for this `kind`. `after` is the number of commands
+   * applied so far, for error messages.
+   */
   through(kind: keyof Codecs, value: unknown, after: number): unknown {
     return this.decode(kind, this.encode(kind, value, after), after)
   }
 
-  /** Fails unless encoding and decoding leaves a value unchanged. */
+  /**
+   * Fails the test case if encoding and decoding changes the value. `after` is the number of commands applied so far,
+   * for the error message.
+   */
   survives(kind: keyof Codecs, value: unknown, after: number): void {
     const other = this.through(kind, value, after)
     if (!isDeepStrictEqual(other, value))
       this.fail(after, `encoding and decoding changed a ${kind} from ${shown(value)} to ${shown(other)}`, CODECS)
   }
 
-  /** Fails unless two replies or results encode to the same bytes. */
+  /**
+   * Fails the test case unless two replies or results encode to the same bytes. For the error message, `after` is the
+   * number of commands applied so far, and `what` names the machine that returned `found`.
+   */
   same(after: number, kind: 'reply' | 'result', expected: unknown, found: unknown, what: string): void {
     if (haveSameBytes(this.encode(kind, expected, after), this.encode(kind, found, after))) return
     this.fail(after, `${what} has the ${kind} ${shown(found)} instead of ${shown(expected)}`)
@@ -191,8 +203,9 @@ export class TestedMachine {
   }
 
   /**
-   * Installs `items` as the machine's state. For a keyed machine, `pause` is called after all items have been added and
-   * before they are committed.
+   * Installs `items` as the machine's state. A keyed machine does this in two steps: it adds all items, and then
+   * commits them. `pause` is called between those steps. `at` is the number of commands applied so far, for error
+   * messages.
    */
   install(items: readonly SnapshotItem[], at: number, pause: () => void = () => {}): void {
     const { machine } = this
@@ -209,7 +222,10 @@ export class TestedMachine {
     }
   }
 
-  /** Runs `work`, and fails if it throws or uses a clock, randomness or timers. */
+  /**
+   * Runs `work`, and fails the test case if it throws or uses a clock, randomness or timers. For the error message,
+   * `doing` describes the work, and `at` is the number of commands applied so far.
+   */
   do<T>(at: number, doing: string, work: () => T): T {
     const { touched, value, error } = sealed(work)
     if (touched !== undefined) this.#history.fail(at, `${doing} used ${touched}`, PURE)

@@ -68,7 +68,10 @@ export const itemCases: readonly StateMachineCase[] = [
   },
 ]
 
-/** Whether `packItems` writes the expected prefix of `items`. True for a source without `packItems`. */
+/**
+ * Checks a snapshot source's optional `packItems` method, starting at the key `from`. It must write as many of `items`
+ * as fit into `room` bytes, up to `maxItems`. Returns true if it does, or if the source has no such method.
+ */
 function packsAlike(source: SnapshotSource, items: readonly SnapshotItem[], from: Uint8Array, room: number, maxItems: number): boolean {
   if (source.packItems === undefined) return true
   const expected = Buffer.alloc(room)

@@ -59,7 +59,7 @@ export const snapshotCases: readonly StateMachineCase[] = [
 
 /**
  * Takes a snapshot of a new machine after `at` commands, and installs it in `target`. Then applies the remaining
- * commands to both machines, and checks that they behave the same.
+ * commands to both machines, and checks that they behave the same. `into` describes `target` for the error message.
  */
 function compareInstalled(history: History, at: number, target: TestedMachine, into: string): void {
   const original = history.replica(at)
