@@ -17,8 +17,8 @@ import { type FileEntry, writeCpio } from './wire/cpio.ts'
 
 export interface ImageOptions extends WaitOptions {
   /**
-   * The system on which the program runs. Name a distribution to get its smallest system (shell, kernel, firmware), or
-   * give a tar archive of the guest's files, which must include a shell and `mount`.
+   * The system on which the program runs. Name a distribution to get its smallest system (shell, kernel, firmware).
+   * Alternatively, give a tar archive of the guest's files as `rootfs`. That archive must include a shell and `mount`.
    */
   base: 'debian' | 'ubuntu' | 'alpine' | { readonly rootfs: string }
   /** The program: a JavaScript file, or an executable for x86-64. */
@@ -56,9 +56,9 @@ export interface ImageOptions extends WaitOptions {
   /** Public keys (RSA, PEM) that sign the repositories' indexes. Default: the distribution's. */
   repositoryKeys?: readonly string[]
   /**
-   * For Ubuntu only: the time of the archive snapshot to download packages from, like `20260301T030000Z`. URLs of
-   * Ubuntu's current archive, in `repositories` and in a lock file, are redirected to this snapshot too. Default: the
-   * last full hour, if the distribution's own repositories are used.
+   * For Ubuntu only: the time of the archive snapshot to download packages from, like `20260301T030000Z`. The snapshot
+   * also replaces Ubuntu's current archive in the URLs in `repositories` and in a lock file. Default: the last full
+   * hour, if the distribution's own repositories are used.
    */
   snapshot?: string
   /** Lock file that pins the packages; created if it does not exist. Default: `image.lock.json` in `output`. */
@@ -70,8 +70,8 @@ export interface ImageOptions extends WaitOptions {
   /** Memory of the guest, in bytes. Default 2 GiB. */
   memory?: number
   /**
-   * Describes how the versions of QEMU and the firmware in use measure the guest at boot. Default: the behaviour of
-   * QEMU 10 with the distribution's firmware.
+   * Describes how the guest is measured at boot, which depends on the versions of QEMU and the firmware. Default: the
+   * behaviour of QEMU 10 with the distribution's firmware.
    */
   profile?: MachineProfile
   /** Receives progress messages about downloads. Default: nothing is logged. */
@@ -79,8 +79,8 @@ export interface ImageOptions extends WaitOptions {
 }
 
 /**
- * The paths of the written files, and the measurements that a guest booted from them will have. Use the measurements in
- * a policy: `tdx: { measurements: image.measurements }`.
+ * A built image: the paths of its files, and the measurements that a guest will have after booting it. Use the
+ * measurements in a policy: `tdx: { measurements: image.measurements }`.
  */
 export interface Image {
   readonly kernel: string
@@ -117,11 +117,12 @@ const OPTIONS: readonly string[] = [
 const VARIABLE = /^[A-Za-z_]\w*$/
 
 /**
- * Writes an image that boots a program as a TDX guest: kernel, initrd, firmware, a launcher for QEMU, and `measurements.json`. The same input results in the same
- * bytes; `image.lock.json` pins the packages of a distribution.
+ * Writes an image that boots a program as a TDX guest. The image consists of a kernel, an initrd, firmware, a launcher
+ * for QEMU, and `measurements.json`. The same input results in the same bytes; `image.lock.json` pins the packages of a
+ * distribution.
  *
- * Throws `ERR_INVALID_OPTION` for invalid options and files, `ERR_UNREACHABLE` when a package cannot be downloaded, and `ERR_PACKAGE` for packages that are
- * not signed as expected or are not the locked ones.
+ * Throws `ERR_INVALID_OPTION` for invalid options and files, and `ERR_UNREACHABLE` if a package cannot be downloaded.
+ * Throws `ERR_PACKAGE` if a package is not signed as expected or does not match the lock file.
  */
 export async function buildImage(options: ImageOptions): Promise<Image> {
   const unknown = Object.keys(check.options('options', options)).find((name) => !OPTIONS.includes(name))

@@ -1,5 +1,6 @@
 /**
- * Builds images for TDX guests, and computes the registers that a guest has when it boots given files, for use in policies.
+ * Builds images for TDX guests, and predicts a guest's measurement registers from the files that it boots. Use the
+ * predicted values in attestation policies.
  *
  * ```ts
  * import { readFile } from 'node:fs/promises'

@@ -33,8 +33,8 @@ const BOOTING = [
 ] as const
 
 /**
- * Computes MRTD, the TDX measurement of a guest's initial memory, for a guest that boots this firmware (an OVMF file).
- * Throws `ERR_INVALID_OPTION` for firmware without TDX support.
+ * Computes MRTD, the TDX measurement of a guest's initial memory, from the guest's firmware (an OVMF file). Throws
+ * `ERR_INVALID_OPTION` for firmware without TDX support.
  */
 export function measureFirmware(firmware: Uint8Array, profile?: MachineProfile): string {
   const { mrtd } = checkProfile(profile)
@@ -59,8 +59,8 @@ export function measureFirmware(firmware: Uint8Array, profile?: MachineProfile):
 }
 
 /**
- * Computes the TDX measurement registers RTMR1 (kernel) and RTMR2 (command line and initrd) of a guest that QEMU boots
- * with `-kernel`, `-initrd` and `-append`. Throws `ERR_INVALID_OPTION` for a kernel without the EFI stub.
+ * Computes the TDX measurement registers RTMR1 (kernel) and RTMR2 (command line and initrd). It assumes that QEMU boots
+ * the guest with `-kernel`, `-initrd` and `-append`. Throws `ERR_INVALID_OPTION` for a kernel without the EFI stub.
  */
 export function measureBoot({ kernel, initrd, commandLine }: Boot, profile?: MachineProfile): BootMeasurements {
   const machine = checkProfile(profile)

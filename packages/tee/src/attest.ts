@@ -11,8 +11,8 @@ export interface AttestOptions extends WaitOptions {
   /** Lifetime of each ticket. A ticket is renewed halfway through its lifetime. Default '720m', at least '1s'. */
   lifetime?: Duration
   /**
-   * Source of collateral (the vendor's certificates and revocation lists) to include in tickets, for verifiers that
-   * have no source of their own. Default: tickets include no collateral.
+   * Source of the collateral (the vendor's certificates and revocation lists) to include in tickets. Verifiers need it
+   * if they have no source of their own. Default: tickets include no collateral.
    */
   collateral?: CollateralStore
   /** Clock for renewals, for example `endpoint.clock`. Default: the system clock. */
@@ -42,12 +42,14 @@ const OPTIONS = [
 ] as const satisfies readonly (keyof AttestOptions)[]
 
 /**
- * Obtains an attestation report (evidence) from the hardware, adds it to this node's entry as a ticket, and renews the
- * ticket until closed. A renewal does not interrupt peers that accepted the previous ticket.
+ * Obtains an attestation report (evidence) from the hardware, and adds it to this node's entry as a ticket. The ticket
+ * is renewed until the attestation is closed. A renewal does not interrupt peers that accepted the previous ticket.
  *
  * Rejects if the first evidence cannot be produced (`ERR_TEE_UNAVAILABLE`). Later failures are logged, counted, and
- * retried with increasing delays. A ticket may include collateral (the vendor's certificates and revocation lists). If
- * that is missing or expires before the ticket, it is fetched again with increasing delays, and the ticket is replaced.
+ * retried with increasing delays.
+ *
+ * A ticket may include collateral (the vendor's certificates and revocation lists). If the collateral is missing or
+ * expires before the ticket, fetching it is retried with increasing delays. The ticket is then replaced.
  */
 export async function attest(board: TicketBoard, options: AttestOptions): Promise<Attestation> {
   checkNames('options', options, OPTIONS)

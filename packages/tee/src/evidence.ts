@@ -10,7 +10,10 @@ import type { CcaPolicy, Collateral, Evidence, SnpPolicy, TdxPolicy } from './ty
 
 /** Verifies evidence of one platform against one validated policy. */
 export interface PolicyVerifier {
-  /** The validated policy, which becomes part of the ticket validator's `signature`. */
+  /**
+   * The validated policy. It becomes part of the ticket validator's `signature`, the value that identifies the
+   * validator's settings.
+   */
   readonly rules: TdxRules | SnpRules | CcaRules
   verify(evidence: Evidence, collateralOf: () => readonly (Collateral | undefined)[], now: number): VerifiedEvidence
 }

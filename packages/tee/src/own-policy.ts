@@ -31,7 +31,10 @@ export interface OwnPolicy {
   readonly cca?: CcaPolicy
 }
 
-/** Registers that identify a program, and do not depend on the machine's size or on values that the host sets. */
+/**
+ * The measurement registers that identify a program. They depend neither on the machine's size nor on values that the
+ * host sets.
+ */
 const PROGRAM_REGISTERS: Readonly<Record<Platform, readonly string[]>> = {
   tdx: ['mrtd', 'rtmr1', 'rtmr2'],
   snp: ['measurement'],

@@ -41,8 +41,11 @@ export function verifyTdxQuote(
 
 /**
  * Verifies a quote against an already validated policy, using the newest version of each collateral document. Stops at
- * the first step that fails. `collateralOf` may start network requests, which an untrusted peer must not be able to
- * trigger. It is therefore called only for machines that the vendor has certified.
+ * the first step that fails.
+ *
+ * The callback `collateralOf` supplies the collateral, and may start network requests. An untrusted peer must not be
+ * able to trigger those. The callback therefore runs only after the vendor's certificate for the machine has been
+ * verified.
  */
 export function verifyTdxWithRules(
   bytes: Uint8Array,

@@ -12,8 +12,10 @@ export const TEE_CLASS: UniqueId = uniqueId('mosaik.tee.ticket.v1')
 const FIRST_LINE = 'mosaik.tee.ticket.v1'
 
 /**
- * Returns the 64 bytes (report data) that the hardware includes in its signed report, binding the report to these
- * claims. They are the SHA-512 of `mosaik.tee.ticket.v1`, peer id, network id, `quotedAt` and `expiresAt`, each as text
+ * Returns the report data for these claims: 64 bytes that the hardware includes in its signed report. This binds the
+ * report to the claims.
+ *
+ * The bytes are the SHA-512 of `mosaik.tee.ticket.v1`, peer id, network id, `quotedAt` and `expiresAt`, each as text
  * followed by a line feed. Throws `ERR_INVALID_OPTION` for malformed claims.
  */
 export function reportDataOf(claims: TeeClaims): Uint8Array {

@@ -206,7 +206,10 @@ export interface TdxCollateral {
 /** Data signed by a vendor about its machines: certificates, revocation lists, firmware status. */
 export type Collateral = TdxCollateral | SnpCollateral
 
-/** A firmware patch status or a property of the guest that is refused unless a policy lists it in `allow`. */
+/**
+ * A value for a TDX policy's `allow` list. It names a firmware patch status or a guest property that is refused by
+ * default.
+ */
 export type TdxAllowance = Exclude<TcbStatus, 'UpToDate' | 'Revoked'> | 'debug' | 'sept-ve' | 'service-td' | 'perfmon'
 
 /** Which TDX guests are trusted. */
@@ -227,8 +230,8 @@ export interface TdxPolicy {
    */
   readonly allow?: readonly TdxAllowance[]
   /**
-   * Ids of the Intel security advisories that may still affect a platform whose status is listed in `allow`. Default:
-   * all are tolerated.
+   * Ids of the Intel security advisories to tolerate. They matter for a platform that is not up to date, but whose
+   * patch status is listed in `allow`. Default: all are tolerated.
    */
   readonly advisories?: readonly string[]
   /**
@@ -259,8 +262,8 @@ export interface TdxVerdict {
   /** Machine type, 12 hex digits. */
   readonly fmspc: string
   /**
-   * Time at which the first of the certificates, revocation lists and Intel documents used for verification expires, in
-   * ms since the epoch.
+   * Time until which this result is valid, in ms since the epoch. It is the earliest expiry among the certificates,
+   * revocation lists and Intel documents that were used.
    */
   readonly validUntil: number
 }
@@ -296,7 +299,7 @@ export interface SnpPolicy {
    */
   readonly allow?: readonly ('debug' | 'migration' | 'no-crl')[]
   /**
-   * Least privileged level (VMPL) from which the guest may have requested the report. Higher numbers are less
+   * The highest privilege level number (VMPL) from which the guest may request its report. Higher numbers are less
    * privileged. Default 0, the most privileged level.
    */
   readonly vmpl?: number
@@ -322,7 +325,10 @@ export interface SnpVerdict {
   /** Id of the chip, as hex. All zeros if the platform masks it. */
   readonly chipId: string
   readonly vmpl: number
-  /** Time at which the first of the certificates or the revocation list expires, in ms since the epoch. */
+  /**
+   * Time until which this result is valid, in ms since the epoch. It is the earliest expiry among the certificates and
+   * the revocation list.
+   */
   readonly validUntil: number
 }
 
@@ -393,7 +399,8 @@ export interface TicketBoard {
 }
 
 /**
- * Synchronous lookup of collateral, the vendor's certificates and other signed data that are needed to verify evidence.
+ * Synchronous lookup of collateral. Collateral is the vendor's signed data, such as certificates, that is needed to
+ * verify evidence.
  */
 export interface CollateralLookup {
   /** Returns the collateral for this evidence, or undefined if none is known. */
@@ -418,8 +425,9 @@ export interface CollateralStore extends CollateralLookup, AsyncDisposable {
    */
   find(evidence: Evidence): Collateral | undefined
   /**
-   * Returns the entry in memory, after fetching it if it is missing or due for a refresh. If all sources fail and no valid entry exists, rejects with
-   * `ERR_UNREACHABLE`, naming the service and the cause.
+   * Returns the collateral for this evidence, and fetches it first if it is missing or due for a refresh. Rejects with
+   * `ERR_UNREACHABLE` if all sources fail and the store has no valid collateral. The error names the service and the
+   * cause.
    */
   fetch(evidence: Evidence, options?: WaitOptions): Promise<Collateral>
   /** Returns all entries as one file, for the `bundle` option on a machine without a network. */

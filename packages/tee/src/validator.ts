@@ -63,13 +63,14 @@ const MAX_POLICIES = 16
 const DAY = '1440m'
 
 /**
- * Creates a validator for attestation tickets. It accepts a ticket that is bound to the peer presenting it, is within
- * its time limits, and comes from a guest that a policy accepts.
+ * Creates a validator for attestation tickets. It accepts a ticket under three conditions: the ticket is bound to the
+ * peer that presents it, it is within its time limits, and a policy accepts its guest.
  *
  * A refusal throws `ERR_INVALID_TICKET` whose value is a {@link TeeRefusal}. If several policies refuse, the first
- * policy's refusal is reported. The validator's `signature`, which becomes part of a group's id, depends on all options
- * except `collateral` and `metrics`. The order within lists does not affect it, so equal policies result in the same
- * group id.
+ * policy's refusal is reported.
+ *
+ * The validator's `signature` becomes part of a group's id. It depends on all options except `collateral` and
+ * `metrics`. The order within lists does not affect it, so equal policies result in the same group id.
  *
  * Throws `ERR_INVALID_OPTION` for invalid or unknown options.
  */

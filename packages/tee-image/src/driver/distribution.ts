@@ -31,7 +31,7 @@ const link = (target: string): FileEntry => ({ kind: 'link', mode: 0o777, data: 
 const text = (content: string): FileEntry => ({ kind: 'file', mode: 0o644, data: Buffer.from(content) })
 
 /**
- * The directories and symlinks for programs that every image has, regardless of its distribution. Symlinks for the
+ * The directories and program symlinks that exist in every image, regardless of its distribution. Symlinks for the
  * shell's other commands are created when the guest starts.
  */
 const SKELETON: readonly (readonly [string, FileEntry])[] = [
@@ -48,8 +48,8 @@ const SKELETON: readonly (readonly [string, FileEntry])[] = [
 ]
 
 /**
- * Assembles the smallest system of a distribution that can start a program: a shell, a kernel with the modules that it
- * needs, and firmware.
+ * Assembles a minimal system from a distribution's packages. It has just enough to start a program: a shell, a kernel
+ * with its modules, and firmware.
  */
 export async function readDistribution(options: DistributionOptions): Promise<Base> {
   const { packages, ssh } = distributions[options.base]

@@ -25,8 +25,10 @@ export interface SelectedModules {
 }
 
 /**
- * Selects the default modules and those in `names`, with their dependencies and the index that `modprobe` reads. The
- * modules are decompressed, because not every `modprobe` supports the compression of every distribution. Throws
+ * Selects the kernel modules for an image: the default ones, those in `names`, and their dependencies. `kernel` holds
+ * the kernel's files by path. The result also includes the index that `modprobe` reads.
+ *
+ * The modules are decompressed, because not every `modprobe` supports the compression of every distribution. Throws
  * `ERR_INVALID_OPTION` for a module that the kernel does not have.
  */
 export async function selectModules(kernel: ReadonlyMap<string, FileEntry>, names: readonly string[]): Promise<SelectedModules> {

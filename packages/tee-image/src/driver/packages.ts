@@ -24,8 +24,8 @@ export interface PackageOptions {
   readonly names: readonly string[]
   readonly repositories: readonly string[]
   /**
-   * Timestamp of an Ubuntu archive snapshot. If set, URLs of Ubuntu's current archive, in `repositories` and in the
-   * lock file, are redirected to that snapshot.
+   * Timestamp of an Ubuntu archive snapshot. If set, the snapshot replaces Ubuntu's current archive in all URLs, both
+   * in `repositories` and in the lock file.
    */
   readonly snapshot: string | undefined
   readonly archive: Archive
@@ -46,8 +46,8 @@ interface PackageFile {
 const PACKAGE = /\.(?:deb|apk)$/
 
 /**
- * Returns the packages of an image. If the lock file exists, these are the packages that it lists. Otherwise they are
- * taken from the package directory, or in their current versions from the repositories.
+ * Returns the packages of an image. If the lock file exists, it determines the packages. Otherwise they come from the
+ * package directory or, without one, from the repositories in their current versions.
  */
 export async function collectPackages(options: PackageOptions): Promise<readonly Unpacked[]> {
   const lock = await readLockFile(options)

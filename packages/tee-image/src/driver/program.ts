@@ -18,8 +18,8 @@ const SCRIPT = /\.(?:[cm]?[jt]s)$/
 const LIBRARIES = ['/lib/x86_64-linux-gnu', '/usr/lib/x86_64-linux-gnu', '/lib64', '/usr/lib64', '/lib', '/usr/lib']
 
 /**
- * Collects the files for `entry`: an executable, or a JavaScript file together with the Node.js binary that is running
- * this code.
+ * Collects the files that the guest needs to run the program `entry`, which is an executable or a JavaScript file. For
+ * a JavaScript file, the currently running Node.js binary is included.
  */
 export async function readProgram(entry: string): Promise<GuestProgram> {
   const script = SCRIPT.exec(entry)?.[0]

@@ -22,8 +22,8 @@ const TIMEOUT = '10m'
 const SIGNATURE = /^\.SIGN\.(RSA|RSA256)\./
 
 /**
- * Parses the signing keys given by the user (PEM), or else the distribution's default keys (base64 of DER). Throws
- * `ERR_INVALID_OPTION`.
+ * Parses the keys that are trusted to sign repository indexes. `given` holds the user's keys, as PEM. If it is
+ * undefined, the distribution's default keys in `usual` (base64 of DER) are used. Throws `ERR_INVALID_OPTION`.
  */
 export function readKeys(given: readonly string[] | undefined, usual: readonly string[]): readonly KeyObject[] {
   if (given === undefined) return usual.map((key) => createPublicKey({ key: Buffer.from(key, 'base64'), type: 'spki', format: 'der' }))

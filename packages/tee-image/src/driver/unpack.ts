@@ -69,8 +69,8 @@ async function unpackDeb(members: ReadonlyMap<string, Buffer>): Promise<Unpacked
 }
 
 /**
- * Unpacks an Alpine package, which has three parts: a signature, metadata with the checksum of the files, and the
- * files.
+ * Unpacks an Alpine package. It has three parts: a signature, the metadata, and the files. The metadata contains the
+ * checksum of the files.
  */
 async function unpackApk(file: Uint8Array): Promise<Unpacked> {
   const [control, data] = readGzipMembers(file).slice(-2)

@@ -18,16 +18,16 @@ export interface Listed {
 }
 
 /**
- * Matches the names of kernel packages. They depend on tools that install the kernel and its modules on a disk. An
- * initrd does not need those tools.
+ * Matches the names of kernel packages, most of whose dependencies are skipped. Those dependencies are tools that
+ * install the kernel on a disk, and an initrd does not need them.
  */
 const KERNEL = /^linux-/
 const KERNEL_PART = /^linux-(?:image|modules)/
 
 /**
- * Returns the named packages with all their dependencies, each in its newest version. If a name exists in both package
- * formats (`deb` and `apk`), the format of the first repository that lists it is used. Throws `ERR_INVALID_OPTION` for
- * a package that no repository has.
+ * Returns the named packages with all their dependencies, each in its newest version. A name may exist in both package
+ * formats (`deb` and `apk`). The first repository that lists the name then decides the format. Throws
+ * `ERR_INVALID_OPTION` for a package that no repository has.
  */
 export function choosePackages(names: readonly string[], listed: readonly Listed[]): readonly Listed[] {
   const known = new Map<string, Listed>()
@@ -66,7 +66,10 @@ function partsOf(version: string): { readonly epoch: number; readonly upstream: 
   return { epoch: Number(epoch), upstream, revision }
 }
 
-/** Compares two parts of a version by their alternating runs of non-digits and digits. */
+/**
+ * Compares the same part of two version strings. Each is split into alternating runs of non-digits and digits, which
+ * are compared in order.
+ */
 function compareParts(a: string, b: string): number {
   const [one, other] = [a, b].map((part) => Array.from(part.matchAll(/(\D*)(\d*)/g), ([, text = '', digits = '']) => ({ text, digits })))
   for (let i = 0; i < Math.max(one?.length ?? 0, other?.length ?? 0); i++) {

@@ -1,8 +1,8 @@
 import { check, MosaikError } from '@mosaik/core'
 
 /**
- * The service that provides Ubuntu's archive as it was at any time since March 2023. The current archive removes a
- * package soon after it is superseded.
+ * URL of Ubuntu's snapshot service, which provides the package archive as it was at any time since March 2023.
+ * Snapshots are needed because the current archive removes a package soon after it is superseded.
  */
 export const SNAPSHOT_SERVICE = 'https://snapshot.ubuntu.com/ubuntu/'
 

@@ -20,7 +20,7 @@ export function putIfAbsent(files: FileTree, path: string, file: FileEntry): voi
 export function addDirectories(files: FileTree): void {
   for (const path of files.keys()) {
     const directory = path.slice(0, Math.max(0, path.lastIndexOf('/')))
-    // The loop later visits the directory that is added here, and then adds that directory's parent.
+    // The loop also visits the directory that is added here, so its own parent is added too.
     if (directory !== '' && !files.has(directory)) files.set(directory, DIRECTORY)
   }
 }

@@ -13,8 +13,9 @@ const Timestamp = Date
 const LINE = /^ ([0-9a-f]{64}) +\d+ (\S+)$/gm
 
 /**
- * Returns why a release file is unacceptable for this suite, or undefined if it is fine. A valid signature is not
- * enough: a mirror could serve an expired file to hide updates, or the file of another suite.
+ * Checks that a repository's release file is for this `suite` and has not expired. Returns the problem, or undefined if
+ * there is none. A valid signature is not enough: a mirror could serve an expired file to hide updates, or the file of
+ * another suite.
  */
 export function releaseProblem(release: string, suite: string, now: number): string | undefined {
   const [name, alias, end] = ['Codename', 'Suite', 'Valid-Until'].map((field) => fieldOf(release, field))

@@ -17,9 +17,9 @@ interface Signature {
 }
 
 /**
- * Returns the text of an OpenPGP cleartext-signed message (RFC 9580 section 7), the form in which Debian and Ubuntu
- * publish their indexes. Returns undefined unless one of the RSA `keys` has signed it. The owner and expiry of a key
- * are not checked; the caller's list of keys decides what is trusted.
+ * Verifies an OpenPGP cleartext-signed message (RFC 9580 section 7), and returns its text. Debian and Ubuntu publish
+ * their indexes in this form. Returns undefined unless one of the RSA `keys` has signed the message. The owner and
+ * expiry of a key are not checked; the caller's list of keys decides what is trusted.
  */
 export function verifiedText(message: string, keys: readonly KeyObject[]): string | undefined {
   const [, body = '', armor = ''] = MESSAGE.exec(message) ?? []
@@ -40,8 +40,8 @@ function isSignedBy(text: Buffer, { hash, suffix, value }: Signature, key: KeyOb
 }
 
 /**
- * Parses the signature packets. Signatures of unsupported versions or algorithms are skipped, just as those by unknown
- * keys are.
+ * Parses the signature packets. Skips signatures with an unsupported version or algorithm. Like a signature by an
+ * unknown key, such a signature is not an error.
  */
 function readSignatures(packets: Buffer): readonly Signature[] {
   const signatures: Signature[] = []

@@ -15,8 +15,9 @@ const ACPI_BYTES = 0x28000
 const PAGE = 4096
 
 /**
- * Returns the kernel with its setup header filled in as QEMU does: with the addresses of the command line and the
- * initrd, and the loader type. The initrd's address depends on its size and on the guest's memory (machine type q35).
+ * Returns a copy of the kernel whose setup header is filled in the way QEMU does it. QEMU writes the loader type, and
+ * the addresses of the command line and the initrd. The initrd's address depends on its size and on the guest's memory
+ * (machine type q35).
  */
 export function patchKernel(kernel: Uint8Array, initrdBytes: number, memory: number): Uint8Array {
   const bytes = Buffer.from(kernel)

@@ -8,8 +8,8 @@ const SECTION_HEADER_BYTES = 40
 const MAX_SECTIONS = 96
 
 /**
- * Returns the SHA-384 of an EFI program as the firmware measures it (Authenticode), which excludes its checksum and
- * signatures. Throws `ERR_INVALID_OPTION` for other files.
+ * Returns the SHA-384 of an EFI program as the firmware measures it (Authenticode). The hash excludes the program's
+ * checksum and signatures. Throws `ERR_INVALID_OPTION` for other files.
  */
 export function hashProgram(file: Uint8Array): Uint8Array {
   const bytes = Buffer.from(file.buffer, file.byteOffset, file.length)

@@ -52,8 +52,8 @@ export function readFirmware(file: Uint8Array): readonly FirmwareSection[] {
 }
 
 /**
- * Returns the distance of the TDX metadata from the end of the firmware file. This distance is stored in a table of
- * GUIDs near the end of the file, which is read backwards from the processor's reset vector.
+ * Returns the distance of the TDX metadata from the end of the firmware file. A table of GUIDs near the end of the file
+ * stores this distance. The table is read backwards, starting at the processor's reset vector.
  */
 function metadataOffset(bytes: Buffer): number {
   const end = bytes.length - TABLE_END

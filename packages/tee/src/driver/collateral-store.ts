@@ -11,8 +11,8 @@ interface Entry {
   /** The store's private copy of the collateral, which is never handed to callers. */
   readonly collateral: Collateral
   /**
-   * The copy of the collateral that is returned to callers. The same object is returned each time, because verification
-   * caches its results by object identity. It is replaced if a caller has changed it.
+   * The copy of the collateral that is returned to callers. All callers get the same object, because verification
+   * caches its results by object identity. If a caller has modified this copy, the store makes a new one.
    */
   shared: Collateral
   readonly ends: number
@@ -148,8 +148,9 @@ class Store implements CollateralStore {
   }
 
   /**
-   * Tries the sources in order, until one returns valid collateral that expires later than the store's. A caching
-   * service may return expired or old collateral.
+   * Fetches collateral from the sources, in order. A caching service may return expired or old collateral, so a
+   * response alone does not end the search. It ends when a source returns valid collateral that expires later than the
+   * stored one.
    */
   async #fetchFromSources(key: string, evidence: Evidence): Promise<Entry> {
     this.#scope.signal.throwIfAborted()
@@ -170,8 +171,9 @@ class Store implements CollateralStore {
     }
     const now = this.#clock.now()
     if (entry === undefined) throw this.#failure(key, evidence, failures)
-    // Refresh the collateral halfway to its expiry, but wait at least `RETRY_AFTER_MS`. A vendor may keep returning the
-    // same collateral until shortly before it expires.
+    // Refresh the collateral halfway to its expiry, but not sooner than `RETRY_AFTER_MS`. Without that minimum,
+    // refreshes would become ever more frequent, because a vendor may return the same collateral until shortly before
+    // it expires.
     entry.refreshAt = now + Math.max(RETRY_AFTER_MS, (entry.ends - now) / 2)
     this.#keep()
     for (const error of failures) this.logger.warn('a source of collateral for %s has failed: %s', key, String(error))

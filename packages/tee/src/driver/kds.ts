@@ -18,8 +18,10 @@ const AMD = 'https://kdsintf.amd.com'
 
 /**
  * Creates a source that fetches collateral (certificates and revocation lists) from AMD's Key Distribution Service.
- * Requests reveal the chip id to the service. If a report is signed by a VLEK (a cloud provider's key rather than the
- * chip's own), the evidence must include that key's certificate, because the service does not provide it.
+ * Requests reveal the chip id to the service.
+ *
+ * Some reports are signed by a cloud provider's key (VLEK) instead of the chip's own key. The service does not provide
+ * VLEK certificates, so the evidence must then include that certificate.
  */
 export function amdKds(options: AmdKdsOptions = {}): CollateralSource {
   checkNames('options', options, ['url', ...SERVICE_OPTIONS])

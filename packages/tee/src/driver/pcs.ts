@@ -10,8 +10,8 @@ export interface IntelPcsOptions extends ServiceOptions {
   /** URL of a caching service (PCCS). Default: Intel's service. */
   readonly url?: string
   /**
-   * URL of the revocation list of Intel's root CA, for use when the service at `url` does not provide that list.
-   * Default: Intel's URL, but only if `url` is not set.
+   * Fallback URL for the revocation list of Intel's root CA. It is used if the service at `url` does not provide that
+   * list. Default: Intel's URL if `url` is not set, and otherwise none.
    */
   readonly rootCrlUrl?: string
 }

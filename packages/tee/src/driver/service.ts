@@ -29,8 +29,8 @@ interface Request {
 /** The last result for a URL, and the time at which it expires. */
 interface Recent {
   /**
-   * The response, or undefined if the service has rate-limited the request for longer than this client is willing to
-   * wait.
+   * The cached response. Undefined if requests to the URL are suspended, because the service's rate limit required too
+   * long a wait.
    */
   readonly document: Document | undefined
   readonly until: number
@@ -45,12 +45,15 @@ const FIRST_DELAY_MS = 1000
 const MAX_WAIT_MS = 30_000
 /** Maximum time for which requests to a URL are suspended because of a `Retry-After` header, in ms. */
 const MAX_SUSPENSION_MS = 3_600_000
-/** Maximum age of a cached response that may be returned when the service rate-limits a new request for it, in ms. */
+/**
+ * Time for which a response is cached, in ms. The cached response is used only if the service rate-limits a new request
+ * for the same URL.
+ */
 const MAX_REUSE_MS = 60_000
 const MAX_RECENT = 32
 
 /**
- * HTTP client for a hardware vendor's service that respects the service's rate limit. For example, AMD's service
+ * HTTP client for a hardware vendor's service. The client respects the service's rate limit. For example, AMD's service
  * rejects a request if the same one was made within the last 10 s.
  */
 export class Service {

@@ -36,8 +36,8 @@ export interface IssuedTicket {
 const FIRST_RETRY = 1 / 256
 const LONGEST_RETRY = 1 / 16
 /**
- * Upper limits for the first and the longest delay between attempts to fetch collateral, in ms. Retries must stay
- * frequent, because peers may refuse this node's ticket while the ticket has no collateral.
+ * Caps on the delay between attempts to fetch collateral, in ms: one for the first retry, and one for all later
+ * retries. Retries must stay frequent, because peers may refuse this node's ticket while it has no collateral.
  */
 const FIRST_FETCH_RETRY_MS = 10_000
 const LONGEST_FETCH_RETRY_MS = 300_000
@@ -85,7 +85,7 @@ async function collateralFor(
   }
 }
 
-/** Creates a new ticket after half of the lifetime of the current one, until the signal aborts or the network closes. */
+/** Replaces each ticket halfway through its lifetime. Runs until the signal aborts or the network closes. */
 export async function keepRenewed(
   settings: TicketSettings,
   first: IssuedTicket,

@@ -27,8 +27,8 @@ const DIRECTORY = '/sys/kernel/config/tsm/report'
 const REPORT_DATA_BYTES = 64
 const PLATFORMS: Readonly<Record<string, Platform>> = { tdx_guest: 'tdx', sev_guest: 'snp', arm_cca_guest: 'cca' }
 /**
- * Size threshold for detecting a CBOR-encoded TDX or SNP report, which is not supported. A larger report counts as CBOR
- * if its first byte has the high bit set, as in a CBOR list or map.
+ * Size threshold for detecting CBOR-encoded TDX and SNP reports, which are not supported. A report counts as CBOR if it
+ * exceeds this size and its first byte has the high bit set. CBOR lists and maps begin with such a byte.
  */
 const MAX_RAW_BYTES = 8 * 1024
 const REASONS: Readonly<Record<string, string>> = {
@@ -40,9 +40,9 @@ const REASONS: Readonly<Record<string, string>> = {
 }
 
 /**
- * Creates a provider that gets evidence from configfs-tsm, the interface that Linux 6.7 and newer offers for all
- * platforms. Rejects with `ERR_TEE_UNAVAILABLE`, whose message names what is missing: configfs, the kernel module, a
- * confidential guest, or permission.
+ * Creates a provider that gets evidence from configfs-tsm. Linux 6.7 and newer offers this interface on all platforms.
+ * Rejects with `ERR_TEE_UNAVAILABLE`, whose message names what is missing: configfs, the kernel module, a confidential
+ * guest, or permission.
  */
 export async function tsmProvider(options: TsmOptions = {}): Promise<QuoteProvider> {
   checkNames('options', options, ['directory', 'files'])
@@ -102,8 +102,8 @@ async function readEvidence(platform: Platform, entry: string, files: TsmFiles, 
   const before = await generation()
   await files.writeFile(`${entry}/inblob`, reportData)
   const report = Uint8Array.from(await files.readFile(`${entry}/outblob`))
-  // The kernel accepts the report data when `inblob` is closed, and does not report a failure. Only the `generation`
-  // counter shows whether the write took effect.
+  // Check that the kernel has accepted the report data. It processes the data when the file `inblob` is closed, and
+  // does not report a failure. Only its write counter, the file `generation`, shows whether the write took effect.
   const written = (await generation()) - before
   if (written !== 1)
     throw new MosaikError(
@@ -125,7 +125,8 @@ async function readEvidence(platform: Platform, entry: string, files: TsmFiles, 
  * Module (SVSM).
  */
 async function setPrivilegeLevel(entry: string, files: TsmFiles): Promise<void> {
-  // If `privlevel_floor` cannot be read, the default level is used. If that level is wrong, reading the report fails.
+  // The file `privlevel_floor` holds the most privileged level that this guest may request. If it cannot be read, use
+  // level 0. If that level is wrong, reading the report fails later.
   const floor = await files.readFile(`${entry}/privlevel_floor`).then(text, () => '0')
   if (Number(floor) > 0) await files.writeFile(`${entry}/privlevel`, Buffer.from(floor))
 }

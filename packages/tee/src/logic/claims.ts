@@ -6,7 +6,7 @@ import type { Refuse } from './refusal.ts'
 export interface ClaimRules {
   readonly maxAge: number
   readonly maxLifetime: number
-  /** Earliest accepted `quotedAt`, in ms since the epoch. */
+  /** Earliest accepted time at which the evidence was requested (the ticket's `quotedAt`), in ms since the epoch. */
   readonly notBefore: number | undefined
   readonly leeway: number
 }

@@ -6,7 +6,10 @@ import type { Refuse } from './refusal.ts'
  */
 export type CheckedCriteria = readonly Readonly<Record<string, string>>[] | undefined
 
-/** Refuses a guest whose registers match none of the criteria (`wrong-measurement`); the message names one differing register. */
+/**
+ * Refuses a guest whose measurement registers match none of the criteria, with the reason `wrong-measurement`. The
+ * message names one register that differs.
+ */
 export function checkMeasurements(measurements: Readonly<Record<string, string>>, criteria: CheckedCriteria, refuse: Refuse): void {
   if (criteria === undefined) return
   const misses = criteria.map((one) => Object.keys(one).filter((register) => one[register] !== measurements[register]))

@@ -10,8 +10,8 @@ const MAX_ITEMS = 256
 const MAX_ROOTS = 16
 
 /**
- * Throws `ERR_INVALID_OPTION` unless `options` is an object whose keys are all in `known`. A misspelled policy option
- * must not be ignored, because that would admit the guests that it was meant to exclude.
+ * Throws `ERR_INVALID_OPTION` unless `options` is an object whose keys are all in `known`. Ignoring a misspelled policy
+ * option would be unsafe: the policy would admit guests that the option was meant to exclude.
  */
 export function checkNames(name: string, options: object | undefined, known: readonly string[]): void {
   if (options === undefined) throw new MosaikError('ERR_INVALID_OPTION', `${name} is missing; it takes ${known.join(', ')}`)
@@ -73,8 +73,8 @@ export function checkRoots(name: string, roots: readonly Uint8Array[] | undefine
 }
 
 /**
- * Converts a validated policy into the canonical value for a validator's `signature`. The order of lists does not
- * affect the result.
+ * Converts a validated policy into a canonical value, so that equal policies give their validators the same `signature`
+ * (identifier). The order of lists does not affect the result.
  */
 export function policyValue(rules: object): CanonicalValue {
   const valueOf = (value: unknown): CanonicalValue => {

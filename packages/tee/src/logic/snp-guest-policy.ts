@@ -12,8 +12,9 @@ export function isSnpDebug({ policy }: Pick<SnpReport, 'policy'>): boolean {
 }
 
 /**
- * Refuses a guest that the host can debug (reason `debug`). Also refuses, with reason `attributes`, a guest that can be
- * migrated, or whose report was requested from a less privileged level (a higher VMPL) than the policy allows.
+ * Checks a guest's settings against the policy. Refuses with the reason `debug` if the host can debug the guest.
+ * Refuses with the reason `attributes` if the guest can be migrated. The same reason applies if the report was
+ * requested from a less privileged level (a higher VMPL) than the policy allows.
  */
 export function checkGuestPolicy(report: SnpReport, { allow, vmpl }: SnpRules): void {
   if (isSnpDebug(report) && !allow.has('debug')) {

@@ -25,7 +25,10 @@ export function isTdxDebug({ attributes }: Pick<TdReport, 'attributes'>): boolea
   return (attributes & DEBUG) !== 0n
 }
 
-/** Refuses guests that the host can debug (`debug`), and other properties that the policy does not allow (`attributes`). */
+/**
+ * Checks a TDX guest's attributes against the policy. Refuses with the reason `debug` if the host can debug the guest,
+ * and with `attributes` for any other property that the policy does not allow.
+ */
 export function checkAttributes(report: TdReport, { allow }: Pick<TdxRules, 'allow'>): void {
   const { attributes, xfam, serviceTds } = report
   const refuseUnless = (allowance: 'sept-ve' | 'service-td' | 'perfmon', isThere: boolean, what: string): void => {

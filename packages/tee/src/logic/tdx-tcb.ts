@@ -5,8 +5,8 @@ import type { TdxRules } from './policy.ts'
 import { refuseTdx } from './refusal.ts'
 
 /**
- * Maps a platform's patch status to the status that applies if its TDX module or quoting enclave is out of date. The
- * mapping is Intel's.
+ * Intel's table for downgrading a platform's patch status when its TDX module or quoting enclave is out of date. It
+ * maps the platform's own status to the downgraded one.
  */
 const WITH_OLD_COMPONENT: Readonly<Record<PublishedStatus, PublishedStatus>> = {
   UpToDate: 'OutOfDate',
@@ -31,8 +31,8 @@ export function converge(machine: PublishedStatus, components: readonly TcbLevel
 const NO_ATTRIBUTES = '0000000000000000'
 
 /**
- * Returns the TDX module's major version, which is the second byte of `tcb`. Intel's TCB info document has a separate
- * module description for each major version above 0.
+ * Returns the TDX module's major version. It is the second byte of `tcb`, the security version numbers in a quote.
+ * Intel's TCB info document has a separate module description for each major version above 0.
  */
 function moduleVersion(tcb: Uint8Array): number {
   return tcb[1] ?? 0
@@ -68,9 +68,11 @@ interface PlatformTcb {
 }
 
 /**
- * Returns the platform's patch status (TCB level), given the versions `tdx` of its TDX components. Looks up the first
- * matching level in Intel's lists for the machine, the TDX module and the quoting enclave, and combines the three.
- * Refuses the platform if a list has no matching level (`no-tcb-level`).
+ * Returns the platform's patch status (TCB level). `tdx` holds the security version numbers of its TDX components.
+ *
+ * Intel publishes three lists of levels: for the machine and the TDX module (both in `info`), and for the quoting
+ * enclave (in `enclave`). The result combines the first matching level of each list. Refuses the platform if a list has
+ * no matching level (`no-tcb-level`).
  */
 export function levelOf(platform: PlatformTcb, tdx: Uint8Array, info: TcbInfo, enclave: EnclaveIdentity): TcbLevel {
   const version = moduleVersion(tdx)
@@ -110,8 +112,8 @@ function svnLevelOf(what: string, svn: number, levels: readonly SvnLevel[]): Tcb
 const FINE: readonly TcbStatus[] = ['UpToDate', 'SWHardeningNeeded', 'ConfigurationNeeded', 'ConfigurationAndSWHardeningNeeded']
 
 /**
- * Returns the patch status (TCB level) that the platform had when the guest was launched, adjusted for any later update
- * of the platform.
+ * Returns the patch status (TCB level) that applies to a guest. This is normally the platform's status when the guest
+ * was launched. If the platform has been updated since, the status may advise relaunching the guest instead.
  */
 export function guestLevel(
   platform: PlatformTcb,
@@ -158,8 +160,8 @@ function shown(value: bigint | string | number): string {
 }
 
 /**
- * Refuses a platform whose patch status the policy does not allow (`tcb-status`), or that is affected by a security
- * advisory that the policy does not accept (`open-advisory`).
+ * Checks a platform's patch status against the policy. Refuses with `tcb-status` if the policy does not allow the
+ * status. Refuses with `open-advisory` if a security advisory affects the platform and the policy does not accept it.
  */
 export function checkStatus(status: TcbStatus, advisories: readonly string[], { allow, advisories: accepted }: TdxRules): void {
   const detail = { status, advisories }
@@ -179,8 +181,8 @@ export function checkStatus(status: TcbStatus, advisories: readonly string[], { 
 }
 
 /**
- * Refuses collateral whose `tcbEvaluationDataNumber` is below the policy's minimum, and which therefore lacks recent
- * advisories.
+ * Refuses outdated collateral, which lacks recent advisories. `evaluation` is the revision number of Intel's documents
+ * (`tcbEvaluationDataNumber`), and must reach the policy's minimum.
  */
 export function checkEvaluation(evaluation: number, { minEvaluation = 0 }: TdxRules): void {
   if (evaluation >= minEvaluation) return

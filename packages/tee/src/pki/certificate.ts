@@ -23,8 +23,8 @@ export interface Certificate {
 const MAX_CERTIFICATES = 8
 const MAX_BYTES = 16 * 1024
 /**
- * Maximum number of entries in each cache of parsed certificates. Caching pays off because parsing a certificate takes
- * longer than verifying it, and a machine presents the same certificates with each ticket.
+ * Maximum number of entries in each cache of parsed certificates. A machine presents the same certificates with each
+ * ticket, and parsing one takes longer than verifying it.
  */
 const MAX_REMEMBERED = 256
 const EXTENSIONS = 0xa3
@@ -105,8 +105,8 @@ function parse(der: Buffer): Certificate | undefined {
 }
 
 /**
- * Parses a certificate's extensions. `field` is the last field of the certificate's signed part. Extensions are
- * optional, so that field holds them only if it has the DER tag for extensions.
+ * Parses a certificate's extensions. `field` is the last field of the certificate's signed part. If that field lacks
+ * the DER tag for extensions, the certificate has none.
  */
 function extensionsOf(field: DerValue | undefined): ReadonlyMap<string, Uint8Array> {
   if (field?.tag !== EXTENSIONS) return new Map()

@@ -2,7 +2,10 @@ import type { Refuse } from '../logic/refusal.ts'
 import { isNamedIssuer, isSignedBy } from './certificate.ts'
 import type { Certificate } from './certificate.ts'
 
-/** Common names that the certificates of a chain must have, from the leaf to the last CA below the root. */
+/**
+ * Patterns for the common names of a chain's certificates. They are ordered from the leaf upwards, and exclude the
+ * root.
+ */
 export type ChainNames = readonly RegExp[]
 
 /**

@@ -76,8 +76,8 @@ export function lifetimeOf(collateral: Collateral): { readonly issued: number; r
 }
 
 /**
- * Merges two sets of collateral, taking the newer version of each document. Returns the object `known` if no document
- * in `fetched` is newer, and the object `fetched` if none of its documents is older.
+ * Merges two sets of collateral, taking the newer version of each document. If one set already has the newest version
+ * of every document, that same object is returned. `known` wins a tie.
  */
 export function newerOf(known: Collateral, fetched: Collateral): Collateral {
   if (!isTdxCollateral(known) || !isTdxCollateral(fetched)) {

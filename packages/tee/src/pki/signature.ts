@@ -1,15 +1,15 @@
 import { constants, hash, verify } from 'node:crypto'
 import type { KeyObject } from 'node:crypto'
 
-/** For each signed object, the key with which its signature has been verified. */
+/** Cache of successful signature checks. It maps each signed object to the key that verified it. */
 const signers = new WeakMap<object, KeyObject>()
 
 /** The DER prefix that turns an uncompressed P-256 point into a public key (RFC 5480). */
 const P256_KEY = Buffer.from('3059301306072a8648ce3d020106082a8648ce3d03010703420004', 'hex')
 
 /**
- * Runs the signature `check`, and caches a success. Used for objects that are parsed once and verified often:
- * certificates, revocation lists and signed JSON.
+ * Returns whether `key` has signed the object `signed`. The callback `check` does the verification, and a success is
+ * cached. Use it for objects that are parsed once and verified often: certificates, revocation lists and signed JSON.
  */
 export function isSignedOnce(signed: object, key: KeyObject, check: () => boolean): boolean {
   if (signers.get(signed) === key) return true

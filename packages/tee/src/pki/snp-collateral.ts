@@ -21,9 +21,14 @@ const REPORT_KEY = /^SEV-V[CL]EK$/
 const remembered = new WeakMap<Uint8Array, { readonly copy: Uint8Array; readonly list: RevocationList }>()
 
 /**
- * Parses the given collateral, and returns all its certificates with the newest revocation list. Some collateral may be
- * for another chip, so if there are several report-signing keys, the `signs` callback selects the right one. Refuses if
- * there is no such key (`no-collateral`), or if a certificate or list cannot be parsed (`bad-collateral`, `bad-crl`).
+ * Parses the given collateral, and returns all its certificates with the newest revocation list. `withReport` holds the
+ * certificates that came with the report.
+ *
+ * Some collateral may be for another chip, so there may be several report-signing keys. The `signs` callback then
+ * selects the right one.
+ *
+ * Refuses if there is no report-signing key (`no-collateral`), or if a certificate or list cannot be parsed
+ * (`bad-collateral`, `bad-crl`).
  */
 export function readSnpCollateral(
   given: readonly (SnpCollateral | undefined)[],

@@ -25,8 +25,8 @@ const PARTS = ['tcbInfo', 'tcbInfoChain', 'qeIdentity', 'qeIdentityChain', 'pckC
 const MAX_CHARACTERS = 2 ** 20
 
 /**
- * Cache of parsed collateral, because parsing takes longer than verifying a quote. `copy` is used to detect whether the
- * caller has changed the object since it was parsed.
+ * Cache of parsed collateral, because parsing takes longer than verifying a quote. `read` is the parsed form. `copy` is
+ * a copy of the input, used to detect later changes by the caller.
  */
 const remembered = new WeakMap<TdxCollateral, { readonly copy: TdxCollateral; readonly read: ReadTdxCollateral }>()
 

@@ -25,7 +25,10 @@ export function checkMachineChain(quote: TdxQuote, trust: Trust): MachineChain {
   return checkChain(certificates, MACHINE, trust) as unknown as MachineChain
 }
 
-/** Checks both revocation lists, and that no signing certificate is on them. */
+/**
+ * Verifies the revocation lists of Intel's root and of the machine's CA. Then refuses the quote if the machine, its CA,
+ * or a signer of Intel's documents has been revoked.
+ */
 export function checkRevocations([machine, authority, root]: MachineChain, collateral: ReadTdxCollateral, { now }: Trust): void {
   const { pckCrl, rootCrl, tcbInfo, enclaveIdentity } = collateral
   checkRevocationList(rootCrl, root, now, refuseTdx)
@@ -37,7 +40,8 @@ export function checkRevocations([machine, authority, root]: MachineChain, colla
 
 /**
  * Verifies one of Intel's signed JSON documents (TCB info or enclave identity), and returns the signer's certificate
- * chain. Refuses a document that is not signed by Intel, is not for TDX, or is not valid now.
+ * chain. Refuses a document that is not signed by Intel or is not valid now. The document must also have the given
+ * `id`, which marks it as being for TDX, and at least the given `version`.
  */
 export function checkSigned(signed: Attributed<Dated>, id: string, version: number, trust: Trust): readonly Certificate[] {
   const chain = checkChain(signed.chain, TCB_SIGNER, trust)
@@ -56,8 +60,8 @@ export function checkSigned(signed: Attributed<Dated>, id: string, version: numb
 }
 
 /**
- * Checks that the key that signs the quote belongs to this machine. The machine's key must have signed the quoting
- * enclave's report, and that report must contain a hash of the quote's signing key.
+ * Checks that the quote's signing key belongs to this machine. The quoting enclave's report links the two: it must be
+ * signed by the machine's key, and must contain a hash of the quote's signing key.
  */
 export function checkEnclaveSignature(quote: TdxQuote, machine: Certificate): void {
   const { bytes, reportData } = quote.enclave

@@ -26,7 +26,7 @@ export interface AmdMachine {
   report(reportData: Uint8Array, measurements?: Partial<SnpMeasurements>): Uint8Array
   /** Returns collateral as the vendor's service would, valid for 30 days from `issued`. */
   collateral(issued: number): Required<SnpCollateral>
-  /** Adds the CA that certifies the vendor's machines to all later revocation lists. */
+  /** Revokes the CA that certifies the vendor's machines, by adding it to all later revocation lists. */
   revoke(): void
 }
 
@@ -106,7 +106,7 @@ function writeReport(reportData: Uint8Array, measurements: Partial<SnpMeasuremen
   const report = Buffer.alloc(1184)
   const tcb = [TCB.bootloader, TCB.tee, 0, 0, 0, 0, TCB.snp, TCB.microcode]
   report.writeUInt32LE(3, 0)
-  report.writeUInt32LE(0x30000, 8) // Guest policy: multi-threading is allowed, and the reserved bit that must be one is set.
+  report.writeUInt32LE(0x30000, 8) // Set two bits of the guest policy: one allows multi-threading, and the other is reserved and must be 1.
   report.writeUInt32LE(1, 0x34)
   report.set(reportData, 0x50)
   for (const [register, value] of Object.entries(measurements)) report.write(value, OFFSETS[register as keyof SnpMeasurements], 'hex')

@@ -8,7 +8,8 @@ import { createAmdMachine, createAmdVendor } from './mock-amd.ts'
 import { createIntelMachine, createIntelVendor } from './mock-intel.ts'
 
 /**
- * A simulated platform with its own vendor. Its evidence passes the real verification if a policy contains its `roots`, and never otherwise.
+ * A simulated platform with its own vendor. Its evidence passes the real verification only under a policy that trusts
+ * the mock's root certificates (`roots`).
  */
 export interface MockTee {
   readonly provider: QuoteProvider
@@ -73,8 +74,9 @@ export function createMockTee(options: MockTeeOptions = {}): MockTee {
     vendor: machine.vendor,
     revoke: () => {
       machine.revoke()
-      // Advance the issue time of the collateral, so that the new revocation list wins over the older one in any
-      // existing ticket. That includes tickets of mocks that were created after this mock.
+      // Verifiers use the newest revocation list, so the new list must be newer than the list in any existing ticket.
+      // Move the issue time halfway towards `now`. This also supersedes the lists of mocks that were created after this
+      // one.
       issued = Math.round((issued + now) / 2)
       collateral = undefined
     },

@@ -39,7 +39,10 @@ export interface CcaRealm {
    * elliptic curve point.
    */
   readonly key: Uint8Array
-  /** The hash algorithm that is applied to the realm's key to get the platform's `challenge` claim. */
+  /**
+   * The algorithm with which the realm's key is hashed. The hash must equal the `challenge` claim that the platform has
+   * signed.
+   */
   readonly keyHash: 'sha256' | 'sha384' | 'sha512'
 }
 

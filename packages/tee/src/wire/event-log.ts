@@ -20,8 +20,8 @@ const SHA384 = 0x0c
 const SHA1_BYTES = 20
 const MAX_ALGORITHMS = 8
 /**
- * Values that mark the end of the event log, because they are what unused memory contains: all ones in erased flash,
- * and zeros in fresh RAM.
+ * Values that mark the end of the event log. Unused memory contains them: all ones in erased flash, and zeros in fresh
+ * RAM.
  */
 const ENDS: ReadonlySet<number> = new Set([0xffff_ffff, 0])
 const refuse = refuserOf(undefined, 'event log')

@@ -17,8 +17,8 @@ export interface SignedJson<T> {
 export type PublishedStatus = Exclude<TcbStatus, 'TDRelaunchAdvised' | 'TDRelaunchAdvisedConfigurationNeeded'>
 
 /**
- * One patch level (TCB level) in Intel's documents. It gives the status of a component whose security version numbers
- * are at least those of the level.
+ * One patch level (TCB level) in Intel's documents. A level lists minimum security version numbers, and gives the
+ * status of any component that reaches them.
  */
 export interface TcbLevel {
   readonly status: PublishedStatus
@@ -117,8 +117,8 @@ export function readEnclaveIdentity(body: string): SignedJson<EnclaveIdentity> {
 }
 
 /**
- * Parses a signed document. The signature covers the value's exact text, so that text is cut out of the body instead of
- * being serialised again.
+ * Parses a signed document of the form `{"<name>":{…},"signature":"…"}`. The signature covers the exact text of the
+ * inner object. That text is therefore cut out of `body`, not serialised again.
  */
 function readSigned<T>(body: string, name: string, read: (fields: Fields) => T): SignedJson<T> {
   const start = `{"${name}":`

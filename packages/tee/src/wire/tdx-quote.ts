@@ -135,8 +135,8 @@ function readReport(bytes: Uint8Array): TdReport {
 }
 
 /**
- * Parses the extra fields of a quote body of type 4, which describe the service TD (helper guest) bound to this guest.
- * Returns only two of them: the measurements of the initial and of the current service TD.
+ * Parses the extra fields that a quote body of type 4 has. They describe the service TD, a helper guest that is bound
+ * to this guest. Returns only two of the fields: the measurements of the initial and of the current service TD.
  */
 function readServiceTds(reader: Reader): string[] {
   reader.skip(1 + 32 + 48, 'the ids and device information')

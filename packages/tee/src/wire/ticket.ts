@@ -56,8 +56,8 @@ function readFields(data: Uint8Array): CanonicalValue {
   try {
     const options = { maxOutputLength: MAX_CONTENT_BYTES, info: true }
     const { buffer, engine } = zstdDecompressSync(data, options) as unknown as { buffer: Uint8Array; engine: { bytesWritten: number } }
-    // zstd ignores bytes after the end of a frame. They are refused here, because appending bytes would give the same
-    // ticket any number of different ids.
+    // Refuse bytes after the end of the zstd frame, which zstd itself ignores. Otherwise anyone could give the same
+    // ticket a new id by appending bytes.
     if (engine.bytesWritten !== data.length)
       refuse('malformed', `${data.length - engine.bytesWritten} unexpected bytes follow the ticket's content`)
     return decodeCanonical(buffer)
