@@ -28,8 +28,8 @@ export interface Burst {
   /** The sizes of large commands to choose from, in bytes. */
   readonly largeBytes: readonly number[]
   /**
-   * Makes one call, and resolves when it has ended. `isOrdinary` is true if nothing in `limits` should make the call
-   * fail.
+   * Makes one call under the conditions `limits`, and resolves when it has ended. `isOrdinary` is true if those
+   * conditions give the call no reason to fail.
    */
   readonly call: (limits: CallConditions, isOrdinary: boolean) => Promise<unknown>
 }

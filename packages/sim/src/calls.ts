@@ -5,7 +5,10 @@ import type { Clock } from '@mosaik/core'
 export interface CallConditions {
   readonly timeout: number
   readonly signal: AbortSignal | undefined
-  /** Why the call must fail without sending anything: its signal has aborted already, or its command cannot be encoded. */
+  /**
+   * A deliberate defect that must make the call fail before anything is sent. Either its signal has already aborted, or
+   * its command cannot be encoded.
+   */
   readonly flaw?: 'aborted' | 'unencodable'
   /** Number of bytes added to the call's command to make it large. */
   readonly padding?: number

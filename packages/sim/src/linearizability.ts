@@ -20,7 +20,7 @@ interface Moment {
 }
 
 /**
- * Whether the operations can be put in a sequential order that respects real time and in which every result is
+ * Whether the operations are linearizable. They are if some sequential order respects real time and makes every result
  * possible.
  *
  * The given order is tried first, because a search is too slow when many operations never ended. The search is that of

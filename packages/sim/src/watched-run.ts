@@ -2,8 +2,8 @@ import { GatheredCounts } from './gathered-counts.ts'
 import type { Violation } from './outcome.ts'
 
 /**
- * An invariant: its name, the documented guarantee that it checks, and a function that creates its probe (a set of
- * event callbacks) for one simulation.
+ * Defines an invariant. `rule` is the documented guarantee that it checks. `watch` creates its probe for one
+ * simulation; a probe is a set of event callbacks.
  */
 export interface InvariantSpec<Run, Probe> {
   readonly name: string

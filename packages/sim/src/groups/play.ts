@@ -10,15 +10,18 @@ import { Nemesis, type StaleLeader } from './world/nemesis.ts'
 
 /**
  * Time allowed for bonds to be restored after the faults end, in ms. A bond is redialled at most 15 s (10 s × 1.5)
- * after the last attempt. If a peer refused to share a group over the bond, that group is offered again when catalog
+ * after the last attempt. A peer may also have refused one group on a bond. That group is offered again when catalog
  * entries change.
  */
 const BONDS_MS = 30_000
 const ELECTION_MS = 400
 /**
- * Time allowed for electing a leader once bonds are up, in ms. It is the sum of the longest bootstrap delay, ten
- * election timeouts, the default recovery timeout, and one election timeout for each surviving member that may start a
- * recovery first.
+ * Time allowed for electing a leader once bonds are up, in ms. The terms of the sum are, in order:
+ *
+ *   - the longest bootstrap delay;
+ *   - ten election timeouts;
+ *   - the default recovery timeout;
+ *   - one election timeout for each surviving member that may start a recovery first.
  */
 const LEADER_MS = 3_000 + 10 * ELECTION_MS + 6_000 + 10 * ELECTION_MS
 /** Time allowed for a write: ten election timeouts, plus two snapshot requests to a member that does not respond. */
@@ -150,8 +153,8 @@ async function freshWrites<Run extends MemberRun>(sim: MembersSim<Run>, write: S
   const writeOn = async (run: Run, i: number): Promise<void> => {
     const [term, snapshot] = [run.group.term, run.asked.snapshot]
     await write(-1 - i, run, WRITE_MS)
-    // A member's first call may end with an unknown outcome, if a leader change and a snapshot both happen while it is
-    // pending (docs/consistency.md, errors). Its next call must succeed.
+    // Tolerate an unknown outcome for a member's first call. It can occur if the leader changes and a snapshot is taken
+    // while the call is pending (docs/consistency.md, errors). The member's next call must succeed.
     const [first, ...others] = sim.calls.filter((call) => call.run === run)
     if (first?.state !== 'unknown' || others.length > 0 || run.group.term === term || run.asked.snapshot === snapshot) return
     excused.add(first)

@@ -1,8 +1,8 @@
 import type { SourceEdit, Fault } from './mutation.ts'
 
 /**
- * A source edit that makes collections resubmit their commands in a merge, as plain groups do, instead of merging their
- * state.
+ * A source edit that turns off the merging of collection states. When lineages merge, collections then resubmit their
+ * commands, as plain groups do.
  */
 const REPLAY: SourceEdit = {
   file: 'raft/src/driver/machine-host.ts',
@@ -10,7 +10,10 @@ const REPLAY: SourceEdit = {
   replacement: 'this.merging = undefined',
 }
 
-/** A source edit that chooses the commands to resubmit in a merge from the lineages' ancestry alone. */
+/**
+ * A source edit that disables the check of whether the state already includes a command. A merge then chooses the
+ * commands to resubmit from the lineages' ancestry alone.
+ */
 const NO_COVERAGE: SourceEdit = {
   file: 'raft/src/driver/lineage/state-merger.ts',
   find: 'return this.coverage.has(session, number)',

@@ -10,12 +10,15 @@ export type Verdict =
   | { readonly type: 'invalid'; readonly reason: string }
 
 /**
- * Matches the errors caused by an outdated mutation, whose replacement text no longer fits the code around it. The
- * simulator reports them as violations, but they do not count as catching the mutation.
+ * Matches the errors that an outdated mutation causes, when its replacement text no longer fits the surrounding code.
+ * The simulator reports such errors as violations, but they do not count as catching the mutation.
  */
 const MISTAKE = /SyntaxError|ReferenceError|is not defined|is not a function|is not iterable|Cannot read properties of/
 
-/** Simulates the recorded seed, then seeds 1 to `search`, until one fails with the mutation and passes without it. */
+/**
+ * Checks that the simulator catches a mutation, by finding a seed that fails with it and passes without it. Tries the
+ * mutation's recorded seed first, then seeds 1 to `search`.
+ */
 export async function checkMutation(mutation: Pick<Mutation, 'seed'>, search: number, mutated: Play, original: Play): Promise<Verdict> {
   const seeds = new Set([mutation.seed, ...Array.from({ length: search }, (_, i) => i + 1)])
   try {

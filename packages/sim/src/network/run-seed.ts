@@ -134,8 +134,8 @@ async function flow(sim: NetworkSim): Promise<void> {
 }
 
 /**
- * Returns how long the largest producer queue takes to drain to the slowest consumer, which requests one buffer of
- * items per round trip.
+ * Returns the longest time that emptying a producer's queue can take, in ms. It assumes the largest queue and the
+ * slowest consumer. A consumer requests one buffer of items per round trip.
  */
 function drainMs({ nodes, world }: NetworkPlan): number {
   const queue = Math.max(0, ...nodes.flatMap(({ producers }) => producers.map(({ bufferSize }) => bufferSize)))

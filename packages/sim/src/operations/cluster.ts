@@ -35,7 +35,7 @@ export interface Process {
 /** A writer that has been online for this long has been promoted to voter, if the group needs one. */
 const PROMOTED_MS = 12_000
 /**
- * Time within which a killed voter is replaced by another writer, in ms, provided that writer has been online for
+ * Time within which another writer replaces a killed voter, in ms. It applies only if that writer has been online for
  * `CAUGHT_UP_MS`.
  */
 const REFILLED_MS = 5_000
@@ -43,14 +43,14 @@ const CAUGHT_UP_MS = 1_000
 /** Time after which a killed voter has been removed from the voters, even if no learner replaces it, in ms. */
 const REMOVED_MS = 30_000
 /**
- * For this long after a voter has left, in ms, the simulator assumes that the group keeps that voter's seat open for a
- * successor. The group really keeps it open for a minute.
+ * When a voter leaves, the group keeps its seat open for a successor for a minute. The simulator relies on that only
+ * for this shorter time, in ms.
  */
 const VACANCY_MS = 50_000
 
 /**
- * The processes of one simulation. This class starts and ends them, and tells the checkers (oracles) which data loss
- * and which write pauses each termination may cause.
+ * Starts and ends the processes of one simulation. Ending a process may legitimately lose data or pause writes, so this
+ * class tells the checkers (oracles) what to tolerate.
  */
 export class OperationsCluster {
   readonly processes: Process[] = []
@@ -219,8 +219,8 @@ export class OperationsCluster {
   }
 
   /**
-   * Whether the group must survive the loss of any one writer by now, because enough writers have been online long
-   * enough to be voters.
+   * Whether the group must now be able to survive the loss of any one writer. That is so once enough writers have been
+   * online long enough to become voters.
    */
   #isMajorityDue(): boolean {
     const { now, availability, plan } = this.#run
@@ -260,6 +260,8 @@ export class OperationsCluster {
   /**
    * Tells the availability check to accept a new lineage, if closing this process may require one. None is needed if
    * another writer can take over and the remaining voters can commit.
+   *
+   * `i` is the number of the collection. `returns` is true if the process's disk will be opened again.
    */
   #allowForClose({ machine, replicas }: Process, neighbours: readonly Process[], i: number, returns: boolean): void {
     const { availability } = this.#run
@@ -311,7 +313,10 @@ function votersOf({ handle }: ObservedReplica): readonly Voter[] {
   return handle.group.members.value.filter(({ standing }) => standing === 'voter')
 }
 
-/** Whether a process is this member, and not a later incarnation of its peer. */
+/**
+ * Whether the process is the given voter of collection number `i`. A later incarnation with the same peer id does not
+ * count.
+ */
 function isMember({ network, replicas, machine }: Process, i: number, { peerId, incarnation }: Voter): boolean {
   if (network.local.id !== peerId) return false
   if (machine.starts === 1) return true

@@ -80,8 +80,8 @@ export class Operator {
     const probe = async (): Promise<void> => {
       isProbing = true
       const answers = await Promise.all(cluster.writers.map((writer) => this.#load.add(writer, SHORT_TIMEOUT_MS)))
-      // No test write can be made to a Once collection while its single write is being saved for later. Instead, wait
-      // long enough for its group to notice any fault.
+      // The test writes above skip a Once collection while the scenario is saving its only write for later. Wait
+      // instead, long enough for its group to notice any fault.
       if (this.#load.holdsOnce && run.oracles.some(({ kind }) => kind === 'once')) await run.pass(SHORT_TIMEOUT_MS)
       isSettled = answers.every(Boolean) && isUnited()
       isProbing = false
@@ -279,8 +279,8 @@ export class Operator {
   }
 
   /**
-   * Waits for a condition that must become true. Meanwhile, calls `recover()` in the situations in which the
-   * documentation tells an operator to.
+   * Waits until `holds` returns true, and reports `failure` as a violation if it never does. Meanwhile, calls
+   * `recover()` whenever the documentation would tell an operator to.
    */
   async #await(failure: string, holds: () => boolean): Promise<void> {
     const run = this.#run

@@ -43,7 +43,7 @@ export interface SystemPlan {
   readonly storage: 'memory' | 'disk' | 'mixed'
   /**
    * Whether a replacement process keeps the key, address and disk of the old one. Applies only if the old process stops
-   * before the new one starts (no surge).
+   * before the new one starts.
    */
   readonly keepsIdentity: boolean
   /** Number of long-running writers at the start. With 0, only short-lived jobs write. */

@@ -31,11 +31,12 @@ export class ObservedReplica {
   /** Virtual time at which the replica first came online. */
   onlineAt = Infinity
   /**
-   * Whether the replica has moved to a lineage that is not a child of its previous one, and has not been online since.
+   * Whether a merge is moving the replica. It is set when the replica enters a lineage other than a child of its
+   * previous one. It is cleared when the replica is online again.
    */
   isMerging = false
   readonly #run: OperationsRun
-  /** The pending calls. Each maps to whether the replica had already been online when the call was made. */
+  /** The pending calls. The value is true if the replica had been online at some time before the call was made. */
   readonly #pending = new Map<RecordedCall, boolean>()
   /**
    * The replica's states at recent versions. They are kept because a `reset` change may be read after later writes have

@@ -86,8 +86,8 @@ async function killedRollout(stage: ScenarioContext): Promise<void> {
 }
 
 /**
- * Scenario: kills the leader right after a rolling deployment. The new processes have not run long enough for a normal
- * promotion, but they have replaced the old voters, so a majority must remain.
+ * Scenario: kills the leader right after a rolling deployment. A majority must remain. The new processes are too young
+ * for a normal promotion to voter, but they have taken over the seats of the old voters.
  */
 async function killAfterRollout({ run, cluster, operator }: ScenarioContext): Promise<void> {
   await run.pass(PROMOTED_MS)
@@ -192,8 +192,8 @@ async function jobsBesideReader(stage: ScenarioContext): Promise<void> {
 }
 
 /**
- * Runs short-lived jobs that each start a child lineage, until the chain of ancestors is longer than a lineage can
- * record. Only the readers have the whole log.
+ * Scenario: a lineage has more ancestors than it can record. To get there, short-lived jobs each start a child lineage.
+ * Only the readers have the whole log.
  */
 async function longAncestry(stage: ScenarioContext): Promise<void> {
   const { cluster, operator } = stage
@@ -252,8 +252,8 @@ async function refusedLock(stage: ScenarioContext): Promise<void> {
 }
 
 /**
- * During a merge, closes the only member of the absorbed lineage as soon as it follows the new leader. At that point it
- * still has several chunks of its state to send.
+ * Scenario: a member is closed in the middle of a merge. It is the only member of the absorbed lineage, and is closed
+ * as soon as it follows the new leader. It then still has several chunks of its state to send.
  */
 async function closeDuringMerge(stage: ScenarioContext): Promise<void> {
   const { run, cluster, operator } = stage

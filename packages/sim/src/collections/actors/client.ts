@@ -99,7 +99,10 @@ function send({ handle }: CollectionRun, { method, args }: NumberedWrite, limits
   return (writer[method] as Method).call(writer, ...args, optionsOf(limits))
 }
 
-/** Makes a member wait with `when.reaches` for a version that another member's write returned. */
+/**
+ * Makes a member wait until its replica has reached `version`, using `when.reaches`. The version comes from another
+ * member's write.
+ */
 async function reach(sim: CollectionsSim, run: CollectionRun, version: Version): Promise<void> {
   const giveUp = new AbortController()
   void elapse(sim, REACH_MS).then(() => giveUp.abort(new Error('given up')))

@@ -7,8 +7,8 @@ import type { NumberedWrite } from '../world/watched.ts'
 import { inWords, shownAt, writeAt } from './states.ts'
 
 /**
- * Checks `changes()` by replaying the changes that each reader receives on a reference model, starting from the
- * reader's initial state.
+ * Checks that `changes()` reports writes correctly. Each reader of `changes()` gets a reference model that starts in
+ * the reader's initial state. Every change that the reader receives is replayed on that model.
  */
 export const changes: CollectionInvariant = {
   name: 'changes-tell-all',
@@ -26,7 +26,10 @@ export const changes: CollectionInvariant = {
   },
 }
 
-/** Describes a write that the reader's handle already shows but `changes()` has not reported, if there is one. */
+/**
+ * Looks for a write that is visible in the collection but has not reached this reader of `changes()`. Returns a
+ * description of it, or undefined if there is none.
+ */
 export function unreportedWrite({ run, at }: ChangeReader): string | undefined {
   const { lineage, index } = run.handle.version
   return missing(run, at, { lineage, index: index + 1 })

@@ -32,7 +32,10 @@ export const onceForEver: CollectionInvariant = {
   },
 }
 
-/** Returns the ids of the writes to a Once that were told that they came first in the given lineage. */
+/**
+ * Returns the ids of the writes that succeeded in setting a Once collection in the given lineage. `index` is the number
+ * of the collection.
+ */
 function winnersOf(sim: CollectionsSim, index: number, lineage: LineageId): number[] {
   const oracle = sim.oracles[index]
   const isOf = (call: CollectionCall): boolean => {

@@ -3,8 +3,9 @@ import type { CollectionInvariant } from '../world/collections-sim.ts'
 import { inWords, isPast } from './states.ts'
 
 /**
- * Checks that a handle that comes online has every write that succeeded before the handle went offline. Later writes
- * may be missing, because the handle asks for the group's progress some time before it comes online.
+ * Checks that a handle is up to date when it comes online. It must have every write that succeeded before it went
+ * offline. Later writes may be missing, because the handle asks for the group's progress some time before it comes
+ * online.
  */
 export const onlineIsCurrent: CollectionInvariant = {
   name: 'online-is-current',

@@ -64,9 +64,9 @@ export class CollectionRun extends MemberRun implements CollectionObserver {
   /** The background tasks that observe the handle until it closes. */
   readonly following: Promise<void>[] = []
   /**
-   * True while the member's state corresponds to no version, so that it cannot be checked. This happens just before the
-   * member leaves its lineage in a merge, when it adds its uncommitted entries or an earlier contribution to its state.
-   * Reset when the member's log position changes.
+   * True while the member's state cannot be checked, because it corresponds to no version. This happens just before a
+   * merge moves the member to another lineage. The member then applies its uncommitted entries, or state left over from
+   * an earlier merge, without advancing in the log. The flag is cleared when the member's log position changes.
    */
   isLeaving = false
   /**
@@ -134,7 +134,8 @@ export class CollectionRun extends MemberRun implements CollectionObserver {
 
   merged(isCovered: (stamp: Stamp) => boolean): void {
     this.#isCovered = isCovered
-    // The flag is cleared again at once if the merge came from a committed `end` entry, which ends a state transfer.
+    // Suspend the checks of this member's state. If a committed log entry caused this merge (the `end` entry of a state
+    // transfer), they resume at once.
     this.isLeaving = true
   }
 
@@ -159,7 +160,7 @@ export class CollectionsSim extends MembersSim<CollectionRun, CollectionProbe> {
   readonly calls: CollectionCall[] = []
   /** Id of the call that is being made right now, or 0. */
   calling = 0
-  /** For each call that a state machine has accepted, the stamp that identifies its write in a merge. */
+  /** Maps the id of each accepted call to its write's stamp. A stamp is the id by which a merge recognizes a write. */
   readonly stamps = new Map<number, Stamp>()
   readonly readers: ChangeReader[] = []
   /** Number of `write` and `reset` changes that readers have received. */

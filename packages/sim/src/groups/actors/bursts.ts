@@ -9,8 +9,8 @@ import { CALL_MS } from './calling.ts'
  */
 const EVERY_MS = 2_000
 /**
- * Command sizes in bytes, chosen to just exceed three limits: a follower's initial send window, one fragment of a bond
- * frame, and one append message.
+ * Sizes of large commands, in bytes. Each size just exceeds one limit: a follower's initial send window, the size of a
+ * frame fragment on a bond, or the size of an append message.
  */
 const LARGE_BYTES = [17_000, 17_000, 17_000, 70_000, 70_000, 270_000]
 /**
@@ -102,7 +102,7 @@ export class Bursts<Run extends MemberRun> {
     const readShare = run.mayWrite ? draw.pick([0, 0.1, 0.1, 0.5]) : 1
     sim.log(`burst of ${size} calls at ${run.name}`)
     sim.seen.bursts += 1
-    // This member makes a strong read while the burst is in flight, and another as soon as a write has ended. The
+    // Pick a member to make two strong reads: one during the burst of calls, and one as soon as a write has ended. The
     // second read must get its own confirmation from the leader, and not reuse that of the first.
     const reader = draw.pick(this.#running().filter(({ plan }) => plan === run.plan))
     const read = async (): Promise<void> => {

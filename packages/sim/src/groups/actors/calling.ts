@@ -43,7 +43,10 @@ export function drawLimits(sim: MembersSim, draw: Draw): CallConditions {
   return { timeout, signal: controller.signal }
 }
 
-/** Returns `call`, and checks that it does not fail because of another call's deadline, abort signal or command. */
+/**
+ * Checks that `call` does not fail because of another call's deadline, abort signal or command. Returns the same
+ * promise.
+ */
 export function checkIsolation<T>(sim: MembersSim, run: MemberRun, call: Promise<T>, what: string, limits: CallConditions): Promise<T> {
   checkEnd(call, limits, run.proc.endpoint.clock, (problem) =>
     sim.fail('calls-fail-alone', FAILS_ALONE, `${what} at ${run.name} ${problem}`),
@@ -51,7 +54,10 @@ export function checkIsolation<T>(sim: MembersSim, run: MemberRun, call: Promise
   return call
 }
 
-/** Checks that a call settles by its deadline, measured on the clock of its process, which may be paused or killed. */
+/**
+ * Checks that a call (`work`) settles by its deadline. Time is measured on the clock of the calling process, because
+ * that process may be paused or killed.
+ */
 export async function checkSettles(sim: MembersSim, run: MemberRun, work: Promise<void>, what: string, timeout: number): Promise<void> {
   let isSettled = false
   const done = work.then(() => void (isSettled = true))

@@ -1,6 +1,9 @@
 import type { MemberInvariant, MemberRun, MembersSim } from '../world/members-sim.ts'
 
-/** Bytes of log that a member keeps beyond its retention, to resubmit the commands if its lineage ends. */
+/**
+ * Size of the extra log that a member keeps beyond its retention, in bytes. If its lineage ends in a merge, the member
+ * resubmits the commands from there.
+ */
 const KEPT_BYTES = 64 * 1024 * 1024
 /**
  * Number of log entries tolerated beyond the limit, because entries are still appended while a snapshot is agreed on

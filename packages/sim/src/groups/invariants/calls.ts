@@ -53,7 +53,10 @@ export const currentReads: MemberInvariant = {
   name: 'strong-reads-are-current',
   rule: 'a strong query sees all that was acknowledged or strongly read in its lineage before it began (docs/consistency.md, promise 3)',
   watch: (sim, fail) => {
-    /** For each lineage, the highest log index that any caller has seen, with the logical time of each increase. */
+    /**
+     * For each lineage, the history of the highest log index that any caller has seen. Each item records an increase:
+     * the new `index`, and the logical time `at` which it was seen.
+     */
     const known = new Map<string, { readonly at: number; readonly index: number }[]>()
     const stepsOf = ({ plan }: MemberRun, lineage: string): { readonly at: number; readonly index: number }[] => {
       const key = `${plan.index} ${lineage}`

@@ -22,12 +22,12 @@ export const configurations: MemberInvariant = {
           `${run.name} appends a configuration at index ${entry.index}, while the previous one at index ${before.index} is not committed`,
         )
       const opening = entries.find(({ term }) => term === entry.term)
-      // A leader must commit an entry of its own term before it changes the configuration. No check is needed if
-      // earlier entries of the term have been pruned, or if the previous configuration is from the same term: both
-      // imply such a commit.
+      // A leader must commit an entry of its own term before it changes the configuration. Two cases prove that it has:
+      // earlier entries of this term have been pruned, or the previous configuration is from this term.
       if (opening?.previousTerm === entry.term || before.term === entry.term) return
-      // Accept a majority of any configuration in the log. The term's first entry may have been committed under an
-      // earlier configuration, and voters added later may have received it only in a snapshot.
+      // The term's first entry (`opening`) counts as committed if a majority of any configuration in the log stored it.
+      // The current configuration is not enough, because voters added later may have received the entry only in a
+      // snapshot.
       const choices = entries.flatMap((one) => configurationOf(one) ?? [])
       if (opening !== undefined && !isOf(opening) && !choices.some((choice) => hasMajority(choice, opening.holders)))
         fail(`${run.name} appends a configuration at index ${entry.index}, before any entry of term ${entry.term} is committed`)

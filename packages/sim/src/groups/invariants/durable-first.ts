@@ -41,8 +41,8 @@ function possible({ durable, pending }: MemberRun): StoreContents[] {
 }
 
 /**
- * Compares the expected content with the reopened store. The start of the log is ignored, because members do not wait
- * for pruning.
+ * Whether the reopened store (`asked`) matches the expected content. The start of the log is ignored, because members
+ * do not wait for pruning to finish.
  */
 function isSame({ log, state, snapshot }: StoreContents, { asked }: MemberRun): boolean {
   const { last } = asked.log

@@ -7,8 +7,8 @@ export const leaderCompleteness: MemberInvariant = {
   rule: 'a committed entry is in the log of every later leader (docs/consistency.md, promise 1)',
   watch: (_sim, fail) => {
     /**
-     * The term in which each entry was first known to be committed. A leader of an earlier term, elected late, need not
-     * have the entry.
+     * The term in which each entry was first known to be committed. Leaders of earlier terms need not have the entry,
+     * even if their election finishes after the commit.
      */
     const under = new WeakMap<SeenEntry, Term>()
     return {

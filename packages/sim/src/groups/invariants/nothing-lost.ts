@@ -21,8 +21,10 @@ interface LineageSwitch {
 }
 
 /**
- * Every acknowledged change is applied in the surviving lineage, unless all processes and disks that held it are gone.
- * A member that does not resubmit its lineage's commands must report them all to its application instead.
+ * Checks that every acknowledged change is applied in the lineage that survives a merge. A change may be lost only if
+ * all processes and disks that held it are gone.
+ *
+ * If a member does not resubmit the commands of its ended lineage, it must report them all to its application instead.
  */
 export const nothingLost: MemberInvariant = {
   name: 'no-silent-loss',
@@ -85,7 +87,10 @@ function problemOf(sim: MembersSim, { oracle, plan }: MemberRun, id: number, pas
   return undefined
 }
 
-/** Whether the process that held the change when it switched lineages is still running, or its disk is still in use. */
+/**
+ * Whether the data of a member that switched lineages still exists. Either its process is still running, or a later
+ * process runs on the same disk. `wiped` is the number of disk replacements at the time of the switch.
+ */
 function isThere({ run: { proc }, wiped }: LineageSwitch): boolean {
   const { machine }: { readonly machine: MemberMachine } = proc
   return proc.isOpen || (machine.plan.durable && machine.wiped === wiped && machine.proc?.isOpen === true)

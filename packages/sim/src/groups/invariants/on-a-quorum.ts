@@ -3,8 +3,8 @@ import type { MemberInvariant } from '../world/members-sim.ts'
 import { configurationOf, type SeenEntry, type GroupOracle } from '../world/oracle.ts'
 
 /**
- * Checks that a majority of the voters has stored an entry when it is first committed. The voters may be those of the
- * configuration in effect at that entry, or of a later configuration in the committing member's log.
+ * Checks that a majority of the voters has stored an entry when it is first committed. The configuration in effect at
+ * that entry defines the voters. A majority of any later configuration in the committing member's log is accepted too.
  */
 export const onAQuorum: MemberInvariant = {
   name: 'committed-by-a-majority',

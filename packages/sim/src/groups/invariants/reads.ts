@@ -9,8 +9,8 @@ export const reads: RegisterInvariant = {
   watch: (sim, fail) => {
     const newest = new WeakMap<MemberRun, { readonly member: string; readonly index: number }>()
     return {
-      // Compare the member's reported log position with its state on every event, because a weak query could return
-      // both at any moment. Checking only real queries would rarely cover the time right after a restart.
+      // On every event, check that the member's state matches the log position that it reports. A weak query could
+      // return the two at any moment. Checking only real queries would rarely cover the time right after a restart.
       onEvent: (run) => {
         const { index } = run.group.position.value
         if (run.isOpen && !run.mayFail && index < run.applied.index)

@@ -22,7 +22,8 @@ export const recovery: MemberInvariant = {
         durable ? (waiting(sim, run, `${peerId}/${incarnation}`) ?? []) : [],
       )
       const here = voters.filter(({ peerId, incarnation }) => isOpen(sim, run, `${peerId}/${incarnation}`, parent))
-      // The member had to wait for the stopped voters only if their return would restore a majority.
+      // Starting a child lineage is a violation only if the stopped voters (`down`) and the running ones (`here`) would
+      // together form a majority.
       if (down.length > 0 && (down.length + here.length) * 2 > voters.length)
         fail(
           `${run.name} starts a child lineage, although these durable voters are only stopped and may return: ${down.map(({ name }) => name).join(', ')}`,
@@ -32,8 +33,8 @@ export const recovery: MemberInvariant = {
 }
 
 /**
- * Whether a voter is running and in this lineage. A voter that bootstrapped its own lineage while it was being added
- * never joins this one.
+ * Whether the voter `member` is running and belongs to `lineage`. A running voter can be in another lineage, if it
+ * bootstrapped its own while it was being added. It then never joins this one.
  */
 function isOpen(sim: MembersSim, { plan }: MemberRun, member: string, lineage: LineageId): boolean {
   return sim.machines.some(({ proc, before }) => {
@@ -42,7 +43,10 @@ function isOpen(sim: MembersSim, { plan }: MemberRun, member: string, lineage: L
   })
 }
 
-/** Returns the record of the voter's last process, if that process was killed a while ago and its disk still exists. */
+/**
+ * Looks for a stopped voter that may still return. Returns the record of its last process if that was killed at least
+ * `NOTICED_MS` ago and its disk still exists.
+ */
 function waiting(sim: MembersSim, { plan }: MemberRun, member: string): MemberRun | undefined {
   for (const { proc, before } of sim.machines) {
     const last = before.get(plan.index)

@@ -16,8 +16,8 @@ export const snapshots: RegisterInvariant = {
     return {
       onTaken: (run, state) => void taken.set(run, [...(taken.get(run) ?? []).slice(-63), state]),
       onSnapshot: (run, { lineage: named, index, root }) => {
-        // A snapshot taken before the member's lineage forked is labelled with the parent lineage. Look up the expected
-        // state in the member's own lineage anyway, because the snapshot's entries may have been committed only there.
+        // Choose the lineage in which to look up the expected state. A snapshot from before a fork is labelled with the
+        // parent lineage. Its entries may have been committed only in the member's own lineage, so use that one.
         const isOfParent = run.lineage !== undefined && run.oracle.ownerOf(run.lineage, index) === named.id
         const lineage = isOfParent ? { id: run.lineage } : named
         const key = `${run.plan.index} ${run.oracle.ownerOf(lineage.id, index)} ${index}`

@@ -1,8 +1,9 @@
 import type { MemberInvariant } from '../world/members-sim.ts'
 
 /**
- * Checks that a lineage yields in a merge only after the other lineage has promised to absorb it, with a `meet` entry.
- * Otherwise, two leaders that disagree on which lineage has more commands could each yield to the other.
+ * In a merge, one lineage yields and the other absorbs it. Checks that the absorbing lineage first promises to do so,
+ * by writing a `meet` entry. Without that promise, two leaders could each yield to the other, if they disagree on which
+ * lineage has more commands.
  */
 export const yielding: MemberInvariant = {
   name: 'yields-to-a-bound-lineage',

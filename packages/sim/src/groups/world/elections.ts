@@ -34,8 +34,8 @@ const startRivals: Disturbance = async (sim, leader, draw) => {
 }
 
 /**
- * Isolates a leader that has just acknowledged a write. Reads must then wait at the new leader, which does not yet know
- * that the write is committed.
+ * Isolates a leader that has just acknowledged a write. The new leader does not yet know that this write is committed,
+ * so it must delay reads.
  */
 const cutAfterWrite: Disturbance = async (sim, leader, draw) => {
   const key = draw.int(0, leader.plan.keys - 1)

@@ -129,8 +129,8 @@ export function rot(sim: MembersSim, machine: MemberMachine, draw: Draw): boolea
 }
 
 /**
- * Time allowed for a graceful leave: two election timeouts and one second, plus 2 s each for closing the group's and
- * the node's links to unresponsive peers.
+ * Time allowed for a graceful leave, in ms. It covers two election timeouts and one second. If peers do not respond,
+ * closing the group's links takes another 2 s, and so does closing the node's.
  */
 export const LEAVE_MS = 6_000
 

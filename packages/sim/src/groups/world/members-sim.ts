@@ -32,7 +32,7 @@ export interface MemberMachine {
   isCorrupt: boolean
   /** How often the disk has been replaced with an empty one. */
   wiped: number
-  /** For each group number, the record of the member that last opened that group's store on this machine. */
+  /** The member that last opened each group's store on this machine, keyed by group number. */
   readonly before: Map<number, MemberRun>
 }
 
@@ -133,8 +133,9 @@ export interface MemberProbe {
   /** A store was asked to append an entry. */
   onAppend?(run: MemberRun, entry: SeenEntry): void
   /**
-   * Called when a store is asked to append the entry `raw`, and the simulator has already seen an entry with the same
-   * index and term.
+   * Called when a store is asked to append an entry whose index and term the simulator has seen before. `entry` is the
+   * record from the first time, and `raw` is the entry being appended now. `previousTerm` is the term of the entry
+   * before `raw`.
    */
   onSame?(run: MemberRun, entry: SeenEntry, raw: LogEntry, previousTerm: Term | undefined): void
   onTruncate?(run: MemberRun, dropped: readonly SeenEntry[]): void
@@ -349,8 +350,9 @@ export abstract class MemberRun {
   }
 
   /**
-   * Records a store operation in the expected contents (`asked`) now. Returns a function that records it in the
-   * confirmed contents (`durable`), to be called when the store confirms it.
+   * Tracks one store operation. The operation is applied at once to `asked`, the contents that the store will
+   * eventually have. Call the returned function when the store confirms the operation. That applies it to `durable`,
+   * the confirmed contents.
    */
   #change(change: Pending['change']): () => void {
     change(this.asked)
@@ -409,12 +411,13 @@ export abstract class MemberRun {
 }
 
 /**
- * Returns the position before the first entry of a reopened log. The term is taken from the log as it was before the
- * restart, or is 0 if unknown.
+ * Returns the position just before the first entry of a reopened log. Its term comes from `left`, the log as it was
+ * before the restart. The term is 0 if it is unknown.
  */
 function boundaryOf(oracle: GroupOracle, left: LogMirror | undefined, state: StoredState | undefined, index: Index): Boundary {
   const lineage = state?.lineage === undefined ? undefined : oracle.ownerOf(state.lineage.id, index)
-  // The term remembered from before the restart is wrong if the member switched lineages just before it stopped.
+  // Use the term from before the restart only if it belongs to the same lineage. The member may have switched lineages
+  // just before it stopped.
   const last = left?.boundary.index === index ? left.boundary : left?.at(index)
   return { index, term: last?.lineage === lineage ? (last?.term ?? 0) : 0, lineage }
 }

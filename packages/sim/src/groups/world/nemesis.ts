@@ -5,8 +5,8 @@ import { crashMember, leaveMember, rot, startMember, wipe } from './lifecycle.ts
 import { type MemberProcess, type MemberMachine, type MemberRun, type MembersSim, elapse } from './members-sim.ts'
 
 /**
- * Injects the fault that makes `old` a stale leader: one that does not know yet that it has been replaced. `cut`
- * isolates a member for the given time in ms.
+ * A function that turns `old` into a stale leader: one that has been replaced but does not know it yet. It can call
+ * `cut` to isolate a member for a given number of ms.
  */
 export type StaleLeader<Run> = (old: Run, draw: Draw, cut: (run: Run, ms: number) => void) => Promise<void>
 
@@ -165,8 +165,8 @@ export class Nemesis<Run extends MemberRun> {
   }
 
   /**
-   * Crashes processes, and usually restarts them later. The last running process is spared if its data would be lost,
-   * so that some state remains to check.
+   * Crashes processes, and usually restarts them later. With `isWiped`, their disks are erased too. The last running
+   * process is spared if its data would be lost, so that some state remains to check.
    */
   #end(victims: readonly MemberProcess[], isWiped: boolean): void {
     const sim = this.#sim
@@ -235,7 +235,10 @@ export class Nemesis<Run extends MemberRun> {
     run.isBroken = true
   }
 
-  /** Restarts a machine after `ms`, unless it has been restarted already or the fault phase has ended. */
+  /**
+   * Restarts a machine after `ms`. `number` identifies the process that ended. Does nothing if a later process has
+   * started meanwhile, or if the fault phase has ended.
+   */
   #again(machine: MemberMachine, number: number, ms: number): void {
     const sim = this.#sim
     void elapse(sim, ms).then(async () => {

@@ -63,7 +63,10 @@ export class GroupOracle {
   readonly lineages = new Map<LineageId, LineageRecord>()
   /** For each command id, every log position at which the command was applied. */
   readonly places = new Map<number, Applied[]>()
-  /** Every merge of another lineage's state, keyed by the last of the log entries that transferred that state. */
+  /**
+   * The records of all merges. Another lineage's state arrives in a series of log entries, and the last of them is the
+   * key.
+   */
   readonly merges = new Map<SeenEntry, Merge>()
   /**
    * Ids of the commands that the state machine refused. Such commands are not expected to survive a merge into another
@@ -96,8 +99,8 @@ export class GroupOracle {
   }
 
   /**
-   * Returns the record of the command that was applied at the lineage and index that a call returned. The lineage
-   * matters, because another lineage may have the same command at the same index.
+   * Finds where a completed call's command was applied, using the lineage and log index that the call returned. The
+   * index alone is not enough, because another lineage may have the same command at the same index.
    */
   placeOf({ change, index, lineage }: Answered): Applied | undefined {
     return this.places
@@ -148,14 +151,15 @@ export class GroupOracle {
   /** Forgets an entry that every store lost before it could be replicated, as if it had never existed. */
   forget(entry: SeenEntry): void {
     const { entries, committed } = this.lineages.get(entry.lineage) as LineageRecord
-    // An entry that was confirmed or committed may still be in flight to some member.
+    // Keep the record if a store has confirmed the entry or it was committed. Such an entry may still be on its way to
+    // a member.
     if (entry.holders.size > 0 || committed.get(entry.index) === entry) return
     entries.set(entry.index, entries.get(entry.index)?.filter((one) => one !== entry) ?? [])
   }
 
   /**
-   * If the entry starts a child lineage, marks the earlier entries of `log` as committed in that child. `log` belongs
-   * to the member that started the child.
+   * Lets a child lineage inherit its parent's entries, by marking those before the fork as committed in the child.
+   * `log` is the log of the member that started the child. Does nothing unless the given entry starts a child lineage.
    */
   inherit({ data }: SeenEntry, log: { at(index: Index): SeenEntry | undefined }): void {
     if (data.kind !== 'founding' || data.parent === undefined || data.fork === undefined) return

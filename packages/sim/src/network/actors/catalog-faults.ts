@@ -90,8 +90,8 @@ async function sync(sim: NetworkSim, proc: NodeProcess, other: NodeProcess): Pro
     if (MosaikError.is(error)) return
     throw error
   }
-  // Skip the check if the peer has stopped or a clock has jumped during the call, which may take seconds. The peer may
-  // then have lost entries, or replaced one with a version dated too far ahead.
+  // The call may take seconds. Skip the check if the peer stopped or a clock jumped during that time. The peer may then
+  // have lost entries, or replaced one with a version dated too far ahead.
   if (!other.isOpen || offsets().some((offset, i) => Math.abs(offset - (before[i] ?? 0)) > LEAP_MS)) return
   const { catalog, me } = other.network.discovery
   const latest = began + sim.plan.discovery.maxTimeDrift

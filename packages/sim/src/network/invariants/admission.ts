@@ -21,7 +21,10 @@ export const admission: NetworkInvariant = {
     const views = new WeakMap<NodeProcess, Map<PeerId, View>>()
     /** Processes whose clock was stepped. Their ticket timers may be late by the size of the step. */
     const stepped = new WeakSet<NodeProcess>()
-    /** Whether the rules exclude a peer, according to a catalog entry that was already known before this moment. */
+    /**
+     * Whether this process must refuse `peer`, because the peer is not in its catalog or lacks a required tag or
+     * ticket. Returns false if the process has had no time to react to the peer's entry.
+     */
     const forbidden = (proc: NodeProcess, peer: PeerId, { requireTag, needsPass = false }: Ruled): boolean => {
       const view = views.get(proc)?.get(peer)
       if (view === undefined || view.since >= sim.now || proc.runsSince >= sim.now || peer === proc.peerId) return false

@@ -22,8 +22,8 @@ export const bounds: NetworkInvariant = {
       if (served.length > (run.plan.maxConsumers ?? served.length)) {
         fail(`producer ${run.id} on ${run.proc.name} serves ${served.length} consumers, but maxConsumers is ${run.plan.maxConsumers}`)
       }
-      // Also count the subscriptions that are kept for a disconnected consumer, because a new subscription must replace
-      // them.
+      // Check that no node has more subscriptions than distinct filters. Subscriptions kept for a disconnected consumer
+      // count too, because a new subscription must replace them.
       const { consumers } = run.producer
       for (const info of consumers) {
         const ofPeer = consumers.filter((other) => other.peerId === info.peerId).length
@@ -44,9 +44,11 @@ function criteriaOf(sim: NetworkSim, peer: PeerId, stream: number): number {
 }
 
 /**
- * Returns the maximum number of items that may be queued for a consumer that shares its subscription with other
- * consumers on its node. The limit includes flow-control credit that the others granted before this consumer joined,
- * because credit is never revoked. `left` is the number of items still queued from this consumer's earlier channels.
+ * Returns the maximum number of items that may be queued for a consumer. Consumers on one node can share a
+ * subscription, so the largest of their buffers applies. That is because flow-control credit is never revoked, and the
+ * others may have granted it before this consumer joined.
+ *
+ * `left` is the number of items still queued from this consumer's earlier channels.
  */
 function sharedLimit(run: ConsumerRun, left: number): number {
   const sharing = run.proc.machine.plan.consumers.filter(({ stream, where }) => stream === run.plan.stream && where === run.plan.where)

@@ -49,8 +49,8 @@ function isAlone({ run }: ConsumerChannel): boolean {
 }
 
 /**
- * Returns the producer's end of a consumer's channel. That is the producer's most recent channel to the consumer's
- * node, as of the time when the consumer connected.
+ * Returns the producer's end of a consumer's channel. The producer may have had several channels to that node, so this
+ * takes the latest one at the time the consumer connected.
  */
 function counterpart({ from, run, connectedAt }: ConsumerChannel): ProducerChannel | undefined {
   const own = [...(from?.channels.values() ?? [])].filter(

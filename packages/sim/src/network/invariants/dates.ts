@@ -7,8 +7,8 @@ export const dates: NetworkInvariant = {
   rule: 'no entry is admitted that is dated more than maxTimeDrift ahead of the local clock or purgeAfter behind it (DiscoveryOptions)',
   watch: (sim, fail) => {
     /**
-     * The `updatedAt` of each entry that a process has admitted. It is used to skip events that only mark a peer as
-     * unreachable, because they bring no new entry.
+     * For each process, the date (`updatedAt`) of the last entry that it accepted from each peer. An event with the
+     * same date only marks the peer as unreachable. It brings no new entry, so the check skips it.
      */
     const taken = new WeakMap<NodeProcess, Map<PeerId, number>>()
     return {

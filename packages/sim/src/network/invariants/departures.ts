@@ -5,13 +5,17 @@ import type { NetworkInvariant } from '../world/network-sim.ts'
 
 interface Memory {
   readonly entries: Map<PeerId, PeerEntry>
-  /** For each peer, the `startedAt` of the processes whose departure announcement this node has received. */
+  /**
+   * The processes that have announced their departure to this node. Each is identified by its peer id and its start
+   * time (`startedAt`).
+   */
   readonly gone: Map<PeerId, Set<number>>
 }
 
 /**
- * Checks that a process does not reappear in a catalog after announcing its departure. A `departed` event is also
- * emitted when an entry expires, so it counts as an announcement only if the peer's entry was too recent to expire.
+ * Checks that a process does not reappear in a catalog after announcing its departure. Announcements are observed as
+ * `departed` events. An expiring entry emits that event too, so the check counts it only if the entry was too recent to
+ * expire.
  */
 export const departures: NetworkInvariant = {
   name: 'departed-stay-away',

@@ -50,7 +50,8 @@ function differs(shown: PeerEntry | undefined, { network, clock }: NodeProcess):
   const sets = [shown.tags, shown.streams, new Set(shown.tickets.map(({ id }) => id)), new Set(shown.addresses)] as readonly Set<string>[]
   const own = [me.tags, me.streams, new Set(me.tickets.map(({ id }) => id)), new Set(me.addresses)] as readonly Set<string>[]
   const isOld = sets.some((set, i) => set.symmetricDifference(own[i] as Set<string>).size > 0)
-  // A change from the last three seconds may still be in flight, but the ticket renewal before it must have arrived.
+  // Tolerate outdated content if the node changed its entry in the last three seconds, because that change may still be
+  // in flight. The catalog must still have the node's previous periodic ticket renewal.
   const lately = clock.now() - 3_000
   const isUnderWay = me.updatedAt >= lately && shown.updatedAt >= lately - RENEW_EVERY_MS
   return isOld && !isUnderWay ? `has outdated content (version ${shown.updatedAt}, but the current version is ${me.updatedAt})` : undefined
@@ -129,7 +130,10 @@ function complete(sim: NetworkSim, producer: ProducerRun, mine: readonly Consume
   return undefined
 }
 
-/** The goal that every connected consumer has received an item that was sent after `since`. */
+/**
+ * The goal that every connected consumer has received a new item. `since` holds the sequence number from which each
+ * producer's items count as new.
+ */
 export function itemsFlow(since: ReadonlyMap<ProducerRun, number>): NetworkGoal {
   return {
     name: 'items-flow',

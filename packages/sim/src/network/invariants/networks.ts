@@ -13,8 +13,8 @@ export const networks: NetworkInvariant = {
       const network = sim.machineOf(entry.peerId)?.plan.network
       if (entry.signed && network !== proc.machine.plan.network)
         fail(`${proc.name} of network ${proc.machine.plan.network} has ${sim.nameOf(entry.peerId)} of network ${network} in its catalog`)
-      // This event fires before `insert()` returns, so the simulator has not yet recorded the entry in `inserted`. The
-      // comparison with `inserted` is therefore made in `tick`.
+      // Do not check here whether an unsigned entry was really inserted. This event fires before `insert()` returns, so
+      // the simulator has not recorded the insertion yet. The `tick` callback makes that check later.
       if (!entry.signed && sim.machineOf(entry.peerId) !== undefined && network !== proc.machine.plan.network)
         fail(`${proc.name} accepted an unsigned entry of another network`)
     },

@@ -31,9 +31,9 @@ export function arrive(sim: NetworkSim, run: ConsumerRun, item: StreamItem): voi
 }
 
 /**
- * Returns the number of items that a channel should have received just before this one, but did not. An item counts if
- * the producer accepted it after the previous arrival and it matches the consumer's filter. Before the channel's first
- * arrival, only items sent while the channel was connected count.
+ * Counts the items that a channel has missed since its previous item. An item counts as missed if the producer accepted
+ * it and it matches the consumer's filter. If this is the channel's first item, only items sent while the channel was
+ * connected count.
  */
 function missedBefore(channel: ConsumerChannel, producer: ProducerRun, { seq }: StreamItem): number {
   const { holds } = FILTERS[channel.run.plan.where]

@@ -146,7 +146,10 @@ export interface ConsumerChannel extends ChannelRecord {
   arrived: number
   /** Number of items that should have arrived but did not, according to the simulator's records. */
   missed: number
-  /** The channel's `dropped` statistic and `missed` count when its first item arrived. */
+  /**
+   * Two counts at the time when the channel's first item arrived. `dropped` is the library's statistic, and `missed` is
+   * the simulator's own count.
+   */
   first: { readonly dropped: number; readonly missed: number } | undefined
   /** The accepted items that were sent while the channel was connected and have not arrived yet, by `seq`. */
   readonly owed: Map<number, SendRecord>

@@ -19,8 +19,8 @@ export class CallResults {
   /** The completed calls of each lineage, in the order in which they were made. */
   readonly #answered = new Map<string, (Outcome & { readonly number: number })[]>()
   /**
-   * Writes that are waiting to be compared, by version. `#returned` has those that a call has returned but `changes()`
-   * has not reported yet; `#reported` has the reverse.
+   * Each write is seen twice, as a call's result and in `changes()`, and the two must match. These maps hold whichever
+   * came first, by version: `#returned` for call results, `#reported` for `changes()`.
    */
   readonly #returned = new Map<string, Outcome>()
   readonly #reported = new Map<string, Outcome>()

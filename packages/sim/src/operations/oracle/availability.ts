@@ -6,8 +6,8 @@ import { ensure } from './ensure.ts'
 const GRACEFUL_PAUSE_MS = 1_000
 const KILL_PAUSE_MS = 3_000
 /**
- * Two lineages count as accepting writes simultaneously if one acknowledges a write, then the other, then the first
- * again, all within this time in ms.
+ * Time window for detecting that two lineages accept writes simultaneously, in ms. They do if, within the window, one
+ * acknowledges a write, then the other, then the first again.
  */
 const SIMULTANEOUS_MS = 2_000
 
@@ -95,8 +95,8 @@ export class Availability {
     turn.lastEndedAt = call.endedAt
     turn.lastCalledAt = Math.max(turn.lastCalledAt, call.at)
     const [before, other] = [turns.at(-3), turns.at(-2)]
-    // A result may arrive late. So a call proves that this lineage wrote after the other lineage only if the call began
-    // after the other lineage's result had arrived.
+    // Continue only if the two lineages really took turns: this one, the other, then this one again. Results can arrive
+    // late, so their order proves nothing. Each call must have begun after the previous lineage's result arrived.
     if (before?.lineage !== lineage || other === undefined) return
     if (other.lastCalledAt <= before.firstEndedAt || call.at <= other.firstEndedAt) return
     const pair = `${collection}: the lineages ${[lineage, other.lineage]

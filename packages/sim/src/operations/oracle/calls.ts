@@ -59,10 +59,12 @@ export class CallLog {
   }
 
   /**
-   * Returns how many of the `missing` entries are really lost, as opposed to possibly removed by an unobserved call.
+   * Returns how many of the `missing` entries are really lost. An entry does not count if an unobserved call may have
+   * removed it. `isBounded` is true if the collection has a capacity, so that an insertion can evict an entry.
    *
    * A call can go unobserved because a closing process no longer reports `changes()`. A call that began before
-   * `blindUntil` may have run only on such a process, and its effect may have reached the other replicas in a snapshot.
+   * `blindUntil` may have run only on such a process. Its effect may then have reached the other replicas in a
+   * snapshot.
    */
   unexplained(missing: readonly { readonly key: number; readonly at: number }[], blindUntil: number, isBounded: boolean): number {
     let rest = [...missing]

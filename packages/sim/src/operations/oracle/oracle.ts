@@ -89,8 +89,8 @@ export class Oracle {
   }
 
   /**
-   * Records that a replica has applied a write. `isCurrent` is true if the replica is online, in which case its lineage
-   * has seen the same insertions and removals as the replica.
+   * Records that a replica has applied a write. `copy` is the record of the replica's data. `isCurrent` is true if the
+   * replica is online. Its lineage has then seen the same insertions and removals as the replica.
    */
   applied(copy: DataCopy, write: Pick<DrawnWrite, 'method' | 'args'>, version: Version, effect: WriteEffect, isCurrent: boolean): void {
     const { added, removed, touched } = effect
@@ -113,8 +113,8 @@ export class Oracle {
       this.#value(loser).droppedAt = this.#reporter.now
       if (kept !== undefined) this.#value(kept).successorOf.add(loser)
       this.#learn(copy, loser)
-      // In a priority queue, an entry can be displaced by the same value with another priority. The value is then not
-      // removed.
+      // Record the losing value as removed, unless it equals the winning one. That can happen in a priority queue,
+      // where two entries may differ only in priority.
       if (loser !== kept) this.#learn(copy, -loser)
     }
     for (const [key, value] of content.entries()) {
@@ -143,8 +143,8 @@ export class Oracle {
   }
 
   /**
-   * Permits the loss of every insertion and removal that no surviving copy of the data has seen. Called when a copy is
-   * destroyed and neither a majority nor a handover preserves its data.
+   * Tells the check to tolerate the loss of insertions and removals that no surviving copy of the data has seen. Called
+   * when a copy is destroyed, unless a majority or a handover preserves its data.
    */
   forfeitOrphans(): void {
     const alive = this.#copies.filter(({ isAlive }) => isAlive)
@@ -157,8 +157,9 @@ export class Oracle {
    */
   checkEnd(content: Content): void {
     const present = new Set(content.entries().map(([, value]) => value))
-    // An insertion or removal that was marked as lost is still required if a surviving copy has seen it. For a removal,
-    // such a copy is the only proof that the removal was committed.
+    // The final state must reflect every insertion and removal, except those marked as lost (`#forfeited`). Even those
+    // are required if a surviving copy has seen them. For a removal, such a copy is the only proof that it was
+    // committed.
     const alive = this.#copies.filter(({ isAlive }) => isAlive)
     const owed = [...this.#facts].filter((fact) => !this.#forfeited.has(fact) || alive.some(({ facts }) => facts.has(fact)))
     this.#check(new Set(owed), content, 'the final state')
