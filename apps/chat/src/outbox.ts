@@ -5,8 +5,8 @@ import { mayFail } from './presence.ts'
 
 const IN_FLIGHT = 32
 /**
- * Maximum number of old messages that one write removes from the chat history. Each sender has up to `IN_FLIGHT` (32)
- * new messages pending, so this limit lets removal keep up with 16 senders at full speed.
+ * Maximum number of old messages that one write removes from the chat history. Removal must keep up with the senders.
+ * Each sender can have 32 messages pending, so this limit is enough for 16 senders at full speed.
  */
 const REMOVED_AT_A_TIME = 512
 
@@ -19,7 +19,7 @@ export class MessageSender {
   readonly #inFlight = new Set<Promise<void>>()
   #said = 0
 
-  /** @param incarnation a number that distinguishes this process from earlier ones with the same peer id */
+  /** @param incarnation a number that differs for each process, even if the peer id is the same */
   constructor(messages: Messages, author: { readonly from: PeerId; readonly name: string }, clock: Clock, incarnation: number) {
     this.#messages = messages
     this.#author = author

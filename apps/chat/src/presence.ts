@@ -2,13 +2,16 @@ import { type Clock, MosaikError, sleep } from '@mosaik/core'
 import type { PeerId } from '@mosaik/node'
 import type { People } from './definitions.ts'
 
-/** Time after which the leader removes a member from the room's member list if it has no bond with that member, ms. */
+/**
+ * Grace period for an absent member, ms. If the leader has no bond (connection) with a member for this long, it removes
+ * the member from the room's member list.
+ */
 export const GONE_AFTER_MS = 3_000
 const TRY_AGAIN_MS = 500
 
 /**
- * Keeps this node in the room's member list until `signal` aborts. The node adds itself again if the leader removed it
- * as absent, or if a merge discarded its entry.
+ * Keeps this node in the room's member list until `signal` aborts. The node adds itself again whenever its entry
+ * disappears. That happens if the leader considers the node absent, or if a merge discards the entry.
  */
 export async function stayListed(people: People, me: PeerId, name: string, clock: Clock, signal: AbortSignal): Promise<void> {
   for (;;) {
@@ -39,7 +42,7 @@ export class PresencePruner {
   }
 }
 
-/** Awaits a write. Returns false if it failed but a retry may succeed, and throws any other failure. */
+/** Awaits a write. Returns false if the write failed but a retry may succeed. Throws on any other failure. */
 export async function mayFail(write: Promise<unknown>): Promise<boolean> {
   try {
     await write
@@ -55,8 +58,8 @@ export class AbsenceTracker {
   readonly #since = new Map<string, number>()
 
   /**
-   * Returns the listed peers that have been absent in every call of this method for at least `graceMs`. `now` must
-   * never decrease.
+   * Returns the peers in `listed` that have been absent for at least `graceMs`. A peer's timer restarts whenever a call
+   * finds the peer present. `now` must never decrease.
    */
   gone<Peer extends string>(listed: Iterable<Peer>, isThere: (peer: Peer) => boolean, now: number, graceMs: number): readonly Peer[] {
     const away = [...listed].filter((peer) => !isThere(peer))

@@ -13,7 +13,7 @@ export type RoomEvent =
   | { readonly type: 'message'; readonly message: ChatMessage; readonly isHistory: boolean }
   /** A message of this node that may not have been delivered. */
   | { readonly type: 'undelivered'; readonly text: string; readonly error: Error }
-  /** Emitted when all messages from before this node joined have been reported, and this node is in the member list. */
+  /** Signals that joining is complete: all earlier messages have been reported, and this node is in the member list. */
   | { readonly type: 'ready' }
 
 /** This node's membership in a chat room. */
@@ -130,8 +130,8 @@ class RoomNotifier {
 
   look(): void {
     if (!this.#hasBegun) return
-    // Report the member list only when it is settled. While this node switches to another lineage in a merge, the list
-    // reflects neither lineage.
+    // Report the member list only while it is online and includes this node. During a merge of two lineages (diverged
+    // Raft logs), the list temporarily matches neither.
     if (this.#people.isOnline && this.#people.has(this.#me)) this.#notifyPeople()
     this.#notifyMessages()
   }
@@ -151,8 +151,8 @@ class RoomNotifier {
 }
 
 /**
- * Finds the new messages each time the chat history is read. It remembers the ids of all messages in the latest read,
- * and never fewer than the last `limit` ids seen.
+ * Finds the new messages each time the chat history is read. It remembers the last `limit` message ids, or all ids of
+ * the latest read if there are more.
  */
 export class SeenMessages {
   readonly #ids = new Set<string>()
@@ -168,7 +168,8 @@ export class SeenMessages {
     for (const message of history) {
       if (!isMessage(message)) continue
       shown++
-      // Re-inserting marks the id as the newest, so that ids still in the history are never evicted.
+      // Delete and re-add the id to move it to the end of the set. Eviction starts at the front, so it never removes an
+      // id that is still in the chat history.
       const isNew = !this.#ids.delete(message.id)
       this.#ids.add(message.id)
       if (isNew) fresh.push(message)

@@ -32,7 +32,8 @@ export function openScreen(write: (line: string) => void, isForPeople: boolean, 
   }
   const close = (): void => {
     if (!isOpen) return
-    // Clear `isOpen` before closing. Closing resets the terminal, which emits another error if the terminal is gone.
+    // Clear `isOpen` first, because `close` can be called again from within `input.close()`. That call resets the
+    // terminal, which emits another error if the terminal is gone.
     isOpen = false
     input.close()
   }

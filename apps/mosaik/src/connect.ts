@@ -61,15 +61,15 @@ export function withMonitor(network: Network): NetworkClient {
 }
 
 /**
- * The first few warnings logged by each node that this program has started. They are shown only if no peer is found,
- * because they may explain why.
+ * The first few warnings of each node that this program started. They may explain why no peer was found, and are shown
+ * only in that case.
  */
 const warnings = new WeakMap<Network, readonly string[]>()
 const MAX_KEPT_WARNINGS = 3
 
 /**
- * Returns a logger that demotes warnings to info level (visible with `-v`), and saves the first few warnings in the
- * array `heard`. A node's warnings matter for a long-running service, but rarely for a short-lived command.
+ * Returns a logger that demotes warnings to info level (visible with `-v`). A node's warnings matter for a long-running
+ * service, but rarely for a short-lived command. The logger also appends the first few warnings to the array `heard`.
  */
 function demoteWarnings(logger: Logger, heard: string[]): Logger {
   return {
@@ -100,8 +100,8 @@ export async function waitForPeers(network: Network, { options, signal }: Pick<R
       signal,
     },
   )
-  // So far the catalog may contain only the first peer that was discovered. Syncing catalogs with a peer adds all other
-  // nodes.
+  // Sync the catalog (the list of known nodes) with a peer, to learn about all other nodes. So far it may contain only
+  // the first peer that was discovered.
   const compared = [...catalog]
     .slice(0, SYNCED_PEERS)
     .map(({ peerId }) =>

@@ -19,8 +19,8 @@ export interface Contexts {
 const NONE: Contexts = { current: undefined, contexts: {} }
 
 /**
- * Returns the path of the file with the saved contexts (named sets of connection flags), in the user's configuration
- * directory. Returns undefined if the user has no such directory.
+ * Returns the path of the file that stores the contexts (named sets of connection flags). The file is in the user's
+ * configuration directory. Returns undefined if the user has no such directory.
  */
 export function contextsFile(env: NodeJS.ProcessEnv = process.env, platform: NodeJS.Platform = process.platform): string | undefined {
   const below = (base: string | undefined, ...parts: readonly string[]): string | undefined => (base ? join(base, ...parts) : undefined)
@@ -92,14 +92,14 @@ const KEPT = {
 } as const
 
 /**
- * The variables of a context whose values may be printed. All other values are hidden, including those of variables
- * that were added to the file by hand.
+ * The saved environment variables that are safe to print. The values of all others are hidden, even if the user added
+ * them to the contexts file by hand.
  */
 const PRINTABLE: ReadonlySet<string> = new Set([KEPT.networkId, KEPT.peers, KEPT.zeroConfig, KEPT.relays, KEPT.listen])
 
 /**
- * The dependencies of `withContext`: a way to read the saved contexts, and a way to warn that the current context
- * cannot be used.
+ * The dependencies of `withContext`. One function reads the saved contexts (named sets of connection flags). The other
+ * warns if the default context cannot be used.
  */
 export interface ContextSource {
   read(): Contexts
@@ -107,11 +107,10 @@ export interface ContextSource {
 }
 
 /**
- * Returns the environment with the variables of a saved context (a named set of connection flags) added.
+ * Returns the environment plus the variables of a saved context (a named set of connection flags).
  *
- * A context selected with `--context` or `MOSAIK_CONTEXT` overrides existing variables. Otherwise the current (default)
- * context is used, but only if no flag or variable names a network. If neither case applies, the saved contexts are not
- * read.
+ * If `--context` or `MOSAIK_CONTEXT` selects a context, its variables override existing ones. Otherwise, if no flag or
+ * variable names a network, the default context is used. In all other cases the saved contexts are not read.
  *
  * Throws `ERR_INVALID_OPTION` if the selected context does not exist or cannot be read.
  */
@@ -140,8 +139,8 @@ export function contextOf(options: Readonly<Record<string, unknown>>): Context {
 }
 
 /**
- * Returns the current (default) context. An unreadable contexts file only causes a warning, because some commands, such
- * as `mosaik dht NAME`, work without a context. A command that does need one fails later.
+ * Returns the default context (a saved set of connection flags). If the contexts file is unreadable, this only warns,
+ * because commands such as `mosaik dht NAME` work without a context. Commands that need one fail later.
  */
 function currentOf(source: ContextSource): Context | undefined {
   try {

@@ -21,9 +21,9 @@ const FLAGS: Readonly<Record<Setting, RegExp>> = {
 }
 
 /**
- * Returns which of the settings `listen`, `announce` and `secret` are inherited. A setting is inherited if it comes
- * from a variable that all Mosaik programs read, such as `MOSAIK_LISTEN`, and not from a flag, a saved context or a
- * `MOSAIK_CLI_` variable.
+ * Returns which of the settings `listen`, `announce` and `secret` may belong to a service in the same environment. Such
+ * an "inherited" setting comes from a variable that all Mosaik programs read, such as `MOSAIK_LISTEN`. Settings from a
+ * flag, a saved context or a `MOSAIK_CLI_` variable are not inherited.
  */
 export function inheritedSettings(argv: readonly string[], given: Environment, withContext: Environment): ReadonlySet<Setting> {
   const flags = argv.includes('--') ? argv.slice(0, argv.indexOf('--')) : argv
@@ -48,7 +48,8 @@ async function connect(run: Run, inherited: ReadonlySet<Setting>, overrides: Par
   const { options, logger } = run
   const identity = inherited.has('secret') && !(await isIdentityFree(run)) && { secretKey: generateSecretKey() }
   if (identity !== false) logger.info('MOSAIK_SECRET may be the identity of a running node; using a new random identity')
-  // An announced address points to a fixed port, so it is dropped when this node listens on free ports.
+  // Drop inherited announce addresses whenever this node listens on OS-assigned ports. An announced address names a
+  // fixed port, which would not reach this node.
   const unannounced = inherited.has('announce') && { announce: [] }
   try {
     return await run.connect({ ...identity, ...(options.listen.length === 0 && unannounced), ...overrides })

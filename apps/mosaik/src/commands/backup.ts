@@ -21,8 +21,8 @@ type BackupFlags = Flags & { readonly stale?: boolean }
 type RestoreFlags = Flags & { readonly replace?: boolean; readonly check?: boolean }
 
 /**
- * Creates a flag that is given once per value. A comma-separated list would not work, because names and secrets may
- * contain commas.
+ * Creates a flag that is repeated to give several values. A comma-separated list would not work, because names and
+ * secrets may contain commas.
  */
 const repeatable = (flags: string, description: string): Option =>
   new Option(flags, `${description}, repeatable`).argParser((word, all: readonly string[]) => [...all, word]).default([], 'none')
@@ -98,8 +98,8 @@ async function save(run: Run<BackupFlags>): Promise<void> {
 }
 
 /**
- * Writes the backup and returns its location. If some collections could not be saved and the file already exists, the
- * backup goes to `<file>.incomplete`, so that it cannot overwrite a complete backup.
+ * Writes the backup file and returns its location. An incomplete backup (one that lacks some collections) never
+ * overwrites an existing file. It goes to `<file>.incomplete` instead.
  */
 async function write(saved: Backup, given: string, signal: AbortSignal): Promise<string> {
   const isKept = given !== '-' && saved.missing.length > 0 && (await stat(given).catch(() => undefined))?.isFile() === true
@@ -179,8 +179,8 @@ interface Progress extends Disposable {
 }
 
 /**
- * Reports progress on stderr: one line for each finished collection and, on a terminal, a running count for the current
- * one.
+ * Reports progress on stderr, with one line for each finished collection. A terminal also shows a running count for the
+ * current collection.
  */
 function createProgress({ options, output }: Run): Progress {
   const line = progressLine(process.stderr, !output.isJson && !options.quiet)

@@ -11,8 +11,8 @@ interface DhtFlags {
 }
 
 /**
- * Number of keys in the BitTorrent Mainline DHT under which one network's nodes publish their addresses. Each key is
- * called a slot.
+ * Number of slots per network. A slot is a key in the BitTorrent Mainline DHT, under which the network's nodes publish
+ * their addresses.
  */
 const SLOTS = 8
 
@@ -49,7 +49,7 @@ export const dht: ProgramCommand<DhtFlags> = {
   },
 }
 
-/** Returns the key under which a network's nodes look for each other, for each discovery mechanism. */
+/** Returns each discovery mechanism with its rendezvous key. The network's nodes use that key to find each other. */
 export function rendezvousKeysOf(network: NetworkId): readonly (readonly [place: string, key: string])[] {
   const slots = Array.from({ length: SLOTS }, (_, i) => {
     const key = publicKeyOf(peerIdOf(secretKey(deriveId(network, `mainline/slot/${i}`))))

@@ -74,8 +74,8 @@ export const group: ProgramCommand<GroupFlags> = {
  * Finds a group by its name or by a prefix of its id. Throws `ERR_NOT_FOUND`, or `ERR_INVALID_OPTION` if several match.
  */
 export function groupCalled(name: string, { groups, collections }: Overview): GroupState {
-  // Nodes do not report the name of a collection that has a secret. But the collection's id is derived from its name,
-  // so `isCalled` can still match the collection by id.
+  // Also look for a collection with this name. Nodes do not report the name of a collection that has a secret.
+  // `isCalled` still finds such a collection, because it derives the id from the name and compares ids.
   const held = new Set(collections.filter((each) => isCalled(each, name)).map(({ group: id }) => id))
   const named = groups.filter((each) => each.name === name || held.has(each.id))
   const found = named.length > 0 ? named : groups.filter(({ id }) => name.length >= 4 && id.startsWith(name))
@@ -132,8 +132,8 @@ async function controlGroup(run: Run<GroupFlags>, client: NetworkClient, state: 
   const to = options.action === 'transfer' && options.node !== undefined ? nodeCalled(options.node, overview) : undefined
   const collection = overview.collections.find((each) => each.group === state.id)
   if (collection === undefined) return askMember(run, client, state, to)
-  // For a collection, this node joins the group as an observer and starts the leadership transfer or recovery itself.
-  // This works whichever release of Mosaik the members run.
+  // The group holds a collection, so this node can join it as an observer. It then starts the leadership transfer or
+  // recovery itself, which works with members of any Mosaik release.
   const wanted = {
     name: state.name ?? options.name,
     kind: collection.kind as CollectionKindName,

@@ -23,7 +23,10 @@ export interface TransferFlags {
   readonly stale?: boolean
 }
 
-/** Throws `ERR_INVALID_OPTION` for a flag that the action would ignore. */
+/**
+ * Throws `ERR_INVALID_OPTION` if `--stale` or `--replace` does not apply to the action, or if `--skip` is combined with
+ * `--replace`.
+ */
 export function checkTransferFlags(action: string, { replace, stale, skip }: TransferFlags): void {
   if (stale === true && action !== 'export') throw new MosaikError('ERR_INVALID_OPTION', `--stale is for export, not for ${action}`)
   if (replace !== true) return
@@ -70,7 +73,7 @@ export async function exportTo(
   if (file !== undefined && file !== '-') screen.note(`${plural(entries.length, 'entry', 'entries')} written to ${sanitize(file)}`)
 }
 
-/** Reads and checks the file of an import. This needs no connection, so a mistake is reported at once. */
+/** Reads and checks the file to import. This step needs no connection, so mistakes in the file are reported at once. */
 export async function readFor({ options, signal }: Run<TransferFlags>, kind: CollectionKindName): Promise<ReadEntries> {
   const [file = '-'] = options.words
   try {

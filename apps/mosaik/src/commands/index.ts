@@ -31,7 +31,8 @@ const networkCommands: readonly ProgramCommand<never>[] = [
 ]
 
 /**
- * Adds the `--context` flag to a command. The flag's value is read by `withContext`, before the other flags are parsed.
+ * Adds the `--context` flag, which selects a saved set of connection flags. The command does not read the value itself:
+ * `withContext` reads it before the other flags are parsed.
  */
 const withContextFlag = (command: ProgramCommand<never>): ProgramCommand => ({
   ...(command as ProgramCommand),

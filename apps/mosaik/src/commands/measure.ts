@@ -85,8 +85,8 @@ const NO_OP_WRITES: Readonly<Record<CollectionKindName, (handle: never) => Promi
 }
 
 /**
- * Measures latency with sequential writes for the first half of `ms`, and throughput with concurrent writes for the
- * second half.
+ * Benchmarks writes for `ms` milliseconds. The first half measures latency with sequential writes. The second half
+ * measures throughput with concurrent writes.
  */
 export async function measureWrites(
   handle: Collection<unknown>,

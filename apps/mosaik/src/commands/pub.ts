@@ -100,13 +100,13 @@ async function* typed({ signal }: Run): AsyncGenerator<unknown> {
 }
 
 /**
- * Maximum time to wait for a known consumer (one listed in a node's report) to subscribe, ms. The wait is limited
- * because consumers choose their producers, and may never choose this one.
+ * Maximum time to wait for a known consumer to subscribe, ms. A consumer is known if a node's status report lists it.
+ * The wait needs a limit because consumers choose their producers, and may never choose this one.
  */
 const KNOWN_MS = 5_000
 /**
- * Maximum time to wait for subscriptions from consumers that no node has reported, ms. The number of subscriptions
- * cannot be known in advance: `mosaik sub` does not report its consumer, and several consumers on one node share a
+ * Maximum time to wait for unknown consumers to subscribe, ms. The number of subscriptions cannot be predicted, for two
+ * reasons. `mosaik sub` does not list its consumer in a status report. And consumers on the same node share a
  * subscription only if their `where` filters are equal.
  */
 const UNKNOWN_MS = 1_000

@@ -32,8 +32,8 @@ export const top: ProgramCommand<{ readonly interval: number; readonly count?: n
     const { monitor } = client
     const screen = createScreen(output, options)
     const isLive = process.stdout.isTTY && !output.isJson && !options.quiet
-    // The full-screen display appears at once. Line-by-line output first waits for rates to be measured, so that its
-    // first update includes them.
+    // When printing line by line, measure the rates first so that the first update includes them. The full-screen
+    // display (`isLive`) does not wait, and appears at once.
     if (!isLive) await monitor.refresh({ measure: MEASURE_MS, signal })
     const quit = new AbortController()
     const ended = AbortSignal.any([signal, quit.signal])
@@ -46,7 +46,7 @@ export const top: ProgramCommand<{ readonly interval: number; readonly count?: n
       let [rounds, at] = [0, 0]
       for (let overview = monitor.overview.value; ; overview = await monitor.overview.changed({ signal: ended })) {
         draw()
-        if (overview.at === at) continue // print once per polling round, not on catalog changes
+        if (overview.at === at) continue // print only after a new polling round, which changes `at`
         at = overview.at
         output.value(overview)
         if (!isLive) for (const line of renderScreen(overview, ENDLESS, ENDLESS, screen.paint)) screen.line(line)

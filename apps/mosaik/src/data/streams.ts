@@ -6,15 +6,16 @@ import { suggestNames } from '../terminal/suggestions.ts'
 import { sanitize } from '../terminal/text.ts'
 
 /**
- * Highest version number that is tried when looking up a stream by name. Nodes report a stream's id but not its
- * version. The id is derived from both name and version, so the version is found by trying each number.
+ * Highest version number to try when looking up a stream by name. Nodes report a stream's id, which is derived from its
+ * name and version, but not the version itself. The lookup therefore tries each version until the id matches.
  */
 const MAX_VERSION = 10_000
 
 /**
- * Returns the definition of the named stream. The version is `given`, or else the one in use in the network. Throws
- * `ERR_INVALID_OPTION` if several versions are in use. Throws `ERR_NOT_FOUND` if no node has the stream, unless
- * `isFresh` is true.
+ * Returns the definition of the named stream. Without a `given` version, it uses the version found in the network.
+ *
+ * Throws `ERR_INVALID_OPTION` if several versions are in use. Throws `ERR_NOT_FOUND` if no node has the stream. Set
+ * `isFresh` to accept a stream that does not exist yet.
  */
 export function streamOf(name: string, { streams }: Overview, given: number | undefined, isFresh: boolean): StreamDef<unknown> {
   const versions = given === undefined ? versionsOf(name, streams.map(({ id }) => id)) : [given] // prettier-ignore
@@ -37,7 +38,8 @@ export function streamOf(name: string, { streams }: Overview, given: number | un
 }
 
 /**
- * Returns the versions of the named stream whose ids are in `ids`. Undefined stands for a definition without a version.
+ * Finds which versions of the named stream occur among the stream ids `ids`. In the result, undefined stands for a
+ * definition without a version.
  */
 export function versionsOf(name: string, ids: readonly StreamId[]): readonly (number | undefined)[] {
   const plain = uniqueId(name)

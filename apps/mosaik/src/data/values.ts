@@ -82,8 +82,8 @@ function fieldsFrom(json: object): object {
 }
 
 /**
- * Decodes a tagged value such as `{"$bigint": "7"}`. Returns undefined if the object is not a valid tagged value, but
- * ordinary data whose only field happens to start with `$`.
+ * Decodes a tagged value such as `{"$bigint": "7"}`. Returns undefined for ordinary data, that is, an object whose only
+ * field merely happens to start with `$`.
  */
 function specialFrom(name: string, inner: unknown): { readonly value: unknown } | undefined {
   if (name === 'undefined' && inner === true) return { value: undefined }
@@ -123,15 +123,16 @@ function numberFrom(text: string): number {
 function bytesFrom(text: string): Uint8Array {
   const bytes = Buffer.from(text, 'base64')
   const digits = text.replaceAll(/[\s=]/g, '').length
-  // When decoding, Node.js silently skips characters that are not base64 and stops at the first padding. Checking the
-  // decoded length detects that.
+  // Check the decoded length to detect invalid base64. Node.js does not report it: the decoder silently skips invalid
+  // characters and stops at the first padding.
   if (!/[^\w\s+/=-]/.test(text) && digits === Math.ceil((bytes.length * 4) / 3)) return new Uint8Array(bytes)
   throw new MosaikError('ERR_INVALID_DATUM', `$bytes is ${JSON.stringify(text.slice(0, 40))}; it must be base64, such as "aGk="`)
 }
 
 function dateFrom(text: string | null): Date {
   const date = new Date(text ?? Number.NaN)
-  // Check the day separately, because `Date` accepts 30 February and guesses which part of 01/02/2026 is the month.
+  // Require an ISO date, and check its day of the month. `Date` alone is too lenient: it accepts 30 February, and
+  // guesses which part of 01/02/2026 is the month.
   const [day = '', dayOfMonth] = ISO_DAY.exec(text ?? '') ?? []
   if (text !== null && (Number.isNaN(date.getTime()) || new Date(day).getUTCDate() !== Number(dayOfMonth)))
     throw new MosaikError('ERR_INVALID_DATUM', `${JSON.stringify(text)} is not a time like 2026-01-31T12:00:00Z`)
@@ -139,7 +140,7 @@ function dateFrom(text: string | null): Date {
 }
 
 /**
- * Number of the collection's existing values that are sampled to decide whether a command-line argument should be read
+ * Number of existing values to sample from the collection. The sample decides whether a command-line argument is read
  * as text.
  */
 const SAMPLE = 100

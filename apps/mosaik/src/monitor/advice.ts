@@ -45,9 +45,9 @@ export function groupAdvice(group: GroupState, now: number): readonly string[] {
 }
 
 /**
- * Returns the members that the operator should restart: all unreachable voters. If the group has too few voters, the
- * result also includes lost members that the group has already removed. Of those, the most recently lost are chosen,
- * because earlier ones have been replaced.
+ * Returns the members that the operator should restart. The result always includes the unreachable voters. If the group
+ * has too few voters, it also includes members that the group has already removed. The most recently lost of those come
+ * first, because earlier ones have been replaced.
  */
 function missingVoters({ health, members, voters }: GroupState): readonly MemberState[] {
   const away = members.filter(({ isReachable }) => !isReachable)

@@ -20,7 +20,10 @@ export interface Alert {
 const NODES_NAMED = 3
 /** Maximum number of sentences of advice in a group's alert. The detail view of the group shows all its advice. */
 const ADVICE = 2
-/** Fill level of a consumer's queue, as a fraction, above which the consuming application counts as too slow. */
+/**
+ * Threshold for blaming a slow consumer. If its queue is fuller than this fraction, the consuming application counts as
+ * too slow.
+ */
 const FULL = 0.5
 
 /** Returns the alerts at `now` (ms since the epoch), the most severe first. */

@@ -56,14 +56,14 @@ function replicaState({ by: { peerId }, report: { size, version, isCurrent } }: 
 }
 
 /**
- * Comparator that sorts the most up-to-date replica first. Log indexes of different lineages are not comparable, so the
- * caller uses the leader's replica if there is one, and this order only as a fallback.
+ * Sorts the most up-to-date replica first. This order is only a fallback for when there is no leader's replica, because
+ * log indexes cannot be compared across lineages (diverged Raft logs).
  */
 function byProgress({ report: a }: Replica, { report: b }: Replica): number {
   return Number(b.isCurrent) - Number(a.isCurrent) || b.version.index - a.version.index
 }
 
-/** Describes the latest values that merges displaced from a collection, one line each. */
+/** Describes the latest values that a collection lost in merge conflicts, one line each. */
 export function displacedLines({ displaced }: CollectionState): readonly string[] {
   return (displaced?.latest ?? []).map(({ key, kept, value }) => {
     const cause = kept === undefined ? 'exceeded the capacity' : `gave way to ${kept}`

@@ -27,7 +27,10 @@ export async function checkAddress({ discovery }: Network, address: string, sign
   }
 }
 
-/** Returns a finding if a node with this network's name has refused this one because of the secret. */
+/**
+ * Detects a wrong network secret. Returns a finding if a peer uses the same network name but has refused this node
+ * because of the secret.
+ */
 export function checkSecretMismatch({ discovery }: Network): Finding | undefined {
   const warning = discovery.endpoint.warnings?.().find(({ text }) => /^no connection: .* network secret/.test(text))
   return warning && { check: 'secret', verdict: 'problem', text: warning.text, help: SECRET_HELP }

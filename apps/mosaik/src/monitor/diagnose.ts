@@ -16,8 +16,8 @@ export interface Finding {
 const MAX_DRIFT_MS = 10_000
 const NOTABLE_DRIFT_MS = 2_000
 /**
- * Thresholds for reporting low disk space. `problem` and `warning` are free fractions of the disk's size, and `bytes`
- * is an absolute amount of free space.
+ * Thresholds for reporting low disk space. `problem` and `warning` give the free fraction of the disk below which each
+ * verdict applies. Free space below `bytes` is a problem on a disk of any size.
  */
 const FULL = { problem: 0.03, warning: 0.1, bytes: 256 * 1024 ** 2 }
 const WARNINGS = 3

@@ -77,8 +77,8 @@ function healthOf(report: GroupReport | undefined): GroupHealth {
 }
 
 /**
- * Detects a split group. If the members report several lineages, returns the leader of each. Within a lineage only the
- * leader of the highest term counts, even if a deposed leader still claims the role.
+ * Detects a group that has split into several lineages (diverged Raft logs), and returns the leader of each. Each
+ * lineage contributes only the leader of its highest term, so a deposed leader is ignored.
  */
 function rivalsAmong(statements: readonly MemberStatement[]): readonly PeerId[] {
   const led = new Map<string | undefined, MemberStatement>()
@@ -103,13 +103,15 @@ function membersOf(
     const missingSince = isReachable ? undefined : (seen.get(peerId)?.unreachableSince ?? silentSince(member, authority))
     return { peerId, name: nameOf(peerId), standing, isLeader, isReachable, missingSince, lag, isDurable: durable.get(peerId) }
   })
-  // A report truncates a long member list. A node that is missing from a truncated list may still be a member.
+  // Check whether the report lists all members, because long lists are truncated. A node that is missing from a
+  // truncated list may still be a member.
   const isWhole = authority === undefined || authority.report.omittedMembers === 0
   const listed = new Set(members.map(({ peerId }) => peerId))
   const others = claimed.filter(({ peerId, isVisitor }) => isWhole && !isVisitor && !listed.has(peerId))
   for (const { peerId, unreachableSince, problem } of others) {
-    // The catalog can take seconds to mark a node as unreachable. So a node also counts as `gone`, rather than `apart`,
-    // if it has no contact with the group and has not responded to the monitor's poll.
+    // Decide whether this node is `gone` (unreachable) or `apart` (running, but cut off from the leader). The catalog
+    // can take seconds to mark a node as unreachable. A node that did not respond to the monitor's poll therefore
+    // counts as gone too.
     const isGone = unreachableSince !== undefined || (authority !== undefined && NO_ANSWER.has(problem?.code))
     members.push({
       peerId,

@@ -100,8 +100,8 @@ export function createMonitor(network: Inspectable, { ask, compare }: MonitorOpt
   }
 
   const find = async (peer: PeerId, measure: number | undefined, signal: AbortSignal): Promise<PollResult> => {
-    // In the first polling round, measure each node's round-trip time just once. A second round means that the command
-    // is long-running, so from then on round-trip times are measured continuously.
+    // In the first polling round (`at` is still 0), measure each node's round-trip time just once. A second round means
+    // that the command is long-running, so it starts continuous measurement.
     const once = at === 0
     const late = (): Error => new MosaikError('ERR_TIMEOUT', `${peer} has not answered within ${POLL_TIMEOUT_MS} ms`)
     const options = measure === undefined ? {} : { measure }
@@ -163,8 +163,8 @@ export function createMonitor(network: Inspectable, { ask, compare }: MonitorOpt
 }
 
 /**
- * Stores the latest event log of each node, separately for each time that the node was started. A log is kept after its
- * node is gone, so that the web page still shows events reported by nodes that have since been replaced.
+ * Stores the latest event log of each node. A restarted node gets a separate log. Logs outlive their nodes, so that the
+ * web page can still show the events of a node that has been replaced.
  */
 function keepEventLogs(eventLogs: Map<string, NodeEventLog>, found: ReadonlyMap<PeerId, PollResult>): void {
   for (const [peerId, { report, drift = 0 }] of found) {

@@ -47,8 +47,8 @@ function nodeState(observedNode: ObservedNode, nameOf: NameOf): NodeState {
 }
 
 /**
- * Maximum time that it takes to detect the loss of a node, ms. A node's replacement may therefore have started this
- * long before the loss was detected.
+ * Maximum time to detect that a node has failed, ms. A replacement node may have started up to this long before the
+ * failure was detected.
  */
 const DETECTION_MS = 10_000
 
@@ -89,9 +89,14 @@ function startOf({ startedAt, drift = 0 }: ObservedNode): number {
 }
 
 /**
- * Returns whether the node `other` started after the node `lost` became unreachable, allowing for the time it takes to
- * detect a loss. `other` must also have started after the midpoint of `lost`'s uptime. Without that rule, a node that
- * started together with a short-lived node would count as the short-lived node's replacement.
+ * Returns whether `other` started late enough to be the replacement of the unreachable node `lost`. Two conditions
+ * apply:
+ *
+ * `other` started at most `DETECTION_MS` before `lost` was marked unreachable. This allows for the delay in detecting a
+ * failure.
+ *
+ * `other` started after the midpoint of `lost`'s uptime. This rules out nodes that started together with a short-lived
+ * `lost`.
  */
 function startedAfterLoss(lost: ObservedNode, other: ObservedNode): boolean {
   const { startedAt, unreachableSince = 0 } = lost
@@ -103,8 +108,8 @@ function hasSameLabel(lost: ObservedNode, other: ObservedNode): boolean {
 }
 
 /**
- * Guesses whether two nodes run the same program. They do if their labels differ only in the host name and a trailing
- * number, or if `other` has all groups and streams of the first node.
+ * Guesses whether two nodes run the same program. Either of two signs is enough. Their labels differ only in the host
+ * name and a trailing number. Or `other` has all the groups and streams of the first node.
  */
 function runsSameProgram({ label, groups, streams }: ObservedNode, other: ObservedNode): boolean {
   if (stemOf(label) !== '' && stemOf(label) === stemOf(other.label)) return true

@@ -16,7 +16,10 @@ export interface NodeEventLog {
   readonly history: readonly HistoryEvent[]
 }
 
-/** One event, with all nodes that reported it and the earliest time at which any of them noticed it. */
+/**
+ * One event, merged from several nodes' reports. It records which nodes reported the event, and when the first of them
+ * noticed it.
+ */
 interface Fact<Event extends HistoryEvent = HistoryEvent> {
   readonly at: number
   readonly event: Event
@@ -25,7 +28,10 @@ interface Fact<Event extends HistoryEvent = HistoryEvent> {
 
 /** Maximum number of events in the timeline. The latest ones are kept. */
 const MAX_EVENTS = 200
-/** Time window in which several nodes' reports that a peer was lost, or came back, count as one event, ms. */
+/**
+ * Time window for merging reports about one peer, ms. If several nodes report the same loss or return within this
+ * window, the timeline shows one event.
+ */
 const SAME_EVENT_MS = 30_000
 /**
  * Time window in which similar events are combined into one timeline entry, ms. Such bursts are common: one node often
@@ -80,8 +86,8 @@ function nodeFacts(reported: readonly Fact<NodeEventReport>[]): readonly Fact[] 
       const last = facts.at(-1)
       const isSame = last?.event.type === type && report.at - last.at <= SAME_EVENT_MS
       if (isSame) for (const witness of report.witnesses) last.witnesses.add(witness)
-      // Ignore a repeated `joined` event unless the peer has restarted. Also ignore events that follow the peer's
-      // `left` event, such as a loss reported by a node that missed the peer's graceful departure.
+      // Keep a `joined` event only if it is the first event since the peer started. Drop all events after the peer's
+      // `left` event. For example, a node that missed the graceful departure may still report the peer as lost.
       else if (last === undefined || (type !== 'joined' && last.event.type !== 'left')) facts.push(report)
     }
     return facts
@@ -93,8 +99,8 @@ function groupFacts(reported: readonly Fact<GroupEventReport>[]): readonly Fact[
   const begun = new Set<GroupId>()
   for (const report of reported) {
     const { type, group, name, lineage, term } = report.event
-    // A `founded` event (a new lineage was bootstrapped) is shown as a fork. Skip it if it is the group's first event,
-    // because then it is the group's normal bootstrap.
+    // The timeline shows a `founded` event (the start of a new Raft log) as a fork of the group. Skip it if it is the
+    // group's first event, because that is just the normal bootstrap.
     const isFirst = type === 'founded' && !begun.has(group)
     begun.add(group)
     if (isFirst) continue
@@ -135,7 +141,10 @@ function combined(events: readonly Unworded[]): readonly Unworded[] {
   return all
 }
 
-/** Returns whether the second event concerns a group or node that the first one already covers. */
+/**
+ * Returns whether the second event's group is already listed in `first`. For an event without a group, checks its node
+ * instead.
+ */
 function overlap(first: Unworded, { groups: [group], nodes: [node] }: Unworded): boolean {
   return group === undefined ? first.nodes.some(({ peerId }) => peerId === node?.peerId) : first.groups.some(({ id }) => id === group.id)
 }

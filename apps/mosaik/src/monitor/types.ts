@@ -9,7 +9,9 @@ export interface Overview {
   /** End of the latest polling round, ms since the epoch. It is 0 before the first round. */
   readonly at: number
   readonly network: NetworkId
-  /** All nodes, sorted by name, except the monitoring node and lost nodes that have been replaced. */
+  /**
+   * The network's nodes, sorted by name. The list omits the monitoring node, and lost nodes that have been replaced.
+   */
   readonly nodes: readonly NodeState[]
   /**
    * All groups: those that need attention first, then by name. Streams are sorted the same way, and collections by
@@ -23,7 +25,10 @@ export interface Overview {
    * once the wait has ended.
    */
   readonly warnings: readonly NodeWarning[]
-  /** Names of lost nodes that are still in the catalog, and of the nodes that have replaced them. */
+  /**
+   * Lost nodes that have been replaced but are still in the catalog. `name` is the lost node, and `by` is its
+   * replacement.
+   */
   readonly replaced: readonly { readonly name: string; readonly by: string }[]
   /** Events that the nodes remember, the latest first. */
   readonly timeline: readonly TimelineEvent[]
@@ -124,7 +129,10 @@ export interface GroupState {
   readonly mayLose: number
   /** All members, voters first. */
   readonly members: readonly MemberState[]
-  /** A member's explanation of which members are missing and what happens next. Set only while no leader is known. */
+  /**
+   * A text from one of the members that says which members are missing and what happens next. Set only while no leader
+   * is known.
+   */
   readonly missing: string | undefined
   /** The leader of each lineage if the group has forked; otherwise empty. */
   readonly rivals: readonly PeerId[]
@@ -186,7 +194,10 @@ export interface StreamEdge {
   readonly isConnected: boolean
   readonly total: Traffic
   readonly rate: Traffic | undefined
-  /** Number of items that wait at the producer to be sent, and at the consumer to be read. */
+  /**
+   * Queue lengths, in items. `producer` counts items waiting to be sent, and `consumer` counts items waiting to be
+   * read.
+   */
   readonly queued: { readonly producer: number | undefined; readonly consumer: number | undefined }
 }
 
@@ -201,11 +212,14 @@ export interface CollectionState {
   readonly version: number
   readonly replicas: readonly ReplicaState[]
   /**
-   * The values that lost a conflict in a merge of lineages, as reported by the replica that has seen the largest number
-   * of them.
+   * The values that lost a conflict when two lineages (diverged Raft logs) were merged. They come from the replica that
+   * reports the most such values.
    */
   readonly displaced?: NonNullable<CollectionReport['displaced']>
-  /** The options that reproduce the collection's definition when passed to `defineMap` or another define function. */
+  /**
+   * The collection's options. Passing them to `defineMap`, or to the define function of its kind, recreates the
+   * definition.
+   */
   readonly definition: CollectionDefinition
   /**
    * Group ids of other collections that have the same name but different options. Members of those groups never connect

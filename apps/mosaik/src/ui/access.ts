@@ -37,8 +37,8 @@ export interface AccessDenial {
 }
 
 /**
- * The allowed values of the `Sec-Fetch-Site` header: those of requests from the page itself, from the address bar, and
- * from clients that are not browsers.
+ * The allowed values of the `Sec-Fetch-Site` header. The page itself sends `same-origin`, and the address bar sends
+ * `none`. Clients that are not browsers omit the header.
  */
 const OWN: ReadonlySet<string | undefined> = new Set(['same-origin', 'none', undefined])
 /**

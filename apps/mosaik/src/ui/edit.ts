@@ -37,8 +37,7 @@ type Queue = PriorityQueueWriter<number | string | bigint, unknown, unknown>
 
 interface Changes<Writer> {
   /**
-   * The fields that the user must enter to add an entry. To replace an entry, the same fields are required, except the
-   * key.
+   * The fields that the user must enter to add an entry. Replacing an entry requires the same fields, except the key.
    */
   readonly typed: readonly string[]
   add(handle: Writer, typed: Fields): Promise<Committed<unknown>>
@@ -47,15 +46,17 @@ interface Changes<Writer> {
 }
 
 /**
- * The promise of the latest edit of each collection. Edits are chained to run one at a time, so that each edit's
+ * The most recent edit of each collection, which the next edit waits for. Edits run one at a time, so that each
  * conflict check sees the result of the previous edit.
  */
 const latest = new WeakMap<object, Promise<unknown>>()
 
 /**
- * Writes an edit if the entries are still as they were displayed, and returns the new version. Rejects with
- * `ERR_SUPERSEDED` if an entry has changed, with `ERR_INVALID_OPTION` or `ERR_INVALID_DATUM` for an unusable edit, and
- * with the errors of a write.
+ * Writes an edit and returns the collection's new version. The affected entries must still match what the page
+ * displayed.
+ *
+ * Rejects with `ERR_SUPERSEDED` if an entry has changed, and with `ERR_INVALID_OPTION` or `ERR_INVALID_DATUM` if the
+ * edit is unusable. Errors of the write itself are passed on.
  */
 export async function writeEdit(open: OpenCollection, edit: CollectionEdit): Promise<{ readonly version: number }> {
   const run = (): Promise<Committed<unknown>> => apply(open, edit)
@@ -103,8 +104,9 @@ const set: Changes<SetWriter<unknown>> = {
 }
 
 /**
- * Implements the page's edits for a vec, which has no conditional write. The entry is compared with the displayed value
- * before the write. If a concurrent change makes the write overwrite or remove a different value, the write is undone.
+ * Implements the page's edits for a vec, which has no conditional write. Each edit first compares the entry with the
+ * displayed value, and then writes. A concurrent change can make the write overwrite or remove a different value. In
+ * that case the write is undone.
  */
 const vec: Changes<VecWriter<unknown>> = {
   typed: ['value'],
@@ -136,9 +138,9 @@ const once: Changes<OnceWriter<unknown>> = {
 }
 
 /**
- * Implements the page's edits for a priority queue. The queue's conditional write can compare only values. Priorities,
- * and the absence of a key, are therefore checked on this node, after a no-op write has brought the local replica up to
- * date.
+ * Implements the page's edits for a priority queue. The queue's conditional write compares only values, so it cannot
+ * check a priority or that a key is absent. This node makes those checks on its own replica. A no-op write first brings
+ * the replica up to date.
  */
 const queue: Changes<Queue> = {
   typed: ['priority', 'key', 'value'],
@@ -207,8 +209,8 @@ async function keptOrUndone(
 }
 
 /**
- * Parses a displayed value, and throws if it was truncated. Only a truncated value ends with an ellipsis; valid JSON
- * never does.
+ * Parses a value that the page displayed as JSON. Throws if the value was truncated, which shows as a trailing
+ * ellipsis. Valid JSON never ends with one.
  */
 function shownValue(json: string): unknown {
   if (json.endsWith('…')) fail('ERR_INVALID_DATUM', 'an entry is too long to be shown in full and cannot be compared; use the command line')

@@ -10,8 +10,8 @@ export interface PageEvent {
 }
 
 /**
- * Sends server-sent events with backpressure: the next event is requested only when the connection can take it. The
- * last event is `end`, or `problem` with the error. Never rejects.
+ * Streams server-sent events to a browser. It reads the next event only when the connection can take it (backpressure).
+ * The stream finishes with an `end` event, or with a `problem` event that carries the error. Never rejects.
  */
 export async function sendEvents(response: ServerResponse, events: (signal: AbortSignal) => AsyncIterable<PageEvent>): Promise<void> {
   const left = new AbortController()

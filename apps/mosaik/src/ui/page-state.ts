@@ -4,8 +4,8 @@ import type { Trends } from './trends.ts'
 import type { PageState } from './types.ts'
 
 /**
- * Maximum number of stream edges (producer-to-consumer connections) sent to the page. If there are more, edges that are
- * dropping items have priority, then those with the most traffic.
+ * Maximum number of stream edges (producer-to-consumer connections) sent to the page. Above this limit, the page gets
+ * the edges that are dropping items first, and then the busiest ones.
  */
 const MAX_EDGES = 4_000
 const MAX_WARNINGS = 100

@@ -19,8 +19,8 @@ const MAX_ROWS = 1_000
 const MAX_WORDS = 100
 
 /**
- * Minimum pause between two scans of a collection, ms. After a slow scan the pause is `PAUSE_FACTOR` times the scan's
- * duration, so that scanning takes at most a fifth of the time.
+ * Minimum pause between two scans of a collection, ms. After a slow scan, the pause grows to `PAUSE_FACTOR` times the
+ * scan's duration. Scanning therefore takes at most a fifth of the time.
  */
 const PAUSE_MS = 250
 const PAUSE_FACTOR = 4

@@ -5,8 +5,8 @@ import { fileURLToPath } from 'node:url'
 const BUILT = fileURLToPath(new URL('page.js', import.meta.url))
 
 /**
- * Returns a function that loads the page's script. When running from source, where no bundle has been built, the
- * function's first call builds it.
+ * Returns a function that loads the page's script. A source checkout has no prebuilt bundle, so there the first call
+ * builds one.
  */
 export function pageScript(): () => Promise<string> {
   let script: Promise<string> | undefined

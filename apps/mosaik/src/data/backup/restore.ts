@@ -29,8 +29,8 @@ export interface RestoreResult extends Differences {
 }
 
 /**
- * A pass-through codec for the priorities of a priority queue whose application encodes them with a custom codec. It
- * lets this node's replica hold the encoded bytes. Only the application's own replicas sort such priorities correctly.
+ * A pass-through codec for a priority queue's priorities. It stands in for an application's custom codec, so that this
+ * node can store the priorities as encoded bytes. Only the application's own replicas sort them correctly.
  */
 const OPAQUE_PRIORITY: Codec<unknown> = {
   encode: (priority) => (typeof priority === 'string' ? Buffer.from(priority, 'hex') : (priority as Uint8Array)),
@@ -76,8 +76,8 @@ export async function restoreCollections(
 }
 
 /**
- * Finds the running collection to restore into. Prefers the one whose definition equals the saved definition. Otherwise
- * accepts a collection with the same name, version and kind, if there is exactly one.
+ * Finds the running collection to restore into. A collection with exactly the saved definition is preferred. Failing
+ * that, the name, version and kind must match exactly one collection.
  */
 function targetOf(saved: SavedCollection, all: readonly SavedCollection[], { collections }: Overview): CollectionState {
   const isNamesake = ({ id, kind }: Pick<CollectionState, 'id' | 'kind'>): boolean => id === saved.id && kind === saved.kind
@@ -100,8 +100,8 @@ function targetOf(saved: SavedCollection, all: readonly SavedCollection[], { col
 }
 
 /**
- * Copies the running collection that is the target of the restore, and compares the copy with the backup. Rejects if
- * the target's contents cannot be replaced, or if that needs `--replace` and the flag is missing.
+ * Compares the backup with a copy of the running collection. Rejects if the collection's contents cannot be replaced.
+ * Also rejects if replacing them needs `--replace` and that flag is missing.
  */
 async function compare(
   client: NetworkClient,
@@ -154,9 +154,11 @@ async function restoreOne(
 }
 
 /**
- * Returns whether the application's replicas rejected some of the restored entries. This node's replica has no codecs,
- * so it accepts every write. If this node's replica equals the backup, but an application's replica at the same version
- * differs, the application's replica must have rejected writes.
+ * Returns whether the application's replicas rejected some of the restored entries. This node's own replica has no
+ * codecs, so it accepts every write and serves as the reference.
+ *
+ * The caller passes a copy of an application's replica that differs from the backup. If this node's replica equals the
+ * backup at the same version, the application must have rejected writes.
  */
 async function isRefused(
   handle: Collection<unknown>,

@@ -8,8 +8,8 @@ import { type Candidate, type CollectionFilter, collectionTitle, refreshGroups, 
 export interface SaveOptions extends CollectionFilter, Omit<CopyOptions, 'onProgress'> {
   readonly onProgress: (title: string, done: number, total: number) => void
   /**
-   * Called after each collection has been copied. If no majority confirmed the copy, `staleFrom` is the name of the
-   * replica that the copy came from.
+   * Called after each collection has been copied. `staleFrom` is set only if no majority confirmed the copy. It names
+   * the replica that supplied the copy.
    */
   readonly onCopied: (saved: SavedCollection, staleFrom: string | undefined) => void
 }
@@ -57,8 +57,8 @@ export async function saveCollections(client: NetworkClient, options: SaveOption
 }
 
 /**
- * Returns the groups that may hold a collection, but whose collection definition no node has reported. Such collections
- * cannot be saved.
+ * Returns the groups that cannot be saved although they may hold a collection. No node has reported a collection
+ * definition for them.
  */
 function unreported({ groups, collections, nodes }: Overview): readonly Candidate[] {
   const described = new Set(collections.map(({ group }) => group))

@@ -7,8 +7,8 @@ import { sanitize } from '../../terminal/text.ts'
 import type { NetworkClient } from '../../connect.ts'
 
 /**
- * Delay before the single retry of polling the nodes for their reports, ms. The delay gives an election time to finish
- * and a busy node time to respond.
+ * Delay before the nodes are polled a second and last time, ms. It gives an election time to finish, and a busy node
+ * time to respond.
  */
 const RETRY_DELAY_MS = 5_000
 /** Minimum length of a group id prefix that selects a collection. */

@@ -97,8 +97,8 @@ async function firstOf<T>(replicas: readonly ReplicaState[], signal: AbortSignal
 }
 
 /**
- * Copies a collection by joining its group as an observer. This is the fallback for members that run an older release,
- * which send their state only to other members.
+ * Copies a collection by joining its group as an observer. This is a fallback for older releases of Mosaik, which send
+ * their state only to members of the group.
  */
 async function observe(
   client: NetworkClient,
@@ -109,7 +109,8 @@ async function observe(
   await using handle = await openCollection(client, definitionFor(collection, secret, collection.name), { signal })
   const kind = collection.kind as CollectionKindName
   const entries = [...KIND_ADAPTERS[kind].entries(handle as never)]
-  // An observer that lacks the application's priority codec cannot sort the priorities, so it drops every entry.
+  // Detect a queue that only appears to be empty. Without the application's priority codec, this node cannot sort the
+  // priorities and drops every entry.
   if (kind === 'priority-queue' && entries.length === 0 && collection.size > 0)
     throw new MosaikError(
       'ERR_NOT_SERVED',

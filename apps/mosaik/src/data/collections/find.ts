@@ -18,7 +18,9 @@ export interface CollectionQuery {
 const DEFINE = { map: defineMap, vec: defineVec, set: defineSet, cell: defineCell, once: defineOnce, 'priority-queue': definePriorityQueue }
 
 /**
- * Returns the definition of a collection that some program in the network has open, so that this node can join it.
+ * Returns the definition that this node needs to join a collection. Some program in the network must have the
+ * collection open.
+ *
  * Throws `ERR_NOT_FOUND` if no collection matches. Throws `ERR_INVALID_OPTION` if the collection is of another kind, if
  * several match, or if this node cannot become a member.
  */
@@ -39,8 +41,8 @@ export function findCollection(wanted: CollectionQuery, collections: readonly Co
 }
 
 /**
- * Builds a collection's definition from what the nodes report about it. If the name is unknown, the collection's id is
- * used as the name, and no version is set because the id already includes it.
+ * Builds a collection's definition from the nodes' reports. If the name is unknown, the collection's id takes its
+ * place. The version is then left out, because the id already includes it.
  */
 export function definitionFor(
   { id, kind, definition }: CollectionState,

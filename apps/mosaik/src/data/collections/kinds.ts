@@ -38,8 +38,8 @@ export interface KindAdapter<Handle> {
   /** Deletes the entries that the command-line arguments (`words`) identify, and returns how many existed. */
   delete(handle: Handle, words: readonly string[]): Promise<number>
   /**
-   * Adds the entries in one write. A single entry has the same limits on size and nesting depth as with `set`. Several
-   * entries are wrapped in a list, so their maximum nesting depth is two levels lower.
+   * Adds the entries in one write. A single entry has the same limits on size and nesting depth as with `set`. For
+   * several entries the depth limit is two levels lower, because the write wraps them in a list.
    */
   add(handle: Handle, entries: readonly CollectionEntry[]): Written
 }

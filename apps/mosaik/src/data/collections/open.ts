@@ -7,14 +7,15 @@ import type { NetworkClient } from '../../connect.ts'
 /** Timeout for a collection to come online, ms. */
 const ONLINE_MS = 15_000
 /**
- * Additional time to wait for the collection if its leader is known, ms, so that a large state can be transferred to
- * this node.
+ * Extra time to wait for a collection once its leader is known, ms. It allows for transferring a large state to this
+ * node.
  */
 const FETCH_MS = 600_000
 
 /**
- * Joins a collection from the client's overview as an observer, which never votes. Rejects with `ERR_NOT_ALLOWED` if
- * the secret is wrong: a wrong secret yields a group id that no node reports.
+ * Joins a collection as an observer, which never votes. The collection must appear in the client's overview of the
+ * network. Rejects with `ERR_NOT_ALLOWED` if the secret is wrong. A wrong secret is detected because it yields a group
+ * id that no node reports.
  */
 export async function joinCollection<Handle extends Collection<unknown>>(
   { network, monitor }: NetworkClient,
@@ -28,7 +29,10 @@ export async function joinCollection<Handle extends Collection<unknown>>(
   throw new MosaikError('ERR_NOT_ALLOWED', 'the collection has another secret; give the secret of its definition with --collection-secret')
 }
 
-/** Joins as `joinCollection` does, and waits for the whole state. Rejects with `ERR_OFFLINE`, which names the missing members, after 15 s without a leader. */
+/**
+ * Joins as `joinCollection` does, and waits for the whole state. Rejects with `ERR_OFFLINE` after 15 s without a
+ * leader. The error names the missing members.
+ */
 export async function openCollection<Handle extends Collection<unknown>>(
   client: NetworkClient,
   definition: Definition<unknown, Handle>,

@@ -7,7 +7,8 @@ import { decodeItem, decodeKey, type PackedItems, type StoredItem, unpack } from
 import { type CollectionKindName, KIND_ADAPTERS } from './kinds.ts'
 
 /**
- * Maximum number of bytes and of entries in each write, when an import or a replacement is split into several writes.
+ * Size limits of one write, in bytes and in entries. They apply when an import or a replacement is split into several
+ * writes.
  */
 export const BATCH: { readonly bytes: number; readonly entries: number } = { bytes: 1024 * 1024, entries: 10_000 }
 
@@ -30,8 +31,8 @@ export function countDifferences(replacement: Replacement): Differences {
 }
 
 /**
- * Returns the reason why the collection's contents cannot be replaced with the wanted entries, or undefined if they
- * can.
+ * Checks whether the collection's contents can be replaced with the `count` wanted entries. Returns the reason if they
+ * cannot, and otherwise undefined.
  */
 export function whyNotReplaceable({ kind, current, wanted }: Replacement, count: number, capacity: number | undefined): string | undefined {
   if (capacity !== undefined && count > capacity) return `the queue has a capacity of ${capacity}, but the file has ${count} entries`
@@ -40,8 +41,8 @@ export function whyNotReplaceable({ kind, current, wanted }: Replacement, count:
 }
 
 /**
- * Replaces the collection's contents by writing the differences. Passes the number of entries written or removed so far
- * to `onProgress`. After a failure, repeating the replacement completes the remaining work.
+ * Replaces the collection's contents by writing the differences. `onProgress` receives the running total of entries
+ * written or removed. After a failure, call it again to complete the remaining work.
  */
 export async function replaceEntries(
   handle: Collection<unknown>,
@@ -111,8 +112,8 @@ function* inBatches(items: Iterable<StoredItem>, change: keyof Differences): Gen
 }
 
 /**
- * Writes the items as one batch. If the batch is rejected as invalid, splits it in half and retries. Splitting helps
- * because a batch adds two levels of nesting, so a very deeply nested value is accepted only when it is sent alone.
+ * Writes the items as one batch. If the batch is rejected as invalid, splits it in half and retries. A batch adds two
+ * levels of nesting, so a very deeply nested value is accepted only on its own.
  */
 async function sendOrSplit(items: readonly StoredItem[], send: (items: readonly StoredItem[]) => Promise<unknown>): Promise<void> {
   try {

@@ -11,14 +11,14 @@ export const JSON_START: RegExp = /^[[{"]/
 const FORMULA = '[=+\\-@＝＋－＠]'
 const FORMULA_START = new RegExp(`^${FORMULA}`)
 /**
- * Matches a semicolon followed by the start of a spreadsheet formula. A spreadsheet that splits cells at semicolons
- * would start a new cell there and run the formula, even if the text is inside a quoted CSV cell.
+ * Matches a semicolon followed by the start of a spreadsheet formula. Some spreadsheets split cells at semicolons, even
+ * inside a quoted CSV cell. They would run the rest of the text as a formula.
  */
 const INNER_FORMULA = new RegExp(`;(?=[\\s"\\\\]*${FORMULA})`, 'g')
 
 /**
- * Returns whether text can be written to a cell unchanged: an import reads it back as the same text, and neither a
- * spreadsheet nor a terminal executes it.
+ * Returns whether text is safe to write to a CSV cell unchanged. An import must read it back as the same text. Neither
+ * a spreadsheet nor a terminal may execute it.
  */
 export function isPlainText(text: string): boolean {
   if (text === '' || text === 'null' || text.trim() !== text || text.includes('\t') || printable(text) !== text) return false

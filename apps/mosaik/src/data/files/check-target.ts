@@ -5,15 +5,14 @@ import type { ReadEntries } from './read.ts'
 import { LineError } from './line-error.ts'
 
 /**
- * Number of the collection's existing entries that are sampled, to compare their types with the types in the imported
- * file.
+ * Number of existing entries to sample from the collection. Their types are compared with those in the imported file.
  */
 const SAMPLE = 100
 
 /**
- * Checks that the file's types match a sample of the collection's existing entries. Throws `ERR_BAD_LINE` if a field
- * has one type throughout the sample and another type in the file. This catches wrong guesses, because CSV does not say
- * whether 7 is a number or text.
+ * Catches wrongly guessed types in an import, since CSV does not say whether 7 is a number or text. It compares the
+ * file with a sample of the collection's existing entries. Throws `ERR_BAD_LINE` if a field has one type throughout the
+ * sample and another in the file.
  */
 export function checkTypes(
   { file, entries, lines, types }: ReadEntries,

@@ -42,8 +42,8 @@ const METHODS: Readonly<Record<CollectionKindName, string>> = {
 } // prettier-ignore
 
 /**
- * Throws a `LineError` for the first entry that the collection would reject, or that would overwrite another entry of
- * the file.
+ * Checks the entries of an import file. Throws a `LineError` at the first one that the collection would reject, or that
+ * would overwrite an earlier entry of the file.
  */
 export function checkEntries(found: Iterable<LocatedEntry>, kind: CollectionKindName): Checked {
   const fields = KIND_ADAPTERS[kind].fields.filter((field) => field !== 'index')
@@ -73,8 +73,8 @@ export function checkEntries(found: Iterable<LocatedEntry>, kind: CollectionKind
 }
 
 /**
- * Throws a `LineError` if one more entry after `count` entries would exceed the limit of an import or the memory of
- * this process.
+ * Checks that the import has room for another entry, given that `count` have been read. Throws a `LineError` if the
+ * import limit or this process's memory would be exceeded.
  */
 export function checkImportLimits(place: FilePosition, count: number): void {
   if (count >= MAX_IMPORT_ENTRIES)
@@ -93,8 +93,9 @@ export function quotedValue(value: unknown): string {
 
 function sizeOf(place: FilePosition, entry: CollectionEntry, fields: readonly string[], method: string): number {
   const command = [method, ...fields.map((field) => entry[field])] as CanonicalValue
-  // Compute the entry's encoded size both in a batch (`shared`) and when written by itself (`alone`). A batch wraps the
-  // entry in four arrays, and a single write in two. Each array adds one byte.
+  // Compute two encoded sizes: `shared` for the entry inside a batch, and `alone` for the entry as a write of its own.
+  // A batch wraps the entry in four arrays, and a single write in two. Each array adds one byte, so the sizes differ by
+  // 2.
   const shared = encodedLength([[[command]]])
   const alone = shared === undefined ? encodedLength([command]) : shared - 2
   if (alone === undefined) throw new LineError(place, whyNotStorable(entry, fields))
@@ -121,13 +122,13 @@ function whyNotStorable(entry: CollectionEntry, fields: readonly string[]): stri
 }
 
 /**
- * Detects duplicate keys. Returns the line in which this key first appeared, or records a new key and returns
- * undefined.
+ * Detects duplicate keys. If the key was seen before, returns the line of its first occurrence. Otherwise records the
+ * key's line in the map `client` and returns undefined.
  */
 function firstLineOf(place: FilePosition, key: unknown, client: Map<unknown, number>): number | undefined {
   if (Number.isNaN(key)) throw new LineError(place, 'NaN cannot be a key, because it is not equal to any value')
-  // An object key is identified by its encoding. The prefix is a lone surrogate, which stored text never contains, so
-  // the result cannot collide with a text key.
+  // Convert an object key to a string, so that equal objects count as the same key. The `\udc00` prefix prevents
+  // collisions with text keys: it is a lone surrogate, which stored text never contains.
   const identity = typeof key === 'object' ? `\udc00${Buffer.from(canonicalPooled(key as CanonicalValue)).toString('latin1')}` : key
   const first = client.get(identity)
   if (first === undefined) client.set(identity, place.line)
@@ -140,8 +141,8 @@ function checkPriority(place: FilePosition, priority: unknown): void {
 }
 
 /**
- * Checks that the `index` fields of a vec's entries increase through the file, because entries are appended in file
- * order. Returns this entry's index.
+ * Checks that this vec entry's `index` is greater than the previous one (`last`), and returns it. Indexes must increase
+ * because entries are appended in file order.
  */
 function checkIndex(place: FilePosition, index: unknown, last: number): number {
   if (Number.isSafeInteger(index) && (index as number) > last) return index as number

@@ -14,13 +14,13 @@ export interface CsvColumn {
   /** Position of the column in a row, from 0. */
   readonly place: number
   /**
-   * Whether the column holds the entries' keys. A key is read as a number only if that keeps its spelling, so that the
-   * key 1.10 does not become 1.1.
+   * Whether the column holds the entries' keys. A key stays text if reading it as a number would change its spelling.
+   * For example, the key 1.10 must not become 1.1.
    */
   readonly isKey: boolean
   /**
-   * Whether the table has only the columns that the `export` action writes. If so, text cells may contain JSON, because
-   * an export writes every value other than plain text as JSON.
+   * Whether the table looks like the output of `export`, judging by its columns. If so, text cells may contain JSON,
+   * because an export writes everything except plain text as JSON.
    */
   readonly isExport: boolean
   readonly separator: string
@@ -74,16 +74,17 @@ export function cellValue(row: TableRow, column: CsvColumn, type: ColumnType): u
 function isNumber(text: string, { isKey, isExport }: CsvColumn): boolean {
   if (!NUMBER.test(text) || !isExact(text)) return false
   const number = Number(text)
-  // An integer beyond 2^53 is assumed to be an id and stays text, even if a double could hold it exactly.
-  // There is one exception: in an exported file, an unquoted 16-digit value is a number, because the export of release
-  // 0.1 put 16-digit ids in quotes.
+  // Treat an integer beyond 2^53 as an id and keep it as text, even if a double could hold it exactly. Exported files
+  // are the exception: there, an unquoted 16-digit value is a number. Release 0.1 exported 16-digit ids in quotes, so
+  // an unquoted value cannot be an id.
   if (/^-?\d+$/.test(text) && !Number.isSafeInteger(number)) return isExport && !isKey && Math.abs(number) < 1e16
   return !isKey || text === String(number) || text === number.toExponential()
 }
 
 /**
- * Decodes a cell in a text column of an exported file, where values other than plain text are written as JSON. A JSON
- * string whose content needs no quoting cannot have come from an export, so its quotes are kept as part of the text.
+ * Decodes a cell in a text column of an exported file. An export writes plain text as it is, and everything else as
+ * JSON. It never puts JSON quotes around plain text. If a cell has such quotes, they are therefore kept as part of the
+ * text.
  */
 function exportedValue(row: TableRow, cell: string): unknown {
   const json = jsonOf(cell)

@@ -2,8 +2,8 @@ import { fromJson } from '../values.ts'
 import { excerpt, type FilePosition, LineError } from './line-error.ts'
 
 /**
- * Maximum nesting depth of imported JSON. It is far above the depth of any stored value, and below the depth at which
- * recursion overflows the stack.
+ * Maximum nesting depth of imported JSON. The limit prevents a stack overflow in recursive code. It is far above the
+ * depth of any stored value.
  */
 const MAX_DEPTH = 200
 const NUMBER = /[\d.eE+-]+/y

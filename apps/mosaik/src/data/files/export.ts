@@ -16,8 +16,8 @@ export function* exportLines(entries: readonly CollectionEntry[], fields: readon
       yield `${safeJson(JSON.stringify(Object.fromEntries(fields.map((field) => [field, toJson(entry[field])]))))}\n`
     return
   }
-  // Find the columns that contain literals such as 7 or true. In those columns, text is written as JSON strings. With
-  // unquoted text in the column, an import would read the literals as text too.
+  // Find the columns that contain literals such as 7 or true. Text in those columns must be written as JSON strings.
+  // Otherwise an import would treat the whole column as text, including the literals.
   const hasLiterals = fields.map((field) => entries.some((entry) => isLiteral(entry[field])))
   yield `${fields.join(',')}\n`
   for (const entry of entries) yield `${fields.map((field, i) => quoted(cellText(entry[field], hasLiterals[i] === true))).join(',')}\n`

@@ -20,9 +20,9 @@ export function* fromRecords(records: readonly FileRecord[], shape: EntryShape):
 }
 
 /**
- * Returns whether the file's only JSON value represents a whole map, such as `{"new-ui": true}`. Returns false if the
- * value looks like a single entry. That is the case if it has a `key` field, or if it has a `value` field and at most
- * one other field (probably a misspelt `key`).
+ * Returns whether a file's only JSON value is a whole map, such as `{"new-ui": true}`, rather than a single entry. An
+ * object with a `key` field counts as a single entry. So does an object with `value` and at most one other field, which
+ * is probably a misspelt `key`.
  */
 export function isWholeMap(value: unknown, { key }: EntryShape): boolean {
   if (!isObject(value) || key !== 'key') return false

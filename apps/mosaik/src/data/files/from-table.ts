@@ -23,7 +23,8 @@ export function checkHeader(names: readonly string[]): void {
 
 /**
  * Converts the rows of a CSV table to collection entries. The header alone determines the entries' shape, and each
- * column has one type. Throws a `LineError`, either at once or while the returned `found` is iterated.
+ * column has one type. Throws a `LineError`. The entries are returned as the iterable `found`, and iterating over it
+ * can throw that error too.
  */
 export function fromTable(
   table: CsvTable,
@@ -47,8 +48,8 @@ export function fromTable(
   const rest = columns.filter((column) => !own.some((part) => part.column === column))
   function* found(): Generator<LocatedEntry> {
     for (const row of rows) {
-      // A row may omit its trailing cells. But a row with no separator at all is rejected, because it is probably a
-      // footer or a comment, or uses a different separator.
+      // Reject a row that has no separator at all. It is probably a footer or a comment, or it uses a different
+      // separator. Other rows may omit their trailing cells.
       if (names.length > 1 && row.text?.includes(separator) === false)
         throw new LineError(row, `the row has 1 cell, but the header has ${table.names.length}; add the missing cells, or remove the row`)
       const entry: Record<string, unknown> = {}
@@ -82,8 +83,8 @@ function partsOf(names: readonly string[], shape: EntryShape): ReadonlyMap<strin
 }
 
 /**
- * Checks that columns without a name are empty, because their data would not be imported. An unnamed first column of
- * row numbers, as pandas and R write it, is allowed.
+ * Checks that unnamed columns are empty, because their data would not be imported. The first column is exempt if it
+ * holds row numbers, as in files from pandas and R.
  */
 function checkUnnamed({ names, rows }: CsvTable): void {
   for (const [place, name] of names.entries()) {

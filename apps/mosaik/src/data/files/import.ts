@@ -26,8 +26,8 @@ export function batchesOf(sizes: readonly number[]): readonly (readonly [from: n
 }
 
 /**
- * Writes the entries after the first `skip`, in order, and reports the number written to `progress`. After a failure or an abort, the error says
- * which entries are stored and how to continue.
+ * Writes the entries in order, leaving out the first `skip` of them. `progress` receives the number written so far.
+ * After a failure or an abort, the error says which entries are stored and how to continue.
  */
 export async function importEntries<Handle extends Collection<unknown>>(
   handle: Handle,

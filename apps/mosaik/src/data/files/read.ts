@@ -42,8 +42,10 @@ interface Contents {
 }
 
 /**
- * Reads and checks all entries of a file; `-` is the standard input. Throws `ERR_BAD_LINE` with the line of a mistake, `ERR_TOO_LARGE` above
- * 512 MiB, file system errors, and `AbortError`.
+ * Reads and checks all entries of a file. The name `-` means standard input.
+ *
+ * Throws `ERR_BAD_LINE` for an invalid line, and `ERR_TOO_LARGE` for a file above 512 MiB. Also throws file system
+ * errors and `AbortError`.
  */
 export async function readEntries(file: string, rules: ReadRules): Promise<ReadEntries> {
   const { kind, key, isText } = rules

@@ -21,8 +21,8 @@ export function findName(names: readonly string[], wanted: string): string | und
 }
 
 /**
- * Returns whether a JSON object with these field names is a wrapper around the value, rather than the value itself.
- * Exports of collections without keys write such wrappers: `{ value }`, or `{ index, value }` for a vec.
+ * Returns whether a JSON object with these field names only wraps the real value. An export writes such wrappers for
+ * collections without keys: `{ value }`, or `{ index, value }` for a vec.
  */
 export function isWrapped(names: readonly string[], { fields }: EntryShape): boolean {
   return names.includes('value') && names.every((name) => fields.includes(name))
