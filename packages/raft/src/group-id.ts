@@ -5,9 +5,9 @@ import { secretOf } from './group-key.ts'
 import type { GroupKey } from './group-key.ts'
 
 /**
- * Consensus settings. They are hashed into the group's id exactly as given, so all members must use the same ones; only
- * `forwardTimeout` and `queryTimeout` may differ. Omitting an option gives a different id than setting it to its
- * default.
+ * Consensus settings. All members must use the same ones, because the settings are hashed into the group's id exactly
+ * as given. Only `forwardTimeout` and `queryTimeout` may differ. Omitting an option gives a different id than setting
+ * it to its default.
  */
 export interface ConsensusOptions {
   /** `fast` shortens the defaults of the timings below, for tests and local networks. */
@@ -20,7 +20,7 @@ export interface ConsensusOptions {
    */
   heartbeatJitter?: Duration
   /**
-   * Number of heartbeat intervals without a response after which a bond (the connection between two members) is closed.
+   * A bond (the connection between two members) is closed after this many heartbeat intervals without a response.
    * Default 10.
    */
   maxMissedHeartbeats?: number
@@ -37,9 +37,9 @@ export interface ConsensusOptions {
   /** Maximum number of voters. Further members replicate as learners. Default 5. */
   maxVoters?: number
   /**
-   * With `durable`, only members with a durable store can vote, lead or start the group, and all other members are
-   * observers. A successful write is then on disk, and the group waits while the durable members are unavailable.
-   * Default `any`. Writing `any` explicitly gives a different group id than omitting the option.
+   * Which members may vote. With `durable`, only members with a durable store can vote, lead or start the group. All
+   * other members are observers. A successful write is then on disk, and the group waits while the durable members are
+   * unavailable. Default `any`. Writing `any` explicitly gives a different group id than omitting the option.
    */
   voters?: 'any' | 'durable'
   /** Number of members that must be connected before the group starts. Default 1. */
@@ -49,7 +49,7 @@ export interface ConsensusOptions {
    */
   memberGrace?: Duration
   /**
-   * How long a group that has lost its majority waits for missing in-memory voters before it recovers without them.
+   * How long a group waits for missing in-memory voters after it has lost its majority. It then recovers without them.
    * Default 30 s. The group waits for durable voters indefinitely.
    */
   recoveryTimeout?: Duration | 'never'
@@ -61,7 +61,7 @@ export interface SyncOptions {
   fetchBatchSize?: number
   /** How long an outdated snapshot stays available after it was last requested. Default 10 s. */
   snapshotTtl?: Duration
-  /** Time without receiving any part after which a member abandons fetching a snapshot. Default 15 s. */
+  /** A member abandons fetching a snapshot if no part of it arrives for this long. Default 15 s. */
   snapshotRequestTimeout?: Duration
   /** Timeout of the request for one chunk, after which another member is asked. Default 5 s. */
   fetchTimeout?: Duration
@@ -111,8 +111,8 @@ export function groupHint(key: GroupKey): Uint8Array {
 }
 
 /**
- * Returns the consensus options that are hashed into the group's id, with durations in ms and without omitted options.
- * `forwardTimeout` and `queryTimeout` are left out, since each member may choose its own.
+ * Returns the consensus options in the form that is hashed into the group's id. Durations are in ms, and options that
+ * were not given are left out. So are `forwardTimeout` and `queryTimeout`, since each member may choose its own.
  */
 function normalConsensus(options: 'fast' | ConsensusOptions | undefined): CanonicalValue {
   const given = options === 'fast' ? { preset: 'fast' as const } : check.options('consensus', options)

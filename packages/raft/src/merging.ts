@@ -66,9 +66,11 @@ export type Steps<Result> = Generator<void, Result, void>
 
 /**
  * The methods with which a state machine merges the states of two lineages. Each entry of such a state carries a
- * *stamp*, the id of the write that created it. Every method must be deterministic. Members with the same entries and
- * stamps must produce the same bytes and make the same calls to a `Coverage` in the same order, whether they applied
- * the log or installed a snapshot.
+ * *stamp*, the id of the write that created it.
+ *
+ * Every method must be deterministic. Members with the same entries and stamps must produce the same bytes. They must
+ * also make the same calls to a `Coverage`, in the same order. It must not matter whether a member applied the log or
+ * installed a snapshot.
  *
  * Internal: shared by Mosaik's packages; programs should not need it.
  *
@@ -77,9 +79,10 @@ export type Steps<Result> = Generator<void, Result, void>
 export interface StateMerging<Command, Reply> {
   /**
    * Applies a command and records its stamp, the pair of `session` and `number`. Once the state has stamps, this method
-   * is called instead of the machine's own `apply`. Each entry that the command writes keeps that stamp. Unless the
-   * machine refuses the write, it adds the stamp to `coverage`, followed by the stamps of the entries that the command
-   * removed or overwrote.
+   * is called instead of the machine's own `apply`. Each entry that the command writes keeps that stamp.
+   *
+   * The machine adds the command's stamp to `coverage`, and then the stamps of any removed or overwritten entries. It
+   * adds nothing if it refuses the write.
    */
   apply(command: Command, context: ApplyContext, session: string, number: number, coverage: Coverage): Reply
   /**
@@ -88,13 +91,13 @@ export interface StateMerging<Command, Reply> {
    */
   restamp(): Steps<void>
   /**
-   * Returns an immutable view of the stamps (write ids) of all entries. It corresponds to the view of the entries that
-   * the machine's `source` returns at the same moment.
+   * Returns an immutable view of the stamps (write ids) of all entries. The view matches the entries that the machine's
+   * `source` returns at the same moment.
    */
   stamps(): SnapshotSource
   /**
-   * Like the machine's `receiver`, but also restores the entries' stamps (write ids). `stamps` holds the items of a
-   * view that `stamps()` returned.
+   * Like the machine's `receiver`, but also restores the entries' stamps (write ids). The argument holds the items from
+   * an earlier call of `stamps()`.
    */
   receiver(stamps: readonly SnapshotItem[]): SnapshotReceiver
   /**
@@ -104,14 +107,14 @@ export interface StateMerging<Command, Reply> {
    */
   records(): Iterable<Uint8Array>
   /**
-   * Shortens a record that another state's `records()` returned, by omitting each value that the current state already
-   * holds with the same stamp (write id).
+   * Shortens a record from another state's `records()`. A value is omitted if the current state already holds it with
+   * the same stamp (write id).
    */
   abridge(record: Uint8Array): Uint8Array
   /**
-   * Merges another state, given as records that may have been shortened by `abridge`, into a copy of the current state.
-   * The copy is taken in the generator's first step. The result may be committed only if no command has been applied
-   * since that step.
+   * Merges another state into a copy of the current state. `records` encodes the other state, and may have been
+   * shortened by `abridge`. The copy is taken in the generator's first step. The result may be committed only if no
+   * command has been applied since that step.
    */
   merge(records: Iterable<Uint8Array>, coverages: MergeCoverages): Steps<PreparedMerge>
 }

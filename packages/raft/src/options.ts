@@ -10,7 +10,7 @@ export interface SyncSettings {
   readonly fetchBatchSize: number
   /** How long an outdated snapshot stays available after it was last requested. */
   readonly snapshotTtl: number
-  /** Time without receiving any part of a snapshot after which the member abandons fetching it. */
+  /** The member abandons fetching a snapshot if no part of it arrives for this long. */
   readonly snapshotRequestTimeout: number
   /** Timeout of the request for one chunk. */
   readonly fetchTimeout: number

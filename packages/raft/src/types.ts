@@ -98,8 +98,8 @@ export type SnapshotItem = readonly [key: Uint8Array, value: Uint8Array]
 export interface SnapshotSource {
   readonly count: number
   /**
-   * Returns the items in ascending bytewise order of their keys, starting at the first key that is not below `from`
-   * (default: the first key). The implementation should find that key without scanning earlier items.
+   * Returns the items in ascending bytewise order of their keys. Items with a key below `from` are skipped; by default
+   * none are. The implementation should find its starting point without scanning earlier items.
    */
   items(from?: Uint8Array): Iterable<SnapshotItem>
   /**
@@ -138,17 +138,17 @@ export interface JoinOptions {
   requireTicket?: TicketValidator | readonly TicketValidator[]
   sync?: SyncOptions
   /**
-   * How much of the log is kept before the latest snapshot, so that a member that was briefly away can catch up from
-   * the log: at most `entries` entries (default 4 096, up to 2²⁴) and `bytes` bytes (default 8 MiB). A snapshot is
+   * How much of the log to keep before the latest snapshot. It lets a member that was briefly away catch up from the
+   * log. The limits are `entries` entries (default 4 096, up to 2²⁴) and `bytes` bytes (default 8 MiB). A snapshot is
    * taken when the log reaches twice that size, or later if the state is large. Not part of the group's id.
    */
   retention?: {
     entries?: number
     bytes?: number
     /**
-     * Applies only with `resubmit`: the number of bytes of old log entries that the store keeps so that their commands
-     * can be resubmitted. Each entry counts as its size plus 128 bytes. Older commands are not resubmitted. Minimum 0,
-     * default 64 MiB.
+     * Bytes of old log entries to keep in the store, so that their commands can be resubmitted. Applies only with
+     * `resubmit`. Each entry counts as its size plus 128 bytes. Older commands are not resubmitted. Minimum 0, default
+     * 64 MiB.
      */
     resubmitBytes?: number
   }
@@ -162,13 +162,14 @@ export interface JoinOptions {
    * Number of members that must confirm the group's start and every recovery, commit and strong read. A majority of the
    * voters is required as well. Learners count towards this number, observers do not.
    *
-   * To ensure that only one lineage accepts writes, set it to more than half of the largest number of members that ever
-   * run at once. 1 to 255; default: the node's `quorum`, or 1. Not part of the group's id.
+   * A high enough quorum ensures that only one lineage accepts writes. For that, take the largest number of members
+   * that ever run at once, and choose more than half of it. 1 to 255; default: the node's `quorum`, or 1. Not part of
+   * the group's id.
    */
   quorum?: number
   /**
-   * The group's display name in warnings, in metrics and in this node's catalog entry, which every node in the network
-   * can read. Default: the machine's name; `false` for no name. Not part of the group's id.
+   * The group's display name in warnings, in metrics and in this node's catalog entry. Every node in the network can
+   * read that entry. Default: the machine's name; `false` for no name. Not part of the group's id.
    */
   name?: string | false
   /**
@@ -195,8 +196,8 @@ export interface MemberStatus extends Member {
   /** Number of the leader's entries that the member lacks. Set only on the leader. */
   readonly lag?: number
   /**
-   * Time since the leader's last contact with the member, ms. Set only on the leader. If this group is idle, a message
-   * of any other group that the two nodes share also counts as contact.
+   * Time since the leader's last contact with the member, ms. Set only on the leader. While this group is idle,
+   * messages of other groups between the two nodes also count as contact.
    */
   readonly silence?: number
 }
@@ -204,7 +205,10 @@ export interface MemberStatus extends Member {
 /** The current status of a group, for display. */
 export interface GroupStatus {
   readonly members: readonly MemberStatus[]
-  /** While no leader is known, a text that says for how long, which voters are missing, and what happens next. */
+  /**
+   * Explains why no leader is known: for how long, which voters are missing, and what happens next. Undefined while
+   * there is a leader.
+   */
   readonly missing: string | undefined
 }
 
@@ -256,9 +260,11 @@ export type GroupEvent =
   | { readonly type: 'leader'; readonly leader: PeerId | undefined; readonly term: Term }
   | { readonly type: 'membership'; readonly members: readonly Member[] }
   /**
-   * This member has started or joined a lineage. If `parent` is set, the new lineage continues the parent lineage,
-   * which lost its majority; writes that only the lost members held may be missing. A member that restarts from its
-   * store first reports the ancestor lineages that the store still records, and then its own lineage.
+   * This member has started or joined a lineage. If `parent` is set, that lineage has lost its majority and the new one
+   * continues it. Writes may then be missing if only the lost members held them.
+   *
+   * After a restart from its store, a member emits this event for each ancestor lineage that the store still records.
+   * It then emits one for its own lineage.
    */
   | { readonly type: 'lineage'; readonly lineage: LineageId; readonly parent?: LineageId; readonly fork?: Index }
   /**
@@ -348,15 +354,15 @@ export interface Group<Command, Query, Result, Reply> extends AsyncDisposable {
   transferLeadership(peer?: PeerId): Promise<void>
   /**
    * Declares that the missing voters will not return, even those with a log on disk. The remaining members continue in
-   * a child lineage, from the most advanced log among them. Writes that only the missing voters held are lost; a
-   * missing voter that does return merges with the group. Does nothing while there is a leader. Resolves when a leader
+   * a child lineage, from the most advanced log among them. A write is lost if only the missing voters held it. If a
+   * missing voter does return, it merges with the group. Does nothing while there is a leader. Resolves when a leader
    * is known, or rejects with `ERR_TIMEOUT`.
    */
   recover(): Promise<void>
   /**
-   * Closes this handle. Closing the node's last handle leaves the group: the member hands over leadership and state,
-   * and waits until it is removed from the voters. It waits at most 5 s and then logs a warning that names the
-   * unfinished work; `network.close({ timeout })` allows more time. Idempotent.
+   * Closes this handle. Closing the node's last handle leaves the group. The member then hands over leadership and
+   * state, and waits until it is removed from the voters. After 5 s it gives up, and logs a warning about the
+   * unfinished work. `network.close({ timeout })` allows more time. Idempotent.
    */
   close(): Promise<void>
 }
@@ -401,8 +407,8 @@ export interface Groups extends AsyncDisposable {
    */
   onTransition?(listener: (transition: GroupTransition) => void): () => void
   /**
-   * Returns the groups that are not ready: they have failed on this node, or this node has not caught up with their
-   * current state. Only groups with an open handle are included.
+   * Returns the groups that are not ready. A group is not ready if it has failed on this node, or if this node has not
+   * caught up with it. Only groups with an open handle are included.
    */
   unready(): readonly UnreadyGroup[]
   /** Leaves every group, as `Group.close` does, waiting at most `timeout` (default 5 s, at most 10 min). Throws `ERR_INVALID_OPTION`. Idempotent. */

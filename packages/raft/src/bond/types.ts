@@ -58,8 +58,8 @@ export interface BondingOptions {
   /** Whether this node is an observer. Observers bond with every member except other observers. Default false. */
   readonly observer?: boolean
   /**
-   * Returns the hello message, at most 1 KiB, to send to a peer that has proved it knows the group's key. Called once
-   * per handshake.
+   * Returns the group's hello message, at most 1 KiB. It is sent to a peer once that peer has proved that it knows the
+   * group's key. Called once per handshake.
    */
   readonly hello: () => Uint8Array
   /** Called when a peer has become bonded, with the peer's hello message. */
@@ -98,8 +98,9 @@ export interface GroupTransport {
    */
   send(peer: PeerId, bytes: Uint8Array, options?: { readonly bulk?: boolean }): boolean
   /**
-   * Shows whether a large (bulk) frame from this peer is making progress. Returns the monotonic time at which a
-   * fragment last arrived that did not yet complete its frame, or undefined if none has arrived on the current bond.
+   * Shows whether a large (bulk) frame from this peer is making progress. Returns the monotonic arrival time of the
+   * latest fragment, not counting a frame's final one. Returns undefined if no such fragment has arrived on the current
+   * bond.
    */
   lastPieceAt(peer: PeerId): number | undefined
   /** Sets the peers to bond with even if their catalog entries do not list the group. Replaces the previous set. */
@@ -120,9 +121,9 @@ export interface GroupTransport {
    */
   setStatus(status: Uint8Array): void
   /**
-   * Leaves the group: sends the queued control frames, then `reason` (default `Departed`), and removes the group from
-   * this node's catalog entry. No callback is called afterwards. Resolves when the bonds that no other group needs are
-   * closed, within 2 s. Idempotent.
+   * Leaves the group, and removes it from this node's catalog entry. The peers receive the queued control frames, then
+   * `reason` (default `Departed`). No callback is called afterwards. Bonds that no other group needs are closed; the
+   * promise resolves once they are, within 2 s. Idempotent.
    */
   leave(reason?: CloseReason): Promise<void>
 }

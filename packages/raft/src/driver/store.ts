@@ -72,7 +72,6 @@ const EMPTY_LOG = { term: 0, index: 0 }
  * Empties the store of a member that restarts with no state. If the store supports archiving, it archives the current
  * log first, and the function returns the archive's directory.
  *
- *
  * @param name id of the lineage that the log belongs to
  * @param pending encoded states that still have to be merged into another lineage; they stay in the store
  */

@@ -99,8 +99,8 @@ export class PeerBond implements HeartbeatHost, ChannelOpenerHost {
   }
 
   /**
-   * Opens a channel for the group, or asks the peer to open one. Returns true if the group now has a channel. If it
-   * returns false, there is no guarantee that a channel will follow, so the caller must retry.
+   * Opens a channel for the group, or asks the peer to open one. Returns true if the group now has a channel. If the
+   * result is false, a channel may never follow, so the caller must retry.
    */
   request(group: LocalGroup): boolean {
     if (this.#isOver || this.#channels.ofGroup(group.groupId) !== undefined) return this.has(group)

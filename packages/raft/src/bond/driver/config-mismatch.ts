@@ -3,7 +3,7 @@ import type { PeerEntry } from '@mosaik/discovery'
 import type { BondContext } from './context.ts'
 import type { LocalGroup } from './local-group.ts'
 
-/** Maximum number of misconfigured peers that each group remembers, so that it warns about each of them only once. */
+/** Each group warns only once about a misconfigured peer. It remembers at most this many such peers. */
 const MAX_WARNED_PEERS = 4096
 
 /**

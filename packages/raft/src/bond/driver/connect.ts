@@ -33,8 +33,8 @@ export class BondDial {
   }
 
   /**
-   * Dials the peer. `seen` is the random id (token) of the newest dial that this node has accepted from that peer.
-   * Never rejects.
+   * Dials the peer. Never rejects. `seen` lets the peer recognize a simultaneous dial. It is the random id (token) of
+   * the newest dial that this node has accepted from the peer.
    */
   async run(seen: bigint): Promise<BondDialResult> {
     const { endpoint, metrics } = this.#context
@@ -89,8 +89,8 @@ function isReason(value: unknown): value is CloseReason {
 }
 
 /**
- * Limits on incoming bonds that are being set up at the same time, in total and per peer. Further bonds are refused
- * with `TooManyRequests`.
+ * Maximum number of incoming bonds in setup at the same time, in total and per peer. Further bonds are refused with
+ * `TooManyRequests`.
  */
 const PENDING = { total: 256, perPeer: 4 }
 

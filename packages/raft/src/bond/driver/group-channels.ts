@@ -106,8 +106,8 @@ export interface ChannelOpenerHost {
 type Of<T extends BondFrame['type']> = Extract<BondFrame, { type: T }>
 
 /**
- * Opens the channels of one bond: enforces which side may open them, and runs the handshake in which both sides prove
- * that they know the group's key.
+ * Opens the channels of one bond, and enforces which side may open them. For each channel it runs a handshake, in which
+ * both sides prove that they know the group's key.
  */
 export class ChannelOpener {
   readonly #context: BondContext
@@ -172,7 +172,8 @@ export class ChannelOpener {
   #onDeny({ groupId, reason }: Of<'deny'>): void {
     if (this.#host.isPacer)
       throw bondViolation('received a deny frame from the peer with the higher id; only the peer with the lower id may deny a channel')
-    // A denied request is only counted. A timer repeats the request after a backoff anyway.
+    // No retry is needed here, because a timer repeats the request after a backoff anyway. Just count and log the
+    // denial.
     this.#context.metrics.groupEnded(reason.name)
     this.#context.logger.debug(
       'peer %s refused to open a channel for group %s: %s %s',
@@ -217,8 +218,8 @@ export class ChannelOpener {
   }
 
   /**
-   * Returns the hello message that the local group attaches to the handshake. Returns undefined if the channel has been
-   * closed, for example because the group's `hello` callback failed.
+   * Returns the local group's hello message for the handshake. Returns undefined if the channel has been closed, for
+   * example because the group's `hello` callback failed.
    */
   #hello(channel: GroupChannel): Uint8Array | undefined {
     const hello = channel.group.hello()

@@ -32,7 +32,7 @@ export class Heartbeat {
   readonly #context: BondContext
   readonly #host: HeartbeatHost
   readonly #timer: HeartbeatTimer
-  /** Channels whose group has a status message that no heartbeat has carried to the peer yet. */
+  /** Channels with a new status message from their group. The message waits for a heartbeat to carry it to the peer. */
   readonly #pendingStatuses = new Set<GroupChannel>()
   #isDue = false
 
@@ -47,8 +47,8 @@ export class Heartbeat {
     this.#timer.detector.restart(this.#context.clock.monotonic())
     if (channel.group.status !== undefined) this.#pendingStatuses.add(channel)
     this.retime()
-    // Exchange heartbeats immediately. They carry the group's status message, and each side needs the other's status to
-    // know which messages it may send.
+    // Exchange heartbeats immediately, because they carry the group's status message. Each side needs the other's
+    // status to know which messages it may send.
     if (this.#host.isPacer) this.#due()
   }
 
@@ -70,8 +70,8 @@ export class Heartbeat {
   }
 
   /**
-   * Handles a heartbeat from the peer. Returns the send time of the newest local heartbeat that it acknowledges, or
-   * undefined if it acknowledges nothing new. Throws `ERR_PROTOCOL`.
+   * Handles a heartbeat from the peer, which also acknowledges this node's heartbeats. Returns the send time of the
+   * newest acknowledged one, or undefined if nothing new is acknowledged. Throws `ERR_PROTOCOL`.
    */
   received(beat: Beat): number | undefined {
     const sentAt = this.#timer.detector.received(beat)
@@ -102,8 +102,8 @@ export class Heartbeat {
    * most one is due at a time.
    *
    * `isCaughtUp` is false while frames of the bond protocol itself are still queued. The groups' status messages then
-   * wait for a later heartbeat. The reason is that the queue may hold the `up` frame that completes a channel's
-   * handshake, and the peer ends the bond if that channel's status arrives first.
+   * wait for a later heartbeat. Otherwise a channel's status could overtake the last frame of its handshake, and the
+   * peer would end the bond.
    */
   next(isCaughtUp: boolean): Beat | undefined {
     if (!this.#isDue) return undefined

@@ -7,13 +7,13 @@ import type { LocalGroup } from './local-group.ts'
 export class KnownMembers {
   readonly #context: BondContext
   /**
-   * Peers that advertise each group. Every leader queries this index every few seconds, which would be too often for a
-   * scan of the catalog.
+   * The peers that advertise each group. Every leader needs this list every few seconds, and scanning the catalog that
+   * often would be too costly.
    */
   readonly #advertisers = new Map<GroupId, Set<PeerId>>()
   /**
-   * Monotonic time since which this node has been in the network: its start time or, if it started alone, the time at
-   * which it discovered its first peer.
+   * Monotonic time at which this node entered the network. This is normally its start time. If the node started alone,
+   * it is the time when it discovered its first peer.
    */
   #since: number
   #isAlone: boolean

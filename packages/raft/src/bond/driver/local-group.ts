@@ -25,13 +25,13 @@ export class LocalGroup {
   readonly bonds: WatchSource<readonly Bond[]> = createWatch<readonly Bond[]>([])
   observer: boolean
   status: Uint8Array | undefined
-  /** Peers that the group has explicitly asked to be bonded with. */
+  /** Peers to bond with even if their catalog entries do not list this group. Set by `GroupTransport.want`. */
   configured: ReadonlySet<PeerId> = new Set()
   /** True once this node has left the group. None of the group's callbacks is called after that. */
   left = false
   /**
-   * Large frames arrive in several fragments. For each bonded peer, this is the time at which a fragment last arrived
-   * that did not yet complete its frame.
+   * Shows whether a large frame from a peer is making progress. Such frames arrive in several fragments. For each
+   * bonded peer, this is the arrival time of the latest fragment, not counting a frame's final one.
    */
   readonly pieceTimes: Map<PeerId, number> = new Map()
   /** For each refused peer, the reason that was last logged. */
@@ -55,8 +55,8 @@ export class LocalGroup {
   }
 
   /**
-   * Returns the message that this group sends during the handshake to a peer that has proved it knows the group's key.
-   * If the group's `hello` callback throws or returns too many bytes, logs the error and returns undefined.
+   * Returns this group's hello message. The handshake sends it once the peer has proved that it knows the group's key.
+   * If the group's `hello` callback throws or returns too many bytes, this method logs the error and returns undefined.
    */
   hello(): Uint8Array | undefined {
     let hello: Uint8Array | undefined
@@ -111,7 +111,10 @@ export class LocalGroup {
     this.#guard(() => this.#options.onReady?.(peer))
   }
 
-  /** Runs a callback of the group and returns any error that it throws, so that other groups are not affected. */
+  /**
+   * Runs a callback of the group. If the callback throws, the error is returned instead, so that other groups are not
+   * affected.
+   */
   #guard(call: () => void): unknown {
     if (this.left) return undefined
     try {

@@ -144,7 +144,7 @@ export class BondNode implements PeerStateHost, PeerFollower {
   }
 
   /**
-   * Called when this node's own catalog entry changes. If its tickets have changed, retries all groups, because peers
+   * Called when this node's own catalog entry changes. If its tickets have changed, all groups try again to bond. Peers
    * that refused the old tickets may accept the new ones.
    */
   onOwnEntry(entry: PeerEntry, before: PeerEntry): void {

@@ -21,8 +21,8 @@ class Retry {
   }
 
   /**
-   * Records a failure, and returns the delay before the next attempt, in ms. Pass `since` if the failure ended a
-   * working bond or channel: it is the time at which that bond or channel came up.
+   * Records a failure, and returns the delay before the next attempt, in ms. If a working bond or channel has failed,
+   * `since` is the time at which it came up.
    */
   failed(now: number, since?: number): number {
     if (since !== undefined && now - since >= STABLE_MS) this.reset()
@@ -79,8 +79,8 @@ class DesiredGroups {
   }
 
   /**
-   * Adds a group, and returns whether to try opening its channel now. `hasChanged` means that something has changed
-   * since the last failure, so any pending backoff is cancelled.
+   * Adds a group, and returns whether to try opening its channel now. Set `hasChanged` if a failed attempt may now
+   * succeed; any pending backoff is then cancelled.
    */
   add(group: LocalGroup, hasChanged: boolean): boolean {
     const desired = this.#desiredGroups.get(group)
@@ -143,9 +143,12 @@ const REOPEN = { initial: 1_000, factor: 2, max: 60_000, jitter: 0.5 }
 export interface PeerStateHost {
   readonly context: BondContext
   groupOf(groupId: GroupId): LocalGroup | undefined
-  /** Returns true if the peer advertises the group, or the group has explicitly asked for the peer. */
+  /**
+   * Returns whether the peer is a candidate for a bond in this group. It is one if its catalog entry lists the group,
+   * or if the group has passed it to `GroupTransport.want`.
+   */
   isNamed(group: LocalGroup, peerId: PeerId): boolean
-  /** Discards the state of a peer with which this node neither has nor wants a bond. */
+  /** Discards the state of a peer. Called when this node has no bond with the peer and wants none. */
   forget(peerState: PeerState): void
 }
 
@@ -164,8 +167,8 @@ export class PeerState implements BondHost {
   #seen = 0n
   #cancelRedial: (() => void) | undefined
   /**
-   * True once this node has synced catalogs with the peer, in response to being refused as an unknown peer. Reset when
-   * a channel comes up.
+   * A peer refuses a dial if it does not know this node, and this node then syncs catalogs with it. True once that sync
+   * has been tried. Reset when a channel comes up.
    */
   #hasSynced = false
   #isClosed = false
@@ -188,8 +191,8 @@ export class PeerState implements BondHost {
   }
 
   /**
-   * Decides again whether to open, keep or drop a group's channel. `hasChanged` means that an attempt that failed
-   * before may now succeed, so the backoff is skipped.
+   * Decides again whether to open, keep or drop a group's channel. Set `hasChanged` if a failed attempt may now
+   * succeed; the backoff is then skipped.
    */
   consider(group: LocalGroup, hasChanged: boolean): void {
     if (this.#isClosed) return
@@ -218,8 +221,8 @@ export class PeerState implements BondHost {
   }
 
   /**
-   * Removes a group that this node has left. If no other group needs the bond, also closes the bond and waits until it
-   * is closed.
+   * Removes a group that this node has left. If no other group needs the bond, this also closes the bond and waits for
+   * that to finish.
    */
   async leave(group: LocalGroup, reason: CloseReason): Promise<void> {
     this.#desiredGroups.delete(group)
@@ -386,8 +389,8 @@ export class PeerState implements BondHost {
   }
 
   /**
-   * Stops dialling if no local group needs this peer any more. Then also discards this `PeerState`, unless a bond is
-   * still open.
+   * Stops dialling if no local group needs this peer any more. In that case, this `PeerState` is also discarded unless
+   * a bond is still open.
    */
   #releaseIfUnused(): void {
     if (this.#desiredGroups.size > 0) return

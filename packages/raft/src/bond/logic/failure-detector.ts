@@ -16,8 +16,8 @@ const MAX_UNANSWERED = 64
 const STRIDE_BYTES = 16 * 1024
 
 /**
- * Numbers the heartbeats of a bond, and measures how long the peer has been silent. A timer tick that fires late counts
- * for at most twice its planned duration, so that a pause of this process is not blamed on the peer.
+ * Numbers the heartbeats of a bond, and measures how long the peer has been silent. A pause of this process must not be
+ * blamed on the peer. A late timer tick therefore counts for at most twice its planned duration.
  *
  * On a slow link, heartbeats would be delayed behind large amounts of data. The sender therefore inserts extra
  * heartbeats between the data, and the receiver acknowledges them as they arrive. For the receiver, the incoming data
@@ -33,7 +33,7 @@ export class BondFailureDetector {
   #ms = 0
   /** Bytes sent since the last heartbeat. */
   #sentBytes = 0
-  /** Bytes received from the peer since its silence (`ms`) was last reset to zero. */
+  /** Bytes received from the peer since the last sign of life. Enough of them count as a new sign of life. */
   #receivedBytes = 0
 
   constructor(now: number) {
@@ -54,9 +54,9 @@ export class BondFailureDetector {
   }
 
   /**
-   * Handles a heartbeat from the peer. Returns the send time of the newest local heartbeat that the peer acknowledges,
-   * or undefined if nothing new is acknowledged. Returns `impossible` if the peer's heartbeat is a duplicate, is out of
-   * order, or acknowledges a heartbeat that was never sent.
+   * Handles a heartbeat from the peer, which also acknowledges this node's heartbeats. Returns the send time of the
+   * newest acknowledged one, or undefined if nothing new is acknowledged. Returns `impossible` if the peer's heartbeat
+   * is a duplicate, is out of order, or acknowledges a heartbeat that was never sent.
    */
   received({ sequence, ack }: { readonly sequence: number; readonly ack: number }): number | undefined | 'impossible' {
     if (ack > this.#sequence || ack < this.#acked || sequence <= this.#received) return 'impossible'
@@ -82,18 +82,15 @@ export class BondFailureDetector {
   }
 
   /**
-   * Adds the time since the last timer tick to the time for which the peer has been silent. `expected` is the planned
-   * time between the two ticks, in ms.
+   * Extends the peer's silence by the time since the last timer tick. `expected` is the planned time between the two
+   * ticks, in ms.
    */
   tick(now: number, expected: number): void {
     this.#ms += Math.min(now - this.#lastTick, 2 * expected)
     this.#lastTick = now
   }
 
-  /**
-   * Resets the time for which the peer has been silent to zero. Called when something other than a heartbeat shows that
-   * the peer is alive.
-   */
+  /** Resets the peer's silence to zero. Called when something other than a heartbeat shows that the peer is alive. */
   restart(now: number): void {
     this.#reset()
     this.#lastTick = now

@@ -24,8 +24,8 @@ export class Reassembler {
   }
 
   /**
-   * Adds a fragment of the frame that is arriving on channel `n`, when more fragments will follow. Returns an error
-   * message if a limit is exceeded.
+   * Adds a fragment, other than the last, to the frame that is arriving on channel `n`. Returns an error message if a
+   * limit is exceeded.
    */
   part(n: number, piece: Uint8Array): string | undefined {
     let partial = this.#partial.get(n)

@@ -14,8 +14,8 @@ export interface SendQueueLimits {
   /** Maximum number of large (bulk) frames that may be partly sent at the same time. Further ones wait in the queue. */
   readonly maxPartial: number
   /**
-   * Maximum number of queued bytes in frames of the bond protocol itself, such as handshake frames. Beyond this limit,
-   * the queue sets its `overrun` flag.
+   * Limit on queued frames of the bond protocol itself, such as handshake frames, in bytes. Beyond this limit, the
+   * queue sets its `overrun` flag.
    */
   readonly ownBytes: number
   /**
@@ -35,7 +35,7 @@ export interface SendQueueLimits {
   readonly reservedBytes: number
 }
 
-/** Bytes counted for each queued frame on top of its length, so that the number of empty frames is limited too. */
+/** Each queued frame counts as its length plus this many bytes. This limits the number of empty frames too. */
 const FRAME_COST = 32
 
 class ChannelQueue {
@@ -214,7 +214,7 @@ export class SendQueue {
   }
 
   /**
-   * Ends a channel's round-robin turn once it has sent `pieceBytes` bytes, whether as one fragment or as several small
+   * Ends a channel's round-robin turn once it has sent `pieceBytes` bytes. Those may be one fragment or several small
    * frames. The channel then moves to the back of the order.
    */
   #endTurn(channel: ChannelQueue, sent: number): void {

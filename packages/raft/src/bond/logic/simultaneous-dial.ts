@@ -1,4 +1,7 @@
-/** The bond that this node already has, or is dialling, when a dial from the same peer arrives. */
+/**
+ * This node's existing bond with a peer, or its dial in progress. It competes with a new dial that arrives from the
+ * same peer.
+ */
 export interface ExistingBond {
   /** The side that dialled the bond. */
   readonly dialledBy: 'us' | 'them'

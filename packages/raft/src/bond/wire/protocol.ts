@@ -4,10 +4,7 @@ import type { CloseReason } from '@mosaik/core'
 /** Protocol id of bonds. Two peers share one stream of this protocol for all groups that they have in common. */
 export const BOND_PROTOCOL = '/mosaik/groups/1'
 
-/**
- * Size of the fragments into which large (bulk) frames are split, so that urgent frames can be sent between the
- * fragments.
- */
+/** Large (bulk) frames are split into fragments of this many bytes, so that urgent frames can be sent in between. */
 export const PIECE_BYTES: number = 64 * 1024
 /** Maximum size of a group's control (high-priority) frame. Control frames are never split into fragments. */
 export const MAX_GROUP_CONTROL_BYTES: number = PIECE_BYTES
@@ -45,8 +42,8 @@ type GroupReason =
 const reason = (code: number, name: string): CloseReason => Object.freeze({ code, name })
 
 /**
- * Reasons for refusing or closing a bond or one group's channel on it, in addition to the reasons that all protocols
- * share.
+ * Close reasons that are specific to bonds. They explain why a bond, or one group's channel on it, was refused or
+ * closed. The reasons that all protocols share apply as well.
  */
 export const GroupCloseReasons: Readonly<Record<GroupReason, CloseReason>> = Object.freeze({
   /** The peer has left the group. */

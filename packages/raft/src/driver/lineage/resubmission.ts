@@ -68,7 +68,6 @@ export class Resubmission {
   /**
    * Queues `proposals` for resubmission after this member has moved to another lineage.
    *
-   *
    * @param isNative returns whether the new lineage already contains a batch; such batches leave the queue
    * @param onDone called when all `proposals` have been applied or dropped
    * @param covered the commands that the ended lineage had applied; given if `proposals` may lack the earliest of them
