@@ -5,12 +5,13 @@ import type { SnapshotItem, SnapshotSource } from '../types.ts'
 import { sectionOf } from './chunks.ts'
 import { count, flag, listOf, malformed, optional, toCanonical, struct, type Shape, text, UnsupportedError } from './shape.ts'
 
-// The annex of a snapshot holds the metadata that merging states requires. The snapshot's root hash does not cover it,
-// so members of older versions compute the same root.
+// The annex of a snapshot holds the metadata that is needed to merge states. The annex is not part of the snapshot's
+// root hash, so members of older versions compute the same hash.
 
 /**
  * Section numbers of a snapshot's annex (its merge metadata). They follow the section numbers of the state itself. The
- * `CONTRIBUTION` section, which holds this member's unmerged former states, is stored locally but never sent to peers.
+ * `CONTRIBUTION` section is stored locally but never sent to peers. It holds the unmerged states that this member has
+ * brought from other lineages.
  */
 const [COVERAGE, STAMPS, STAGED, CONTRIBUTION] = [2, 3, 4, 5]
 const RANGES_PER_RECORD = 1_024
@@ -46,8 +47,9 @@ export interface Contribution extends Records {
 }
 
 /**
- * The merge metadata of a snapshot. It includes the stamps, which record the command behind each write. `Stamps` is a
- * view of the state machine's stamps when a snapshot is written, and a list of items when one is received.
+ * The merge metadata of a snapshot. It includes the stamps, which record the command behind each write. The type
+ * parameter `Stamps` depends on the direction. For writing a snapshot, it is a view of the state machine's stamps; for
+ * receiving one, it is a list of items.
  */
 export interface Annex<Stamps> {
   readonly coverage: readonly StampRange[]
@@ -130,9 +132,9 @@ function numbered(length: number, valueAt: (number: number) => Uint8Array): Snap
 }
 
 /**
- * Returns the snapshot section that stores contributions: states that this member has brought from other lineages and
- * that are not merged yet. Each key begins with the number of its contribution. The section is always read sequentially
- * from the start, so it does not need to know its length.
+ * Returns the snapshot section that stores contributions. A contribution is an unmerged state that this member has
+ * brought from another lineage. Each key begins with the number of its contribution. The section does not need to know
+ * its length, because it is always read in order from the start.
  */
 function contributionSource(contributions: readonly Contribution[]): SnapshotSource {
   return {

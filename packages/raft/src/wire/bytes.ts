@@ -9,7 +9,7 @@ const CACHE_SLOTS = 2048
  */
 const HASHED_BYTES = 8
 const WORD = 2 ** 32
-/** Matches control characters, with which a peer's text could forge or hide lines in a log or terminal. */
+/** Matches control characters. A peer could use them in a text to forge or hide lines in a log or terminal. */
 // eslint-disable-next-line no-control-regex -- control characters are what is looked for
 const CONTROLS = /[\u0000-\u001f\u007f-\u009f\u2028-\u202e\u2066-\u2069]/g
 

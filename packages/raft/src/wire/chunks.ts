@@ -12,8 +12,8 @@ const MAX_RECORD_BYTES = 2 ** 32 - 1
 /** Flag in a chunk's first byte: the chunk holds part of an item that is too large for one chunk. */
 const PIECE = 0x80
 /**
- * Maximum size in bytes of a chunk's first item for which the snapshot source's `packItems` fast path is used. The fast
- * path would end up encoding a larger item three times.
+ * Size limit in bytes for encoding a chunk with the fast path, the snapshot source's `packItems` method. The fast path
+ * is skipped if the chunk's first item is larger, because that item would be encoded three times.
  */
 const MAX_PACKED_BYTES = 2_048
 
@@ -23,8 +23,8 @@ export interface ChunkStart {
   /** A copy of the first item's key, or undefined for the start of the section. */
   readonly key: Uint8Array | undefined
   /**
-   * Number of bytes of the chunk's first item that earlier chunks hold. It is 0 unless that item is split over several
-   * chunks.
+   * Offset in bytes at which the chunk starts within its first item. It is 0 unless that item is split and began in an
+   * earlier chunk.
    */
   readonly offset: number
 }
@@ -81,8 +81,8 @@ export class Chunker {
   }
 
   /**
-   * Builds the next chunk like `#whole`, but lets the snapshot source encode the items itself. Returns undefined if the
-   * source has no `packItems`.
+   * Builds the next chunk by the fast path, in which the snapshot source encodes the items itself (`packItems`). `from`
+   * is the key of the chunk's first item. Returns undefined if the source has no such method.
    */
   #packed(from: Uint8Array): Uint8Array | undefined {
     const source = this.#sections[this.#section] as SnapshotSource

@@ -32,7 +32,10 @@ const PLAIN = 1
  * malformed.
  */
 const MAX_LINEAGES = 64
-/** Maximum number of terms whose first entry a snapshot's metadata or a `state-offer` message may list. */
+/**
+ * Maximum number of terms that a snapshot's metadata or a `state-offer` message may list. Each term is listed as the
+ * position of its first entry.
+ */
 const MAX_TERMS = 4_096
 /** Maximum number of voters in an `absences` message, the same as in a configuration. */
 const MAX_ABSENT = 255

@@ -61,8 +61,8 @@ const senders = new DecodeCache((from): Sender => {
   return { lineage: id === NO_LINEAGE ? undefined : id, incarnation: Buffer.from(from.bytes(INCARNATION_BYTES)).toString('hex') }
 })
 /**
- * Cache of the encoded lineage and incarnation of this process's members, keyed by incarnation. It is cleared when it
- * is full.
+ * Caches the encoded sender fields of the frame header (lineage and incarnation) for this process's members. The key is
+ * the incarnation. The cache is cleared when it is full.
  */
 const encodedSenders = new Map<string, { readonly lineage: Sender['lineage']; readonly bytes: Uint8Array }>()
 const MAX_ENCODED_SENDERS = 4_096
@@ -182,8 +182,8 @@ function copyRun(to: FieldWriter, term: Term, { memory, bounds }: RunData): void
 }
 
 /**
- * Returns how many entries `list` has on the wire, where each command of a run counts separately, and their total size
- * in bytes including a prefix for each.
+ * Returns the number of entries that `list` has on the wire, and their total size in bytes. Each command of a run
+ * counts as one entry. The size includes `prefixBytes` for each entry.
  */
 function measure(list: readonly (Span | Proposal)[], prefixBytes: number): { readonly length: number; readonly size: number } {
   let [length, size] = [0, 0]
@@ -263,8 +263,9 @@ function decodeAppend(from: FieldReader, frame: Uint8Array): Of<'append'> {
 }
 
 /**
- * Combines `first`, the entry just read, with the commands of the same client session that directly follow it in the
- * frame, and returns them as one object (a run). Returns `first` itself if no such command follows.
+ * Reads a run: consecutive commands of one client session, returned as one object. The run starts with `first`, the
+ * entry just read, and adds at most `more` entries from the frame. Returns `first` itself if no command of its session
+ * follows directly.
  */
 function readRun(first: EntryData, from: FieldReader, frame: Uint8Array, more: number, layout: ListLayout): EntryData | RunData {
   if (more === 0) return first

@@ -12,8 +12,8 @@ import {
 } from './entry-codec.ts'
 
 /**
- * Maximum size in bytes of an entry that is combined with its neighbours into a run (consecutive commands stored as one
- * object). A larger entry gains nothing from that, and needs its own check against the size limits.
+ * Maximum size in bytes of an entry in a run (consecutive commands stored as one object). A larger entry gains nothing
+ * from being in a run, and needs its own check against the size limits.
  */
 const MAX_ENTRY_BYTES = 64 * 1024
 /** In an entry with a single command, the number of bytes between the session name and the command. */
@@ -32,15 +32,15 @@ export interface ListLayout {
   /** Size of the prefix in bytes. Its last four bytes are the entry's length. */
   readonly prefixBytes: number
   /**
-   * Whether an entry may be added to a run of consecutive commands as its element `n`. `at` is the offset of that
-   * entry's prefix in the frame, and `first` is the offset of the prefix of the run's first entry.
+   * Whether an entry may continue a run of consecutive commands, as the run's element `n`. `at` is the frame offset of
+   * that entry's prefix. `first` is the same offset for the run's first entry.
    */
   readonly continues: (frame: DataView, first: number, at: number, n: number) => boolean
 }
 
 /**
- * Combines the entry `first` with the commands of the same client session that directly follow it in the frame, and
- * returns them as one object (a run). Returns `first` itself if no such command follows.
+ * Decodes a run: consecutive commands of one client session, returned as one object. The run starts with the entry
+ * `first`. Returns `first` itself if no command of its session follows directly in the frame.
  *
  * `end` is the offset at which `first` ends, and `more` is the maximum number of entries to add. A malformed entry
  * merely ends the run; the caller rejects that entry when it decodes it.

@@ -8,7 +8,7 @@ const PIECE_BYTES = 256 * 1024
 const COUNT_BYTES = 4
 export const MAX_PIECE_BYTES: number = COUNT_BYTES + PIECE_BYTES
 
-/** The first message that a member sends when a node outside the group reads its state. */
+/** The first message of a state copy. A member sends such a copy when a node outside the group reads its state. */
 export interface StateHead {
   /** The member's lineage, or undefined if it has none yet. */
   readonly lineage: LineageId | undefined

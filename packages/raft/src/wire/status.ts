@@ -1,8 +1,8 @@
 import type { PeerStatus } from '../logic/peer.ts'
 
 /**
- * The version of the group protocol that this software speaks. Members of version 1 announce no version, and close the
- * group's channel when they receive an unknown field or type, so they are sent only what version 1 defines.
+ * The version of the group protocol that this software speaks. Members of version 1 announce no version. They must be
+ * sent only what version 1 defines, because an unknown field or type makes them close the group's channel.
  */
 export const GROUP_VERSION = 3
 
@@ -14,9 +14,9 @@ export interface AnnouncedStatus extends Required<PeerStatus> {
   /** Id of the member's process, if its operating system provides one. */
   readonly process: Uint8Array | undefined
   /**
-   * Whether the member's lineage may still lack some of the group's writes. That is the case if the member holds
-   * unmerged writes from another lineage, or if it bootstrapped its lineage before it had connected to all members.
-   * Only readiness checks use this flag.
+   * Whether the member's lineage may still lack some of the group's writes. Only readiness checks use this flag. It is
+   * set if the member holds unmerged writes from another lineage. It is also set if the member bootstrapped its lineage
+   * before connecting to all members.
    */
   readonly isHandingOver: boolean
 }

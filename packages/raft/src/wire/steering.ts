@@ -4,8 +4,8 @@ import type { CloseReason, GroupId, NetworkId, PeerId } from '@mosaik/core'
 import { malformed, maybe, oneOf, peerIdShape, toCanonical, struct, uniqueIdShape } from './shape.ts'
 
 /**
- * The protocol with which a node outside a group sends one request to a member. The member responds by closing the link
- * with a close reason, except that a successful read returns data.
+ * The protocol with which a node outside a group sends one request to a member. A successful read returns data. For
+ * every other outcome, the member responds by closing the link with a close reason.
  */
 export const STEER_PROTOCOL = '/mosaik/steer/1.0'
 export const MAX_STEER_BYTES = 1024

@@ -25,8 +25,8 @@ export interface Binding {
 }
 
 /**
- * Maximum number of lineages that are remembered in `line` (ancestors) and in `took` (absorbed lineages). Beyond it,
- * the oldest is dropped.
+ * Maximum number of ancestors (`Binding.line`) that a lineage remembers, and likewise of absorbed lineages
+ * (`Binding.took`). When one more is added, the oldest is dropped.
  */
 const MAX_KNOWN = 16
 
@@ -51,10 +51,12 @@ export function snapshotFieldsOf({ index, line, bound, took }: Binding): Pick<Sn
 }
 
 /**
- * Encodes the absorbed lineages, and the one to be absorbed next, for the `meets` field of a snapshot's metadata.
+ * Builds the `meets` field of a snapshot's metadata. It has one record for each absorbed lineage (`took`), and one for
+ * the lineage to be absorbed next (`bound`).
  *
- * The field keeps the record format of protocol version 1, in which `facts.id` was the writer's own lineage. This
- * function puts the id of `other` there instead, so that `bindingOf` can recognize and skip records from version 1.
+ * The records keep the format of protocol version 1, where `facts.id` was the writer's own lineage. This function
+ * stores the other lineage's id there instead. `bindingOf` uses that difference to recognize and skip records from
+ * version 1.
  */
 function meetsOf({ index, bound, took }: Pick<Binding, 'index' | 'bound' | 'took'>): Meet[] {
   const meet = (other: LineageId, isBound: boolean, entries: Index): Meet => ({

@@ -16,8 +16,8 @@ import { initialMergeState } from './state.ts'
 
 const NONCE_BYTES = 16
 /**
- * Number of election timeouts for which a member that has granted a peer's bootstrap request waits for that peer to
- * create the lineage. Meanwhile the member does not bootstrap one itself.
+ * How long a member waits after granting a peer's bootstrap request, in election timeouts. The wait gives the peer time
+ * to create the lineage. Meanwhile the member does not bootstrap one itself.
  */
 const GRANT_TIMEOUT = 2
 /**
@@ -47,16 +47,16 @@ function hasJustJoined(s: State): boolean {
 }
 
 /**
- * Whether this member has only just joined, and must still wait for a response from a node that may already have a
- * lineage. While it waits, the member creates no lineage, either by bootstrap or by recovery.
+ * Whether this newly joined member must still wait for another node's first response. That node may already have a
+ * lineage, so this member must not create one yet, either by bootstrap or by recovery.
  */
 export function awaitsContact(s: State): boolean {
   return hasJustJoined(s) && (s.bootstrap.isContactPending || [...s.peers.values()].some((peer) => peer.introduction === undefined))
 }
 
 /**
- * Whether this member must not bootstrap now: it has a lineage, is closing, is an observer or has granted a peer's
- * request.
+ * Whether this member must not bootstrap now. That is the case if it already has a lineage, is closing, is an observer,
+ * or has granted a peer's bootstrap request.
  */
 function isBootstrapBlocked(s: State): boolean {
   const { bootstrap, options } = s
@@ -107,8 +107,8 @@ function precedes(a: FounderRank, b: FounderRank): boolean {
 
 /**
  * Asks the peers for consent to create a lineage. Does nothing during the retry delay, or with fewer than `minMembers`
- * members. It also waits for the `hello` message of a newly bonded peer, which may reveal that a lineage already
- * exists.
+ * members. It also waits until newly bonded peers have sent their `hello` message, because that message may reveal an
+ * existing lineage.
  */
 function requestBootstrap(s: State): void {
   const { heartbeatInterval } = s.options.timing
@@ -171,8 +171,8 @@ export function onBootstrapResponse(s: State, peer: Peer, m: BootstrapResponse):
 }
 
 /**
- * Ends this member's bootstrap request once every peer has responded or the request has timed out (`isLate`). Creates
- * the lineage if enough peers have consented and none has declined, and otherwise schedules a retry.
+ * Concludes this member's bootstrap request, once every peer has responded or the request has timed out (`isLate`). If
+ * enough peers have consented and none has declined, this member creates the lineage. Otherwise it schedules a retry.
  */
 function concludeBootstrap(s: State, isLate: boolean): void {
   const { ask } = s.bootstrap
@@ -219,11 +219,11 @@ function originOf(lineage: Lineage): Omit<Lineage, 'id'> {
 }
 
 /**
- * Returns the initial voters: the member that creates the lineage, and those consenting peers that should vote.
+ * Returns the initial voters of a new lineage. They are the member that creates it, plus those consenting peers
+ * (`granters`) that should vote.
  *
- * There is one exception. If the result would be two in-memory members, and the peer has only recently joined, the
- * creator becomes the only voter. The peer may be a short-lived program, and with two voters its exit would block the
- * group.
+ * There is one exception: two in-memory members, of which the peer has only recently joined. The creator then becomes
+ * the only voter. The peer may be a short-lived program, and with two voters its exit would block the group.
  */
 function firstConfiguration(s: State, granters: readonly Peer[]): Configuration {
   const { me, durable, maxVoters } = s.options

@@ -27,9 +27,11 @@ interface Link {
 }
 
 /**
- * The set of commands whose writes a state includes, whether they were applied or came from a merge. Each command is
- * identified by its stamp (client session and sequence number), and the set is stored as ranges of sequence numbers.
- * The set is deterministic: the same calls produce the same ranges on every member.
+ * Records which commands a state includes, so that a merge can tell removed entries from new ones. A command counts
+ * whether it was applied directly or arrived through a merge.
+ *
+ * Each command is identified by its stamp: its client session and sequence number. The set stores ranges of sequence
+ * numbers. It is deterministic, so the same calls produce the same ranges on every member.
  */
 export class CoverageSet implements Coverage {
   readonly #sessions = new Map<string, RangeList>()
@@ -137,9 +139,10 @@ export class CoverageSet implements Coverage {
 }
 
 /**
- * The ranges of command numbers of one client session, in ascending order. They neither overlap nor touch. The list is
- * split into buckets, because a single session can hold all `MAX_RANGES` ranges, and `splice` takes 0.1 ms on an array
- * of that size.
+ * The ranges of command numbers of one client session, in ascending order. They neither overlap nor touch.
+ *
+ * The list is split into buckets to keep insertions fast. One session can hold all `MAX_RANGES` ranges, and `splice`
+ * takes 0.1 ms on an array of that size.
  */
 class RangeList {
   /** The ranges, in sorted buckets that are never empty. */

@@ -30,8 +30,8 @@ export function joinKnownLineage(s: State): void {
 }
 
 /**
- * Leaves the current lineage when neither this member nor any reachable one has any of its log entries. No log is
- * available to recover from, and this member has no data to lose.
+ * Leaves the current lineage because no reachable member has any of its log entries, not even this one. There is then
+ * no log to recover from, and this member has no data to lose.
  */
 export function abandonEmptyLineage(s: State): void {
   if (s.term > 0) {
@@ -47,12 +47,12 @@ export function abandonEmptyLineage(s: State): void {
 }
 
 /**
- * Switches to the peer's lineage if that is a child of this member's lineage (its continuation after the loss of a
- * majority). Returns whether this member has switched.
+ * Moves this member to the peer's lineage, if that is a child of its own. A child continues a lineage that has lost its
+ * majority. Returns whether this member has moved.
  *
- * A member switches if it consented to the creation of the child, or if it would otherwise have to create a child
- * itself. The member keeps its log, so that log must not extend beyond the point where the child forked. Members that
- * do not qualify stay in the parent lineage, and the two lineages merge later.
+ * The member moves if it consented to the child's creation, or if it would otherwise have to create a child itself. It
+ * keeps its log, so the log must not extend beyond the point where the child forked. Other members stay in the parent
+ * lineage, and the two lineages merge later.
  */
 export function followChild(s: State, peer: Peer): boolean {
   const child = peer.introduction?.origin

@@ -12,9 +12,9 @@ export interface Lineage {
   /** For a child lineage: the position of the last log entry that it inherited from its parent. */
   readonly fork?: Cursor
   /**
-   * For a child lineage: the parent's commit index, as far as it was known at the fork. Both lineages have the same
-   * entries up to this index. The child also inherited the entries from there up to `fork`, but the parent may have
-   * committed different ones.
+   * For a child lineage: the index up to which it certainly has the same entries as its parent. This is the parent's
+   * commit index, as far as it was known at the fork. The child also inherited the later entries up to `fork`, but the
+   * parent may have committed different ones.
    */
   readonly shared?: Index
 }
@@ -35,8 +35,8 @@ export function bareLineage({ id, parent, fork, shared }: Lineage): Lineage {
 }
 
 /**
- * The facts about a lineage that two leaders compare to decide which of their lineages survives a merge. The summary is
- * rebuilt for each message, so that no decision rests on stale facts.
+ * A summary of a lineage, for deciding which of two lineages survives their merge. The two leaders exchange and compare
+ * their summaries. Each message carries a fresh summary, so that no decision rests on stale facts.
  */
 export interface LineageSummary {
   readonly id: LineageId
@@ -49,8 +49,8 @@ export interface LineageSummary {
   /** Whether a majority of the voters keeps its log on disk. */
   readonly durable: boolean
   /**
-   * How this lineage's writes could survive if another lineage absorbed it: by merging its state, or by resubmitting
-   * logged commands. Absent before protocol version 3.
+   * This lineage's ability to carry its writes over to a lineage that absorbs it. It can do so by merging its state, or
+   * by resubmitting logged commands. Absent before protocol version 3.
    */
   readonly handover?: Handover
 }
@@ -60,13 +60,16 @@ export interface Handover {
   readonly mergesStates: boolean
   /** The oldest log index from which the leader still has all commands, and could resubmit them to another lineage. */
   readonly first: Index
-  /** For each ancestor of this lineage, the last log index up to which the two are known to have the same entries. */
+  /**
+   * One log index for each ancestor of this lineage. Up to that index, this lineage and the ancestor are known to have
+   * the same entries.
+   */
   readonly forks: readonly Index[]
 }
 
 /**
- * An outline of a lineage's log: its ancestry and where each term starts. A member of another lineage can tell from the
- * outline which of its own entries that log already contains.
+ * An outline of a lineage's log: its ancestry, and the index at which each term starts. A member of another lineage
+ * uses the outline to find out which of its own entries this log already contains.
  */
 export interface LogOutline {
   /** The lineage's ancestors, oldest first, followed by the lineage itself. */

@@ -9,15 +9,16 @@ import { MERGE_VERSION } from '../versions.ts'
 import { onRejoinOffer } from './rejoin.ts'
 
 /**
- * Maximum number of election timeouts that the leader of an absorbed lineage waits for all followers to learn that the
- * lineage has ended.
+ * Longest time that the leader of an absorbed lineage delays its own move, in election timeouts. It waits so that all
+ * its followers learn that the lineage has ended.
  */
 const LEADER_LINGER = 2
 
 /**
- * Marks this lineage as ended, because the lineage `to` absorbs it. The member now looks for a lineage to join:
- * preferably `to`, otherwise any that has a leader. The member keeps its log and state until it has fetched the new
- * lineage's snapshot.
+ * Marks this lineage as ended, because the lineage `to` absorbs it. `last` is the index of its last entry.
+ *
+ * The member now looks for a lineage to join: preferably `to`, otherwise any that has a leader. It keeps its log and
+ * state until it has fetched the new lineage's snapshot.
  */
 export function endLineage(s: State, to: LineageId, last: Index): void {
   s.ended = { to, last, at: s.now, askAt: s.now, aloneSince: undefined, isMoving: false }
@@ -55,8 +56,8 @@ function mustLeaderStay(s: State): boolean {
 }
 
 /**
- * Handles a request for this lineage's snapshot. A member of another lineage sends it in order to join this one. A
- * follower sends it to its own leader when it has been asked for a snapshot but has none yet.
+ * Handles a request for this lineage's snapshot. The request normally comes from a member of another lineage that wants
+ * to join this one. A follower that has no snapshot to offer passes such a request on to its leader.
  */
 export function onStateRequest(s: State, peer: Peer): void {
   if (s.lineage === undefined || s.ended !== undefined || s.log.yieldIndex !== undefined) return
@@ -67,9 +68,9 @@ export function onStateRequest(s: State, peer: Peer): void {
 }
 
 /**
- * Offers this lineage's snapshot to a member of another lineage. The offer lists the terms of this member's log, from
- * which the requester works out which of its commands this lineage lacks. The offer is therefore sent only if this
- * member is up to date with its leader.
+ * Offers this lineage's snapshot to a member of another lineage. The offer lists the terms in this member's log, and
+ * the requester uses them to find the commands that this lineage lacks. This member therefore sends the offer only if
+ * it is up to date with its leader.
  */
 function offerState(s: State, peer: Peer, snapshot: SnapshotMeta): void {
   const isLed = s.leading !== undefined || (s.leader !== undefined && s.now - s.lastContactAt < s.options.timing.electionTimeout)
@@ -78,7 +79,8 @@ function offerState(s: State, peer: Peer, snapshot: SnapshotMeta): void {
 }
 
 /**
- * Offers a snapshot whose root hash has just been committed to the members of other lineages that are waiting for one.
+ * Offers a new snapshot to the members of other lineages that are waiting for one. Called when the snapshot's root hash
+ * has been committed.
  */
 export function offerToRequesters(s: State, snapshot: SnapshotMeta): void {
   const { requesters } = s.merge
@@ -119,7 +121,8 @@ export function onStateOffer(s: State, peer: Peer, offer: StateOffer): void {
 }
 
 /**
- * Called when the snapshot of the lineage that this member wants to join could not be fetched. Schedules a new request.
+ * Schedules a new snapshot request after a failed fetch. This member needs the snapshot in order to join another
+ * lineage.
  */
 export function onSuccessorFailed(s: State): void {
   if (s.recovery.rejoin !== undefined) s.recovery.rejoin.isMoving = false

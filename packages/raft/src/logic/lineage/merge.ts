@@ -13,9 +13,11 @@ import { awaitsUpgrade, outranks, prevails } from './precedence.ts'
 import { lineageSummaryOf } from './summary.ts'
 
 // This file implements the protocol that merges two lineages. Their leaders exchange summaries, which determine the
-// winner. The winner commits a `meet` entry, a promise to absorb the loser; the winner is then "bound", and sends the
-// loser an offer. Only then does the loser commit a `yield` entry, which ends its log. A bound lineage never yields, so
-// lineages cannot yield to each other in a cycle.
+// winner. The winner commits a `meet` entry, which is a promise to absorb the loser, and then sends the loser an offer.
+// Only after that offer does the loser commit a `yield` entry, which ends its log.
+//
+// A lineage that has made such a promise is called "bound". A bound lineage never yields, so lineages cannot yield to
+// each other in a cycle.
 
 /**
  * Maximum number of times that a `merge` message is relayed on its way between the leaders of two lineages. It normally
@@ -25,16 +27,16 @@ const MAX_HOPS = 4
 /** Another lineage is forgotten after this many merge periods without contact. A period is half an election timeout. */
 const FORGET_PERIODS = 4
 /**
- * Timing of an offer to absorb another lineage, in merge periods (half an election timeout each). The leader repeats
- * the offer for a random 4 to 12 periods. It then waits 3 more, until the last offer can no longer be accepted, and
- * cancels its promise to absorb that lineage.
+ * Minimum time for which a leader repeats its offer to absorb another lineage, in merge periods (half an election
+ * timeout each). The actual time is a random 4 to 12 periods. The leader then waits 3 more periods, so that its last
+ * offer can no longer be accepted. After that, it cancels its promise to absorb the lineage.
  */
 const MIN_OFFER_PERIODS = 4
 const OFFER_SPREAD_PERIODS = 8
 const RELEASE_PERIODS = 3
 /**
- * How long the surviving lineage's leader waits for members of the absorbed lineage to send their state for merging, in
- * merge periods (half an election timeout each).
+ * How long the leader waits for the state of a lineage that it has absorbed. Members of that lineage send the state for
+ * merging. The unit is merge periods (half an election timeout each).
  */
 const STATE_WAIT_PERIODS = 30
 
@@ -77,8 +79,8 @@ function beginRound({ merge, prng }: State): void {
 }
 
 /**
- * Starts merge negotiations at once when this leader learns that a bonded peer belongs to another lineage and supports
- * merging.
+ * Starts merge negotiations with a peer's lineage at once. Called when this leader learns that the peer belongs to
+ * another lineage and supports merging.
  */
 export function greetLineage(s: State, peerId: PeerId): void {
   const peer = s.peers.get(peerId)
@@ -158,8 +160,9 @@ function canMerge(s: State): boolean {
 }
 
 /**
- * Whether this leader's state supports merging but does not have stamps (the id of the write behind each value) yet. A
- * merge is delayed until it has them, so that the lineages can merge their states instead of resubmitting commands.
+ * Whether a merge must wait until this leader's state has stamps, which record the command behind each write. With
+ * stamps, the lineages can merge their states instead of resubmitting commands. False if the state does not support
+ * merging.
  */
 function awaitsStamps(s: State): boolean {
   return s.holdings?.mergesStates === true && !s.holdings.hasStamps && everyVoterKnows(s, STAMPS_VERSION)
@@ -181,8 +184,8 @@ function postpones(s: State, own: LineageSummary, other: LineageSummary): boolea
 }
 
 /**
- * Returns the peer through which to reach another lineage: preferably the one that relayed its last message, otherwise
- * a random bonded member of it.
+ * Returns the peer through which to send messages to another lineage. The first choice is the peer that delivered that
+ * lineage's last message. Otherwise it is a random bonded member of that lineage.
  */
 function routeTo(s: State, other: LineageId): PeerId | undefined {
   const direct = [...s.peers.values()].filter(({ introduction, version }) => introduction?.lineage === other && version >= MERGE_VERSION)
@@ -220,14 +223,14 @@ function respondToMerge(s: State, { claim, stance, echo }: MergeMessage): void {
   const { bound } = log.binding
   const own = lineageSummaryOf(s, lineage.id)
   if (bound === other) {
-    // Both lineages can merge states, so the absorbed one will send its whole state. Until then, refuse commands that
-    // are resubmitted from it: its observers on protocol version 2 resubmit theirs, and these must not be applied
-    // before the state. (Such observers halt later, at the first log entry that carries the state.)
+    // If both lineages can merge states, the absorbed one will send its whole state. Until that arrives, refuse
+    // commands resubmitted from it, because they must not be applied before the state. Such commands come from its
+    // observers on protocol version 2. Those observers halt later, at the first log entry that carries the state.
     if (own.handover?.mergesStates === true && claim.handover?.mergesStates === true)
       merge.expectsStateUntil = s.now + STATE_WAIT_PERIODS * periodOf(s)
     if (stance === 'yields') appendOwn(s, { kind: 'meet', other })
-    // Cancel the promise to absorb the other lineage in two cases: both lineages have promised to absorb each other and
-    // this one has the higher id, or the other lineage now takes precedence.
+    // Cancel the promise to absorb the other lineage if that lineage should win instead. If both have promised to
+    // absorb each other (stance `takes`), the lower id wins. Otherwise `outranks` decides.
     else if (stance === 'takes' ? other < lineage.id : outranks(claim, own)) releaseBinding(s)
     else sendMerge(s, other)
   } else if (bound !== undefined) sendMerge(s, other)
@@ -251,8 +254,8 @@ function hasOfferExpired({ now, merge: { bound } }: State): boolean {
 }
 
 /**
- * Cancels this lineage's promise to absorb another one if that lineage has not accepted the offer in time. It may have
- * vanished or be busy with a different merge, and must not block this lineage forever.
+ * Cancels this lineage's promise to absorb another one, if the other has not accepted the offer in time. The other
+ * lineage may have vanished or be busy with a different merge, and must not block this one forever.
  */
 function reviewBinding(s: State): void {
   const { merge, log } = s
@@ -280,8 +283,8 @@ export function afterMeet(s: State, index: Index, _: MeetData): void {
 
 /** Handles a committed `yield` entry, which ends this lineage so that the lineage `to` can absorb it. */
 export function afterYield(s: State, index: Index, { to }: YieldData): void {
-  // Ignore a `yield` (end of lineage) entry that this child lineage inherited from its parent. The entry was meant to
-  // end the parent, which never committed it.
+  // A child lineage may inherit a `yield` (end of lineage) entry that its parent never committed. That entry was meant
+  // to end the parent, so the child ignores it.
   if (index <= (s.lineage?.fork?.index ?? 0)) return
   endLineage(s, to, index)
   sendMerge(s, to)

@@ -8,8 +8,8 @@ import { sharedIndex } from './summary.ts'
 const UNPRUNED_COMMANDS = 4_096
 
 /**
- * Whether all writes of lineage `a` would survive if lineage `b` absorbed it, through a merge of states or
- * resubmission.
+ * Whether lineage `b` could absorb lineage `a` without losing any of `a`'s writes. The writes survive if the states can
+ * be merged, or if `a` can resubmit the commands that `b` lacks.
  */
 export function canHandOver(a: LineageSummary, b: LineageSummary): boolean {
   if (a.handover === undefined) return a.commands <= UNPRUNED_COMMANDS

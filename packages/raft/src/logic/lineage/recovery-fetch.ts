@@ -11,9 +11,9 @@ import type { State } from '../state.ts'
 import type { Cursor } from '../types.ts'
 import { MERGE_VERSION } from '../versions.ts'
 
-// This file copies log entries between members while their lineage has no leader. The member that creates a child
-// lineage first copies the most advanced log among the remaining members. This is safe because all entries of a term
-// come from that term's leader: fetching them from another member is the same as receiving that leader's appends late.
+// This file copies log entries between members while their lineage has no leader. Before a member creates a child
+// lineage, it copies the most advanced log among the remaining members. This is safe because all entries of a term come
+// from that term's leader. Fetching them from another member is the same as receiving that leader's appends late.
 
 /** Starts to fetch the entries that a peer has and this member lacks. */
 export function fetchFrom(s: State, peerId: PeerId): void {
@@ -34,7 +34,7 @@ export function onFetch(s: State, peer: Peer, { previous }: EntriesRequest): voi
   const { peerId } = peer.id
   const common = log.termAt(previous.index) === previous.term ? previous : log.candidateFor(previous.index, previous.term)
   if (previous.index < log.base.index || common.term > previous.term) {
-    // The last entry that the two logs share, if any, has been pruned from this log, so offer the snapshot instead.
+    // This log has been pruned beyond the last entry that it might share with the peer's. Offer the snapshot instead.
     const snapshot = offerableSnapshot(s, peer)
     if (snapshot !== undefined)
       s.out.send(peerId, { type: 'snapshot-offer', snapshot, ...(peer.version >= MERGE_VERSION && { fetched: true }) })
@@ -78,8 +78,8 @@ function appendFetched(s: State, { previous, entries }: EntriesResponse): boolea
     if (s.log.termAt(entry.index) === entry.term) continue
     if (entry.index <= s.log.lastIndex) {
       if (entry.index <= s.commit) return false
-      // The leader of the current term may still be alive and rely on the entries that this member has acknowledged.
-      // Moving to a higher term before truncating them makes that leader step down.
+      // Move to a higher term before truncating, so that the current term's leader steps down. That leader may still be
+      // alive, and may rely on the entries that this member has acknowledged.
       if (entry.term < s.term) becomeFollower(s, s.term + 1, undefined)
       truncateLog(s, entry.index)
     }

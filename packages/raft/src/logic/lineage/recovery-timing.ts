@@ -8,8 +8,8 @@ import type { State } from '../state.ts'
  */
 const MIN_RECOVERY_DELAY = 2
 /**
- * Number of election timeouts that the members of an absorbed lineage wait for another lineage with a leader to become
- * reachable. After that, they continue on their own in a child lineage.
+ * How long the members of an absorbed lineage wait for a lineage to join, in election timeouts. If no lineage with a
+ * leader becomes reachable in that time, they continue on their own in a child lineage.
  */
 const ISOLATION_TIMEOUT = 3
 
@@ -67,8 +67,8 @@ export function voterWaitDeadline(s: State): number {
 }
 
 /**
- * Whether other members have already recovered from the lost majority, and now run a child lineage that has a leader.
- * If so, waiting for the missing voters would only delay this member from joining that child.
+ * Whether other members have already recovered from the lost majority, and now run a child lineage with a leader. This
+ * member should then join that child instead of waiting for the missing voters.
  */
 function hasLivingChild(s: State): boolean {
   for (const { introduction } of s.peers.values()) {

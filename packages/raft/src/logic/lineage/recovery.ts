@@ -17,15 +17,15 @@ import { tickRejoin } from './rejoin.ts'
 const GRANT_TIMEOUT = 2
 
 /**
- * Maximum number of times that the timeout for fetching log entries doubles, which caps it at 64 election timeouts. A
- * link that needs longer for one frame is too slow for a recovery.
+ * Maximum number of times that the timeout for fetching log entries is doubled. The timeout therefore never exceeds 64
+ * election timeouts. A link that needs longer for one frame is too slow for a recovery.
  */
 const MAX_DOUBLINGS = 6
 
 /**
  * Advances the recovery of a lineage that has lost its majority. The surviving members first wait for the missing
- * voters, then try in order of rank. On its turn, this member asks the others for consent, fetches any log entries that
- * it lacks, and creates a child lineage that continues the log.
+ * voters. They then attempt the recovery one after another, in order of rank. On its turn, a member asks the others for
+ * consent and fetches any log entries that it lacks. It then creates a child lineage that continues the log.
  */
 export function tickRecovery(s: State): void {
   const { recovery } = s
@@ -48,8 +48,9 @@ export function tickRecovery(s: State): void {
 }
 
 /**
- * Fetches log entries from a peer right away if this member has joined a child lineage but its log still lists only the
- * parent's voters. Without the newer entries, the member would wait for those old voters, which may all have left.
+ * Finds out who the voters of a newly joined child lineage are, by fetching log entries from a peer. This is needed
+ * while this member's log still lists only the parent's voters. The member would otherwise wait for those old voters,
+ * which may all have left.
  */
 function learnVoters(s: State): void {
   if (knowsVoters(s) || s.log.lastIndex === 0 || s.recovery.fetching !== undefined) return
@@ -82,9 +83,9 @@ export function recoverNow(s: State): void {
 }
 
 /**
- * Passes an operator's command to force a recovery on to the peers, because an observer cannot recover a lineage
- * itself. The command travels as a recovery request with the `forced` flag. The peers decline the request but remember
- * the flag.
+ * Passes an operator's command to force a recovery on to the peers. An observer does this because it cannot recover a
+ * lineage itself. The command travels as a recovery request with the `forced` flag. The peers decline the request but
+ * remember the flag.
  */
 function forwardForcedRecovery(s: State): void {
   if (s.leader !== undefined) return
@@ -138,7 +139,10 @@ function askSurvivors(s: State): void {
   concludeRecovery(s, false)
 }
 
-/** Handles a peer's request for consent to continue this lineage, which has lost its majority, as a child lineage. */
+/**
+ * Handles a peer's request for consent to a recovery. The peer wants to continue this lineage as a child lineage,
+ * because the majority is lost.
+ */
 export function onRecoveryRequest(s: State, peer: Peer, m: BootstrapRequest): void {
   const { peerId } = peer.id
   const { recovery } = s
@@ -192,9 +196,9 @@ function concludeRecovery(s: State, isLate: boolean): void {
   const answers = present.filter(([, answer]) => answer.granted)
   const ahead = present.filter(([peerId, { last }]) => !contradicted.has(peerId) && !isUpToDate(s.log.last, last))
   const best = ahead.sort(([, a], [, b]) => (isUpToDate(a.last, b.last) ? -1 : 1))[0]
-  // Some peer has declined the recovery: it sees a leader or a majority, has granted another member's request, or is
-  // still waiting for missing voters. That peer may know voters that this member's log does not list yet, so fetch any
-  // newer entries before retrying.
+  // A peer has declined the recovery. It may know voters that this member's log does not list yet, so fetch any newer
+  // entries before retrying. A peer declines if it sees a leader or a majority, has granted another request, or still
+  // waits for missing voters.
   if (answers.length < present.length) {
     s.recovery.retryAt = s.now + s.options.timing.electionTimeout
     return best === undefined ? undefined : fetchFrom(s, best[0])

@@ -17,8 +17,9 @@ import { type Ancestry, ancestryOf, sharedIndex } from './summary.ts'
 // arrived.
 
 /**
- * Number of election timeouts that a member whose lineage has lost its majority waits for another lineage to offer a
- * snapshot. After that, the member stops trying to join that lineage and may create a child lineage instead.
+ * How long a member waits for another lineage to offer a snapshot, in election timeouts. This applies when the member's
+ * own lineage has lost its majority. After the wait, the member stops trying to join the other lineage and may create a
+ * child lineage instead.
  */
 const OFFER_TIMEOUT = 3
 
@@ -70,9 +71,8 @@ export function onRejoinOffer(s: State, peer: Peer, { line, terms, snapshot }: S
 }
 
 /**
- * Whether this member can join the lineage `target` without losing a command. That is the case if `target` already has
- * all of this member's commands, or if the member can add the missing ones by merging its state or by resubmitting
- * them.
+ * Whether this member can join the lineage `target` without losing a command. It can if `target` already has all of its
+ * commands. It also can if it is able to add the missing ones, by merging its state or by resubmitting them.
  */
 function losesNothing(s: State, target: Ancestry): boolean {
   const { log, holdings, lineage } = s
@@ -96,10 +96,11 @@ function canContinueAlone(s: State): boolean {
 }
 
 /**
- * Resolves a deadlock in which the connected members are enough for the `quorum` option, but are split over lineages so
- * that this one has too few to elect a leader. All members then switch to the lineage with the longest log. Returns
- * that lineage, or undefined if this member should stay. A regular join is impossible here, because it needs a lineage
- * with a leader.
+ * Returns the lineage to switch to in order to break a deadlock, or undefined if this member should stay.
+ *
+ * The deadlock arises when the connected members are split over several lineages. Together they satisfy the `quorum`
+ * option, but this lineage alone has too few members to elect a leader. A regular join does not help, because it needs
+ * a lineage with a leader. All members therefore switch to the lineage with the longest log.
  */
 function longerLineage(s: State): Lineage | undefined {
   if (s.lineage === undefined || s.options.preference === 'observer') return undefined

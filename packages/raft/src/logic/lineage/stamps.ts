@@ -9,17 +9,17 @@ import type { LineageId } from '../types.ts'
 import { STAMPS_VERSION } from '../versions.ts'
 
 /**
- * Number of heartbeat intervals within which a newly bonded peer announces its protocol version and capabilities. A
- * peer that stays silent for longer counts as version 1.
+ * Time that a newly bonded peer has to announce its protocol version and capabilities, in heartbeat intervals. A peer
+ * that stays silent for longer counts as version 1.
  */
 const ANNOUNCEMENT = 2
 
 /**
- * Makes the leader append the entry that tells the state machine to start keeping stamps, if no member has stamps yet.
+ * Switches on stamps for the group, if no member has them yet. A stamp identifies a write by its client session and
+ * sequence number. Stamps are needed to merge the states of two lineages.
  *
- * A stamp identifies a write by its client session and sequence number. Stamps are needed to merge the states of two
- * lineages. Applying the entry resets all stamps, so that every member gets the same ones. If some member already has
- * stamps, no entry is appended, and the members without stamps fetch them from a peer.
+ * The leader appends an entry that resets all stamps when it is applied, so that every member gets the same ones. If
+ * some member already has stamps, the leader appends nothing. The members without stamps then fetch them from a peer.
  */
 export function beginStamps(s: State): void {
   const { leading, holdings } = s

@@ -14,13 +14,13 @@ export interface BootstrapState {
   granted: { readonly peerId: PeerId; readonly at: number } | undefined
   retryAt: number
   /**
-   * Whether a peer has declined this member's bootstrap request. If so, this member no longer refuses other members'
-   * requests just because it outranks them.
+   * Whether a peer has declined this member's bootstrap request. From then on, this member's higher rank is no longer a
+   * reason to refuse other members' requests.
    */
   wasDeclined: boolean
   /**
-   * Whether, at the last tick, this node was still waiting for a first response from a bootstrap node or from a group
-   * member listed in the catalog. Such a node may already have a lineage.
+   * Whether this node was still waiting for a first response at the last tick. It waits for bootstrap nodes and for
+   * group members listed in the catalog, because these may already have a lineage.
    */
   isContactPending: boolean
 }
@@ -35,11 +35,14 @@ export interface RecoveryState {
   since: number | undefined
   ask: RecoveryAttempt | undefined
   granted: { readonly peerId: PeerId; readonly at: number } | undefined
-  /** The pending request for a peer's log entries. */
+  /**
+   * The pending request for a peer's log entries. It asks for the entries after position `previous`, and was sent at
+   * time `at`.
+   */
   fetching: { readonly peerId: PeerId; readonly previous: Cursor; readonly at: number } | undefined
   /**
-   * Number of requests for a peer's log entries that have timed out in this recovery. Each timeout doubles the next
-   * one, since a frame may take longer on a slow link.
+   * Number of requests for a peer's log entries that have timed out in this recovery. Each one doubles the next
+   * request's timeout, because the link may be slow.
    */
   lateFetches: number
   /**
@@ -51,8 +54,8 @@ export interface RecoveryState {
   isForced: boolean
   retryAt: number
   /**
-   * Set while this member is bonded with a member of another lineage that has a leader. It then tries to join that
-   * lineage instead of creating a child lineage.
+   * This member's attempt to join another lineage instead of creating a child lineage. Set while it has a bond with a
+   * member of another lineage that has a leader.
    */
   rejoin?: Rejoin | undefined
 }
@@ -60,10 +63,7 @@ export interface RecoveryState {
 interface Rejoin {
   /** Earliest time at which this member asks the other lineage for its snapshot again. */
   askAt: number
-  /**
-   * Time until which this member waits for the other lineage to offer its snapshot, instead of creating a child
-   * lineage.
-   */
+  /** Deadline for the other lineage to offer its snapshot. Until then, this member does not create a child lineage. */
   awaitsUntil: number
   /** Whether the driver is fetching the snapshot of the lineage that this member wants to join. */
   isMoving: boolean
@@ -90,8 +90,8 @@ export function initialRecoveryState(): RecoveryState {
 }
 
 /**
- * Maximum number of other lineages that a member tracks. Beyond it, the one with the oldest contact is dropped until
- * its next message.
+ * Maximum number of other lineages that a member tracks. When one more appears, the member forgets the lineage with the
+ * oldest contact. That lineage is tracked again when it sends a message.
  */
 export const MAX_KNOWN_LINEAGES = 64
 
@@ -103,8 +103,8 @@ export interface MergeState {
   /** The other lineages from which a message arrived recently, most recent last. */
   readonly heard: Map<LineageId, KnownLineage>
   /**
-   * The random nonce that this leader currently sends in `merge` messages. Another lineage's offer to absorb this one
-   * is accepted only if it echoes this nonce or the previous one (`formerRound`).
+   * The random nonce that this leader currently sends in `merge` messages. It lets the leader recognize stale offers to
+   * absorb this lineage. A valid offer must echo this nonce or the previous one (`formerRound`).
    */
   round: number
   formerRound: number
@@ -119,25 +119,26 @@ export interface MergeState {
   /** When this member last triggered a snapshot so that members of another lineage can join this one. */
   markedAt: number
   /**
-   * When this follower last asked to become the leader because it is bonded with members that the leader cannot reach.
+   * When this follower last asked to become the leader. It does so if it is bonded with members that the leader cannot
+   * reach.
    */
   bridgedAt: number
   /**
-   * The other lineages with which a merge is postponed until members run a newer version. Each is also a key of
-   * `heard`.
+   * The other lineages whose merge with this one is postponed until members run a newer version. Only lineages with
+   * recent messages (the keys of `heard`) are listed.
    */
   readonly postponed: Set<LineageId>
   /**
-   * Time until which this leader refuses commands that are resubmitted from an absorbed lineage, because it expects
-   * that lineage to contribute its whole state instead.
+   * Deadline for an absorbed lineage to send its whole state. Until then, this leader refuses individual commands that
+   * are resubmitted from that lineage.
    */
   expectsStateUntil: number
 }
 
 export interface KnownLineage {
   /**
-   * The peer through which messages reach the other lineage: one of that lineage's members, or a follower in this
-   * lineage that is bonded with one.
+   * The peer through which messages reach the other lineage. It is either a member of that lineage, or a follower in
+   * this lineage that has a bond with such a member.
    */
   readonly via: PeerId
   readonly at: number
@@ -161,8 +162,8 @@ export function initialMergeState(): MergeState {
 }
 
 /**
- * The state of a member whose lineage has ended in a merge by committing its `yield` entry. It is kept until the member
- * moves to another lineage.
+ * What a member tracks after its lineage has ended in a merge, until it moves to another lineage. A lineage ends when
+ * it commits its `yield` entry.
  */
 export interface EndedLineage {
   /** The lineage that absorbs this one. */
@@ -172,15 +173,15 @@ export interface EndedLineage {
   readonly at: number
   /** Earliest time at which this member asks another lineage for its snapshot again. */
   askAt: number
-  /** Time since which this member has had no bond with any other lineage that has a leader. */
+  /** Time since which no other lineage with a leader has been reachable. Undefined while one is reachable. */
   aloneSince: number | undefined
   /** Whether the driver is fetching the snapshot of the lineage that this member wants to join. */
   isMoving: boolean
 }
 
 /**
- * How this member's writes could survive a move to another lineage: by merging its state, or by resubmitting logged
- * commands. The driver reports these facts.
+ * Describes a member's ability to carry its writes over to another lineage. A member can do so by merging its state, or
+ * by resubmitting logged commands. The driver reports these facts.
  */
 export interface Holdings {
   /** Whether the state machine can merge states. */

@@ -26,8 +26,8 @@ export function ancestryOf(id: LineageId, line: readonly Lineage[], took: readon
 }
 
 /**
- * Returns the index in lineage `a`'s log up to which lineage `b` is known to have all of `a`'s commands, through a
- * common ancestor or an earlier merge.
+ * Returns the index in lineage `a`'s log up to which lineage `b` is known to have all commands too. `b` may have them
+ * from a common ancestor or from an earlier merge.
  */
 export function sharedIndex(a: Ancestry, b: Ancestry): Index {
   const shared = [...a.ancestors, a.id].map((lineage, i) => {

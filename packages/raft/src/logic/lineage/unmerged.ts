@@ -58,8 +58,9 @@ export function unmergedCommandsOf(own: readonly Lineage[], by: LogOutline, entr
 export type BatchName = Pick<CommandsData, 'session' | 'number'>
 
 /**
- * Returns an id for the last log entry that changed the state, derived from the entry's lineage, term and index. If
- * another lineage's log contains that entry, that lineage already has this whole state and needs no merge.
+ * Returns an id for the last log entry that changed the state. A lineage whose log contains that entry already has this
+ * whole state, and needs no merge. The id is derived from the entry's lineage, term and index. `line` lists the state's
+ * lineage and its ancestors, oldest first.
  */
 export function lastWriteOf(line: readonly Lineage[], entries: readonly Entry[]): BatchName | undefined {
   const last = entries.findLast(({ data }) => data.kind === 'commands' || data.kind === 'piece') ?? entries[0]
@@ -123,9 +124,9 @@ class BatchNamer {
   }
 
   /**
-   * Returns the `lowWater` value for a resubmitted batch, below which the group may discard cached results. It is the
-   * log index of the batch `MAX_AWAITED` places earlier in the same term, or 0, since no older batch can still be in
-   * flight.
+   * Returns the `lowWater` value for a resubmitted batch: the group may discard the cached results below it. At most
+   * `MAX_AWAITED` batches are in flight at once. The value is therefore the log index of the batch that many places
+   * earlier in the same term, or 0 if there is none.
    */
   settledBefore({ number }: BatchName): Index {
     this.#numbers.push(number)
@@ -155,24 +156,26 @@ class RecentBatches {
 }
 
 /**
- * Maximum number of terms, before the oldest one listed in a `LogOutline`, whose batches are still recognised as part
- * of the outlined log. An outline lists only recent terms.
+ * Number of unlisted older terms that `containmentTestOf` still recognises as part of another lineage's log. A
+ * `LogOutline` lists only recent terms, and these terms come just before them.
  */
 const MAX_EARLIER = 1_024
 
 /**
- * Returns a function that checks whether the outlined lineage's log already contains a batch of commands, so that the
- * batch needs no resubmission. Check every batch, even one that was previously resubmitted to a different lineage that
- * has since ended.
+ * Returns a function that checks whether another lineage's log already contains a batch of commands. Such a batch needs
+ * no resubmission. The argument is that log's outline.
+ *
+ * Callers must check every batch. That includes batches that were resubmitted earlier to a lineage that has since
+ * ended.
  */
 export function containmentTestOf({ line, terms }: LogOutline): (name: BatchName) => boolean {
   const natives = new Map<string, readonly [from: Index, to: Index]>()
   const [oldest] = terms
   if (oldest !== undefined && oldest.index > 1) {
     for (let term = Math.max(0, oldest.term - MAX_EARLIER); term < oldest.term; term++) {
-      // These terms are too old to be listed in the outline, so their index ranges are unknown. Assume that each ends
-      // no later than the point where the next child lineage forked: the parent may have written more entries in that
-      // term, but the child did not inherit them.
+      // The outline does not list these old terms, so their index ranges are unknown. Assume that each term ends at the
+      // next fork of a child lineage, at the latest. The parent may have written more entries in that term, but the
+      // child did not inherit them.
       const fork = line.find((each) => each.fork !== undefined && each.fork.term >= term)?.fork
       natives.set(nameOf(ownerOf(line, term), term), [0, Math.min(oldest.index - 1, fork?.index ?? Infinity)])
     }

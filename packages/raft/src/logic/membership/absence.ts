@@ -7,8 +7,8 @@ import type { MemberId } from '../types.ts'
 import { STAMPS_VERSION } from '../versions.ts'
 
 /**
- * Updates the time since which each voter without a bond has been absent. It combines this member's observations with
- * its peers' reports.
+ * Updates the start time of each missing voter's absence, from this member's observations and its peers' reports. A
+ * voter is missing if this member has no bond with it.
  */
 export function noteAbsences(s: State): void {
   forgetFormerVoters(s)
@@ -16,8 +16,8 @@ export function noteAbsences(s: State): void {
     const peer = s.peers.get(voter.peerId)
     if (voter.peerId === s.options.me.peerId || sameMember(peer?.id, voter)) continue
     const absence = absenceOf(s, voter)
-    // A bond with a different incarnation of the same node proves that the voter is gone, but only if that bond was
-    // active after the voter went missing. Otherwise it may be a dead bond with an earlier incarnation.
+    // The voter is gone for good if its node is now bonded as a different incarnation. That bond must have been active
+    // after the voter went missing. Otherwise it may be a dead bond with an earlier incarnation.
     if (peer !== undefined && (peer.since >= absence.notedAt || peer.lastContactAt > absence.notedAt)) prove(s, absence)
     for (const { reports } of s.peers.values()) {
       const report = reports.get(voter.peerId)

@@ -26,8 +26,8 @@ export function beginClosing(s: State, force: boolean): void {
 }
 
 /**
- * Repeats the departure announcement on each tick, since it or the response may be lost. It goes to the leader, or to
- * all peers if there is none.
+ * Repeats this member's departure announcement on each tick, because the announcement or its response may be lost. The
+ * announcement goes to the leader, or to all peers if there is no leader.
  */
 export function remindLeader(s: State): void {
   if (s.closing === undefined) return
@@ -55,8 +55,8 @@ function mustStay(s: State): boolean {
 }
 
 /**
- * While there is no leader, returns the peers that stay in the group and whose log is behind this member's. They fetch
- * the missing entries when they learn that this member is leaving.
+ * Returns the peers that need this leaving member's log entries while there is no leader. These peers stay in the
+ * group, and their logs are behind this member's. They fetch the missing entries when they learn that it is leaving.
  */
 export function peersBehind(s: State): Peer[] {
   if (s.leader !== undefined) return []
@@ -67,8 +67,8 @@ export function peersBehind(s: State): Peer[] {
 }
 
 /**
- * Lets a leaving peer that has no leader hand over its log. Sends this member's last index to the peer, and fetches any
- * entries that this member lacks.
+ * Takes over the log of a peer that is leaving while it has no leader. This member sends its own last index to the
+ * peer, and fetches any entries that it lacks.
  */
 function helpLeaver(s: State, { id, introduction }: Peer): void {
   if (introduction === undefined || introduction.led || introduction.lineage !== s.lineage?.id) return
@@ -83,8 +83,8 @@ function holdsVote({ log, commit }: State, member: MemberId): boolean {
 }
 
 /**
- * Returns the peers that must catch up before this leader leaves. Otherwise the latest entries could be lost, because
- * they would exist only in the leader's memory or on a disk that may never be used again.
+ * Returns the peers that must catch up before this leader leaves, so that the latest entries are not lost. Those
+ * entries may exist only in the leader's memory, or on a disk that will never be used again.
  */
 export function laggingPeers(s: State): Peer[] {
   if (s.leading === undefined) return []
@@ -93,8 +93,8 @@ export function laggingPeers(s: State): Peer[] {
 }
 
 /**
- * Whether a leaving peer's disk may end up holding the only copy of the log, because this leader keeps its own log only
- * in memory and may be closing too.
+ * Whether a leaving peer's disk may end up holding the only copy of the log. This can happen if the leader keeps its
+ * own log only in memory, since the leader may be closing too.
  */
 function outlivesLeader(s: State, { introduction, progress }: Peer): boolean {
   return !s.options.durable && introduction?.durable === true && progress !== undefined
@@ -125,8 +125,8 @@ function depart(s: State): void {
 }
 
 /**
- * Makes the leader send permission to leave to each leaving peer that is ready. A peer is ready once it is no longer a
- * voter, or if the whole group is shutting down and the voters stay unchanged.
+ * Sends the leader's permission to leave to each leaving peer that is ready. A peer is ready once it is no longer a
+ * voter. It is also ready if the whole group is shutting down, because the voters then stay unchanged.
  */
 export function releaseLeavers(s: State): void {
   for (const peer of s.peers.values()) {

@@ -17,12 +17,13 @@ export function peerOfVoter(s: State, voter: Voter): Peer | undefined {
  */
 export function isSilent(s: State, peer: Peer): boolean {
   const { electionTimeout, heartbeatInterval } = s.options.timing
-  // A new leader may have had no contact with the peer yet, so it also uses the idle time that the bond has measured.
+  // A new leader may not have had any contact with the peer yet. It then also uses the time since the peer's bond was
+  // last active, from `s.heard`.
   const ofBond = peer.progress?.match === 0 && peer.isProbed ? (s.heard?.get(peer.id.peerId) ?? 0) : 0
   return Math.max(s.now - peer.lastContactAt, ofBond) >= Math.max(0.75 * electionTimeout, 3 * heartbeatInterval)
 }
 
-/** Whether the peer has all entries that were committed one round trip ago, however many are in flight now. */
+/** Whether the peer has all entries that were committed one round trip ago. Newer entries may still be in flight. */
 export function isCaughtUp(s: State, peer: Peer): boolean {
   const { progress } = peer
   if (progress?.state !== 'replicate' || progress.match < (s.leading?.start ?? Infinity) || isSilent(s, peer)) return false

@@ -5,8 +5,8 @@ import { hasQuorumOf, type State } from '../state.ts'
 import { MERGE_VERSION } from '../versions.ts'
 
 /**
- * Returns the voters of the latest configuration that are not bonded, have become observers or now belong to another
- * lineage.
+ * Returns the voters of the latest configuration that cannot vote now. Such a voter has no bond with this member, has
+ * become an observer, or belongs to another lineage.
  */
 export function missingVoters(s: State): Voter[] {
   const { me } = s.options

@@ -31,9 +31,9 @@ export function isInTransition(s: State): boolean {
 }
 
 /**
- * Makes the leader add or remove one voter, if a change is due. A leader that should not be a voter transfers
- * leadership first, and its successor removes it. `responder` is the peer whose heartbeat response triggered this call,
- * if any.
+ * Makes the leader add or remove one voter, if a change is due. If the leader itself should not be a voter, it
+ * transfers leadership and its successor removes it. `responder` is the peer whose heartbeat response triggered this
+ * call, if any.
  */
 export function reviewMembership(s: State, responder?: Peer): void {
   if (!mayReconfigure(s) || isSettled(s) || handOverToSuccessor(s)) return
@@ -62,8 +62,9 @@ export function areAllVoters(s: State): boolean {
 }
 
 /**
- * Whether the promotion of a learner must wait for a response from it. A sole voter promotes a learner only right after
- * hearing from it, because a dead second voter would stop the group.
+ * Whether the leader must wait for a response from a learner before promoting it. A sole voter promotes a learner only
+ * right after such a response, because a dead second voter would stop the group. `responder` is the peer that has just
+ * responded, if any.
  */
 function awaitsResponse(s: State, next: Configuration, responder: Peer | undefined): boolean {
   if (s.log.configuration.voters.length > 1 || s.isQuiescent || isInTransition(s)) return false
@@ -164,8 +165,8 @@ function eligibleMembers(s: State, learners: readonly Peer[]): Candidate[] {
   const stayed = learners.filter((peer) => !isNew(peer)).map(candidateOf)
   const newcomers = learners.filter(isNew).map(candidateOf)
   const early = fillVacancy(s, stayed, newcomers)
-  // With two voters, either one can block the other, so a sole voter promotes newly joined members only in pairs. When
-  // counting how many newcomers can be promoted, the seats of leaving voters count as free.
+  // A sole voter promotes newly joined members only in pairs, because with two voters either one can block the other.
+  // `coming` counts the newcomers that could get a seat, including the seats of voters that are leaving.
   const coming = Math.min(newcomers.length, early.length + s.log.configuration.voters.length - voters.length)
   return [...voters, ...stayed, ...(voters.length + stayed.length + coming < 3 ? [] : early)]
 }
@@ -179,8 +180,8 @@ function delayFactorOf(peer: Peer | undefined): number {
 }
 
 /**
- * Returns the learner that a leaving leader should promote as its successor when all other voters are leaving too. The
- * learner need not wait for `newcomerDelay`.
+ * Returns the learner that a leaving leader should promote as its successor. This applies when all other voters are
+ * leaving too. The learner need not wait for `newcomerDelay`.
  */
 function missingSuccessor(s: State, learners: readonly Peer[]): Candidate | undefined {
   const successors = leaderSuccessors(s)
@@ -202,8 +203,8 @@ function handOverToSuccessor(s: State): boolean {
 }
 
 /**
- * Transfers leadership to a caught-up voter if this leader should not be a voter itself, such as an in-memory leader
- * among durable members.
+ * Transfers leadership to a caught-up voter if this leader should not be a voter itself. An example is an in-memory
+ * leader among durable members.
  */
 function handOverToSelectedVoter(s: State): void {
   const { leading, options } = s

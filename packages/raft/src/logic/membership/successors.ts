@@ -5,8 +5,8 @@ import { isSilent } from './follower-health.ts'
 import { isOfOtherLineage, reachesEnoughMembers } from './reachability.ts'
 
 /**
- * Returns the peers that are not leaving and belong to this lineage, or are about to join it. On a leader, unresponsive
- * voters are left out. Unresponsive learners are included, because their responses may be delayed while they catch up.
+ * Returns the peers that stay in the group and belong to this lineage, or are about to join it. A leader leaves out
+ * unresponsive voters. It still includes unresponsive learners, because catching up may delay their responses.
  */
 export function stayingPeers(s: State): Peer[] {
   return [...s.peers.values()].filter((peer) => {
@@ -17,8 +17,8 @@ export function stayingPeers(s: State): Peer[] {
 }
 
 /**
- * Whether a peer that is still in the parent lineage is expected to switch to this member's new child lineage. A peer
- * switches within a round trip, unless it has entries that the child did not inherit.
+ * Whether a peer is expected to move from the parent lineage to this member's new child lineage. A peer moves within a
+ * round trip, unless it has entries that the child did not inherit.
  */
 function isAboutToFollow(s: State, { introduction, since }: Peer): boolean {
   if (s.leading === undefined || introduction?.led !== false || introduction.lineage !== s.lineage?.parent) return false

@@ -2,14 +2,14 @@ import { type Configuration, countDurable } from '../configuration.ts'
 import type { State } from '../state.ts'
 
 /**
- * Time in ms after a voter's removal during which a newly joined member may replace it without waiting for
- * `newcomerDelay`.
+ * Time in ms for which a removed voter's seat counts as vacant. During that time, a newly joined member may take the
+ * seat without waiting for `newcomerDelay`.
  */
 const VACANCY_MS = 60_000
 
 /**
- * Updates the record of vacant voter seats after the log's newest configuration has replaced `before`. A removal leaves
- * a seat vacant, and the record is cleared once all seats are filled again.
+ * Updates the record of vacant voter seats after a configuration change. `before` is the previous configuration.
+ * Removing a voter leaves a seat vacant, and the record is cleared once all seats are filled again.
  */
 export function noteVacancy(s: State, before: Configuration): void {
   const count = before.voters.length
