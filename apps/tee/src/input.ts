@@ -57,8 +57,8 @@ export async function readBytes(file: string, maxBytes: number = MAX_BYTES): Pro
 }
 
 /**
- * Decodes hex or base64, the forms in which services and logs show evidence. Raw evidence never looks like either, and
- * is returned unchanged.
+ * Decodes evidence that is written as hex or base64, as services and logs often show it. Raw evidence is returned
+ * unchanged, because it never looks like either encoding.
  */
 function decoded(bytes: Uint8Array): Uint8Array {
   const text = Buffer.from(bytes).toString('latin1').replaceAll(/\s/g, '')

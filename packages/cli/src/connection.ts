@@ -4,9 +4,9 @@ import type { ConnectionOptions } from './flags.ts'
 import { type HealthServer, serveHealth } from './health.ts'
 
 /**
- * Converts the values of the connection flags to options of `createNetwork`: the secret key, network secret, listen and
- * announce addresses, bootstrap peers, `zeroConfig`, relays, tags and label. Pass `networkId` separately, as the
- * network's name.
+ * Converts parsed connection flags to options for `createNetwork`. The result covers the secret key, network secret,
+ * listen and announce addresses, bootstrap peers, `zeroConfig`, relays, tags and label. It omits `networkId`: pass that
+ * separately, as the network's name.
  */
 export function networkOptionsOf({
   secret,

@@ -26,9 +26,9 @@ const SHARED: ReadonlySet<string> = new Set([
 export const LIBRARY_VARIABLES: readonly string[] = ['MOSAIK_QUORUM', 'MOSAIK_MACHINE_DIR', 'MOSAIK_DATA_DIR']
 
 /**
- * Prefix of the environment variables of the `mosaik` command. A bare `MOSAIK_` would be unsafe. `--port` would read
- * the `MOSAIK_PORT` that Kubernetes sets for a Service named mosaik. And an unrelated `MOSAIK_HOST` or `MOSAIK_WRITE`
- * could expose the web UI to other machines.
+ * Prefix of the environment variables of the `mosaik` command. A bare `MOSAIK_` would be unsafe for two reasons.
+ * Kubernetes sets `MOSAIK_PORT` for a Service named mosaik, and `--port` would read it. Also, an unrelated
+ * `MOSAIK_HOST` or `MOSAIK_WRITE` could expose the web UI to other machines.
  */
 const CLI_PREFIX = 'MOSAIK_CLI_'
 /**
@@ -58,8 +58,8 @@ export function fillFromEnvironment(program: string, command: Command, env: Envi
     const attribute = option.attributeName()
     if (command.getOptionValueSource(attribute) === 'cli') continue
     const variables = variablesOf(program, option).flatMap(spellingsOf)
-    // An empty variable counts as unset, except for the network secret. An empty secret is kept and rejected later,
-    // because ignoring it would let any node join.
+    // Empty variables normally count as unset. An empty network secret must not, because any node could then join. Keep
+    // the empty secret, so that it is rejected later.
     const empty = attribute === 'networkSecretText' ? variables.find((name) => env[name] === '') : undefined
     const variable = variables.find((name) => (env[name] ?? '') !== '') ?? empty
     if (variable === undefined) continue
@@ -73,8 +73,8 @@ export function fillFromEnvironment(program: string, command: Command, env: Envi
 }
 
 /**
- * Returns a warning for each variable that seems to be meant for this program but is not read, because it is misspelt,
- * lacks the program's name, or is unknown.
+ * Returns warnings about environment variables that look intended for this program but have no effect. Such a variable
+ * is misspelt, lacks the program's name, or is unknown.
  *
  * @param known the variables that the program reads in any of its roles
  */

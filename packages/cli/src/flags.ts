@@ -91,8 +91,8 @@ export function connectionFlags(defaults: ConnectionDefaults = {}, json?: 'event
 }
 
 /**
- * Makes commander store a shared flag's value under the property `name`. This avoids a clash with a program's own flag
- * that has the same spelling but a different meaning.
+ * Makes commander store a shared flag's value under the property `name`. A program may define its own flag with the
+ * same spelling, and the two values must not clash.
  */
 function storedAs(name: keyof ConnectionOptions, option: Option): Option {
   return Object.assign(option, { attributeName: () => name })

@@ -11,8 +11,9 @@ export interface HealthServer {
 }
 
 /**
- * Serves `/metrics`, `/healthz` and `/readyz` as `healthHandler` does, but ignores the `Accept` header. Prometheus asks for OpenMetrics by
- * default, and the names of counters in that format would break dashboards that were made for earlier releases.
+ * Serves `/metrics`, `/healthz` and `/readyz` as `healthHandler` does, but ignores the `Accept` header. Prometheus asks
+ * for the OpenMetrics format by default. That format names counters differently, which would break dashboards made for
+ * earlier releases.
  */
 export async function serveHealth(at: HostAndPort, network: Network): Promise<HealthServer> {
   const handle = healthHandler(network)

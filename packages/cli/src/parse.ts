@@ -94,8 +94,8 @@ function refuseFlagBeforeRole(root: Command, [first = '']: readonly string[]): v
 function flagsOf(line: CommandLine): readonly Option[] {
   const shared = line.isLocal === true ? outputFlags(line.json) : connectionFlags(line.defaults, line.json)
   const own = line.flags ?? []
-  // Older programs may define their own `--network-secret` or `--previous-network-secret`, from before these flags were
-  // built in. The program's definition takes precedence.
+  // Let a program's own `--network-secret` or `--previous-network-secret` replace the built-in flag. Older programs
+  // defined these flags themselves, before they were built in.
   const isTaken = ({ long }: Option): boolean => long?.endsWith('-network-secret') === true && own.some((option) => option.long === long)
   return [...own, ...shared.filter((option) => !isTaken(option))]
 }

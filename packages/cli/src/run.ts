@@ -11,9 +11,9 @@ import { printableLines } from './printable.ts'
 import { FAILED, watchForShutdown } from './shutdown.ts'
 
 /**
- * Time limits during shutdown, ms. `MAIN_GRACE_MS` (for `main` to finish) and `LEAVE_TIMEOUT_MS` (for leaving the
- * network) are counted from the request to stop. `MAIN_GRACE_AFTER_CLOSE_MS` is extra time for `main` after the network
- * has closed.
+ * Time limits during shutdown, ms. `MAIN_GRACE_MS` is the time for `main` to finish, and `LEAVE_TIMEOUT_MS` is the time
+ * for leaving the network. Both count from the request to stop. `MAIN_GRACE_AFTER_CLOSE_MS` is extra time for `main`
+ * after the network has closed.
  */
 const MAIN_GRACE_MS = 1_000
 const LEAVE_TIMEOUT_MS = 4_000

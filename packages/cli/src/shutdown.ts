@@ -61,7 +61,8 @@ export function watchForShutdown(): Shutdown {
   process.on('SIGINT', () => stop('SIGINT')).on('SIGTERM', () => stop('SIGTERM'))
   process.on('SIGHUP', hangUp)
   process.stdout.on('error', () => requestStop('output-closed'))
-  // The program continues if stderr fails. Without a listener, the error would crash it before it leaves the network.
+  // Ignore errors on stderr. Without this listener, such an error would crash the program before it has left the
+  // network.
   process.stderr.on('error', () => {})
   return {
     signal: controller.signal,

@@ -6,8 +6,8 @@ const PRINT_EVERY_MS = 2_000
 const PERIODIC_EVENTS = ['status', 'streams']
 
 /**
- * Returns a function that prints events. With `--json` it prints every event in full. Otherwise it prints one line with
- * the event's scalar fields, and prints periodic events at most once every two seconds.
+ * Returns a function that prints events. With `--json` it prints every event in full. Otherwise each event becomes one
+ * line of its scalar fields. Periodic events then appear at most once every two seconds.
  */
 export function printEvents(output: Output): Emit {
   const saidAt = new Map<string, number>()

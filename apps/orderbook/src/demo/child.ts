@@ -22,8 +22,8 @@ export interface Child {
   pause(): void
   resume(): void
   /**
-   * Closes the process's standard input. This makes a trader that was paused by `--hold-after` send its remaining
-   * orders.
+   * Tells a trader process to send its remaining orders, by closing its standard input. A trader started with
+   * `--hold-after` waits for this.
    */
   release(): void
   /** Sends SIGTERM unless the process has already exited, and waits for it to exit. */
@@ -35,9 +35,10 @@ const CACHE = join(tmpdir(), 'node-compile-cache')
 const NOTHING: ChildEvent = {}
 
 /**
- * Starts a program with `--json`. Calls `onChange` after each event and when the process exits, and `onWarning` with
- * each line of stderr. The child has its own process group, so Ctrl+C reaches only the demo, which then stops its
- * children.
+ * Starts a program with `--json`. Calls `onChange` after each event and when the process exits. Calls `onWarning` with
+ * each line of stderr.
+ *
+ * The child has its own process group, so Ctrl+C reaches only the demo. The demo then stops its children.
  */
 export function startChild(name: string, command: readonly string[], onChange: () => void, onWarning: (line: string) => void): Child {
   const child = spawn(process.execPath, [...process.execArgv, ...command, '--json'], {

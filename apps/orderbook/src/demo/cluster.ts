@@ -8,7 +8,7 @@ export interface DemoClusterOptions {
   readonly view: DemoView
   /** Name of the network. */
   readonly network: string
-  /** Deadline for every call of `until`, in ms since the start of this process. */
+  /** Deadline for all waits (calls of `DemoCluster.until`), in ms since the start of this process. */
   readonly within: number
   readonly signal: AbortSignal
 }
@@ -72,8 +72,9 @@ export class DemoCluster {
   }
 
   /**
-   * Waits until `condition` holds, checking after each event of any process. Resolves with the elapsed ms. Rejects with
-   * an error that names `what` if a process fails, the signal aborts or the deadline passes.
+   * Waits until `condition` holds, and resolves with the elapsed ms. The condition is checked whenever a child process
+   * prints an event. Rejects if a process fails, the signal aborts or the deadline passes. `what` describes the wait in
+   * the error message.
    */
   until(what: string, condition: () => boolean): Promise<number> {
     const { signal, within } = this.#options

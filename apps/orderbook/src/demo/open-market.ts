@@ -33,8 +33,8 @@ export async function openMarket(cluster: DemoCluster, { rate, seed, signal }: O
   for (let last = MATCHERS; ;) {
     await pause(CALM_MS, undefined, { signal })
     const { leader } = cluster
-    // Kill the leader only if all matchers (voters) are present. Killing one of two would lose the majority and stop
-    // the market.
+    // Kill the leader only if the group has all three voters (`isWhole`). With only two, killing one would lose the
+    // majority and stop the market.
     if (leader !== undefined && isWhole(leader)) {
       await leader.kill()
       cluster.say(`killed ${leader.name}, the leader; another matcher joins in ${MISSING_MS / 1000} s`)
@@ -48,5 +48,5 @@ export async function openMarket(cluster: DemoCluster, { rate, seed, signal }: O
 /** Returns whether the group has all its voters and no stale members. */
 function isWhole({ lastEvent }: Child): boolean {
   const { voters, members } = lastEvent('status')
-  return voters === MATCHERS && members === MATCHERS + 1 // the one member that is not a matcher is the observer
+  return voters === MATCHERS && members === MATCHERS + 1 // `+ 1` is the observer, the only member that does not vote
 }

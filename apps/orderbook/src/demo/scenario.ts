@@ -16,8 +16,8 @@ export interface Result {
   /** Descriptions of the checks that failed. Empty if all passed. */
   readonly broken: readonly string[]
   /**
-   * Failover times in ms, counted from killing the leader: until a new leader was elected (`leader`), and until the
-   * next trade was seen (`fills`).
+   * Failover times, in ms since the leader was killed. `leader` is the time until a new leader was elected. `fills` is
+   * the time until the next trade was seen.
    */
   readonly failover: { readonly leader: number; readonly fills: number }
   /**
@@ -29,8 +29,8 @@ export interface Result {
 
 const PAUSE_MS = 1_000
 /**
- * Maximum fraction of its orders that a trader sends before the leader is killed. The rest is held back, because on a
- * busy machine the traders might otherwise finish before the failover.
+ * Maximum fraction of its orders that a trader sends before the leader is killed. The trader holds back the rest. On a
+ * busy machine it might otherwise finish before the failover.
  */
 const EARLY_SHARE = 0.7
 
@@ -116,8 +116,8 @@ async function join(cluster: DemoCluster, taken: () => number): Promise<void> {
 }
 
 /**
- * Waits until all matchers and the observer report the same totals, and returns their final events. After a timeout it
- * returns the events anyway, so that the final consistency checks can show what differs.
+ * Waits until all matchers and the observer report the same totals, and returns their final events. A timeout is not an
+ * error here. The events are still returned, so that the final consistency checks can show what differs.
  */
 async function settled(cluster: DemoCluster, traders: readonly Child[], observer: Child, all: number): Promise<FinalEvents> {
   const outcome = (): FinalEvents => ({

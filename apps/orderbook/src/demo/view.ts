@@ -74,8 +74,8 @@ function liveView(out: NodeJS.WriteStream, err: NodeJS.WritableStream): DemoView
   const size = (): typeof USUAL => ({ columns: out.columns || USUAL.columns, rows: out.rows || USUAL.rows })
   const styled = ({ text, state }: StatusItem): string => (state === undefined ? text : styleText(COLOURS[state], text, { stream: out }))
   /**
-   * Returns escape codes that erase the status display. It accounts for lines that have wrapped onto more rows because
-   * the terminal has become narrower.
+   * Returns escape codes that erase the status display. If the terminal has become narrower, some lines have wrapped,
+   * and the extra rows are erased too.
    */
   const erase = (): string => {
     const { columns } = size()

@@ -16,8 +16,8 @@ export interface PriceLevel {
 }
 
 /**
- * An immutable snapshot of the buy or sell orders of one trading pair, with their unfilled quantities (lots). The best
- * price comes first.
+ * An immutable snapshot of one side (buy or sell) of a trading pair. It lists the open orders with their unfilled
+ * quantities (lots), the best price first.
  */
 export interface BookSideView<O extends PriceTime> {
   readonly size: number
@@ -105,8 +105,8 @@ function highestFirst(a: PriceTime, b: PriceTime): number {
 export type SortedMap<K, V> = sorted.default<K, V>
 
 /**
- * `sorted-btree` is CommonJS. Node's default import is the whole exports object, while some bundlers and test runners
- * give the class itself.
+ * Gets the B-tree class from `sorted-btree`, a CommonJS package. In Node, its default import is the whole exports
+ * object. Some bundlers and test runners give the class itself.
  */
 const { default: BTree = sorted as unknown as typeof sorted.default } = sorted as Partial<typeof sorted>
 const NODE_SIZE = 64

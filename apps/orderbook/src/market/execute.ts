@@ -106,7 +106,10 @@ function accepts({ side, price: limit }: Resting, price: number): boolean {
   return side === 'buy' ? price <= limit : price >= limit
 }
 
-/** Records a trade (fill) between two orders, at the price of `maker`, the order that was already in the book. */
+/**
+ * Records a trade (fill) between the incoming order `taker` and the order `maker`, which was already in the book. The
+ * trade uses the maker's price.
+ */
 function settle({ fills }: Market, maker: Resting, taker: Resting, quantity: number): void {
   const { price } = maker
   const [buyer, seller] = taker.side === 'buy' ? [taker, maker] : [maker, taker]

@@ -4,7 +4,10 @@ export interface MarketLimits {
   readonly traders: number
   /** Maximum number of trading pairs. Once a pair has had an order, it counts towards this limit permanently. */
   readonly pairs: number
-  /** Maximum number of accounts. A trader has one account for each pair in which it has ever had an order. */
+  /**
+   * Maximum number of accounts. A trader gets a permanent account for each trading pair, with its first order in that
+   * pair.
+   */
   readonly accounts: number
   readonly openOrders: number
   /**

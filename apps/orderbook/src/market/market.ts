@@ -151,8 +151,8 @@ function emptyTally(): AccountTotals {
 export class OpenOrders {
   #bySequence = new Map<number, Resting>()
   /**
-   * One more than the highest sequence number ever added. It is used to detect that an order was added out of sequence,
-   * in which case the map of orders must be sorted again.
+   * One more than the highest sequence number ever added. Adding an order with a lower number leaves `#bySequence`
+   * unsorted, so `add` then clears `#isInOrder`.
    */
   #next = 0
   #isInOrder = true
@@ -215,8 +215,8 @@ export class FillRing {
   }
 
   /**
-   * Stores a fill at the position given by its number, without changing `count`. The number must be within the range
-   * that the buffer currently keeps.
+   * Stores a fill in the buffer slot for its fill number, without changing `count`. That number must be within the
+   * range that the buffer currently keeps.
    */
   put(fill: Fill): void {
     this.#fills[(fill.number - 1) % this.#kept] = fill

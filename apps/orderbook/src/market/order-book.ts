@@ -15,8 +15,8 @@ export interface OrderBook extends KeyedStateMachine<MarketCommand, MarketQuery,
   /** Runs a query against this member's local state. */
   read<Q extends MarketQuery>(query: Q): QueryResults[Q['type']]
   /**
-   * Returns the trades (fills) from this fill number on, like the `fills` query. A new leader uses it to read the fills
-   * that the previous leader may not have published.
+   * Returns the trades (fills) starting at fill `number`, like the `fills` query. A new leader uses this to read trades
+   * that its predecessor may not have published.
    */
   fillsFrom(number: number, limit?: number): FillPage
   /** Returns up to `limit` trader names in the order of their first instructions, starting at index `from`. */
@@ -26,9 +26,10 @@ export interface OrderBook extends KeyedStateMachine<MarketCommand, MarketQuery,
 }
 
 /**
- * Creates an empty order book. The limits may not exceed the defaults. They are part of the machine's name and thus of
- * the group's id, so members with different limits form different groups. Throws `ERR_INVALID_OPTION` for an invalid
- * limit.
+ * Creates an empty order book. The limits may not exceed the defaults; an invalid limit throws `ERR_INVALID_OPTION`.
+ *
+ * Members with different limits form different groups. This is because the limits are part of the state machine's name,
+ * which is part of the group's id.
  */
 export function createOrderBook(limits: MarketLimits = LIMITS): OrderBook {
   const values = (Object.keys(LIMITS) as (keyof MarketLimits)[]).map((name) =>

@@ -2,8 +2,8 @@ import type { PriceTime } from './book-side.ts'
 import type { Side } from './types.ts'
 
 /**
- * Values of the first byte of a snapshot key, which identifies the kind of item. An item refers only to kinds with a
- * lower value, which come earlier in the snapshot.
+ * The kinds of snapshot item. The kind is the first byte of an item's key, so items appear in this order. An item
+ * refers only to items of earlier kinds.
  */
 export const KIND = { market: 0, trader: 1, account: 2, order: 3, fill: 4 } as const
 
@@ -55,8 +55,8 @@ export function placeOfKey(key: Uint8Array): OrderPlace {
 }
 
 /**
- * Pads a snapshot key with zeros, or truncates it, to the length of the longest kind of key. An iteration that starts
- * at the result still finds every key at or after the original one.
+ * Normalizes the key at which an iteration of the snapshot starts. The key is zero-padded or truncated to the length of
+ * the longest kind of key. Starting at the result still finds every key at or after the original one.
  */
 export function padKey(key: Uint8Array): Uint8Array {
   const full = new Uint8Array(LONGEST)

@@ -64,8 +64,8 @@ function* itemsFrom(view: View, from: Uint8Array): Generator<SnapshotItem, void,
 }
 
 /**
- * Yields one snapshot item for each element of a list, skipping items whose key is below `start`. The elements are
- * numbered consecutively from `first`.
+ * Yields one snapshot item for each element of `list`. Each item's key consists of `kind` and the element's number,
+ * counted from `first`. Items with a key below `start` are skipped.
  */
 function* numbered<T>(
   kind: number,

@@ -6,9 +6,8 @@ export interface TradingTotals {
   readonly instructions: number
   readonly orders: number
   /**
-   * Number of open orders. The next two fields count the orders that were completely filled and those that were
-   * cancelled. Each successful cancel instruction removes one order, so the number of cancelled orders is also the
-   * number of successful cancels.
+   * Number of open orders. The next two fields count the completely filled orders and the cancelled orders. The
+   * cancelled count also equals the number of successful cancel instructions, because each removes one order.
    */
   readonly ordersOpen: number
   readonly ordersFilled: number
@@ -30,8 +29,8 @@ export interface TradingTotals {
 /** The totals of the whole book since it was created. */
 export interface MarketTotals extends TradingTotals {
   /**
-   * Number of instructions that were ignored as repeats. The next field, `gaps`, counts those ignored because an
-   * earlier instruction of the trader was missing.
+   * Number of instructions that were ignored as repeats. The next field, `gaps`, counts instructions that were ignored
+   * because they skipped a sequence number.
    */
   readonly duplicates: number
   readonly gaps: number

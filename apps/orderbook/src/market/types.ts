@@ -49,7 +49,7 @@ export interface Fill {
   readonly taker: Side
 }
 
-/** Stands in for an invalid command that a member sent, and gives the reason. No part of that command is executed. */
+/** A placeholder for an invalid command, with the reason why it is invalid. No part of that command is executed. */
 export interface Refused {
   readonly refused: string
 }
@@ -61,17 +61,18 @@ export interface Refused {
 export type MarketCommand = readonly TraderInstruction[] | Refused
 
 /**
- * The reason why an order or cancel was rejected. `no-such-order` means that a cancel named an order that is not in the
- * book. All other reasons mean that one of `LIMITS` was reached.
+ * The reason why an order or cancel was rejected. `no-such-order` means that the order to cancel is not in the book.
+ * All other reasons mean that one of `LIMITS` was reached.
  *
- * A rejected instruction still uses up its sequence number and is counted. The exception is `trader-limit`, because the
- * market keeps no state for a trader that it has refused.
+ * A rejected instruction is still counted, and uses up its sequence number. This does not apply to `trader-limit`,
+ * because the market keeps no state for a refused trader.
  */
 export type Rejection = 'no-such-order' | 'trader-limit' | 'pair-limit' | 'account-limit' | 'open-limit' | 'trader-open-limit'
 
 /**
- * The outcome of one instruction. A `duplicate` is ignored because its sequence was already processed. A `gap` is
- * ignored because an earlier instruction is missing; the trader resends from `expected`.
+ * The outcome of one instruction. `duplicate` means that it was ignored because its sequence number was already
+ * processed. `gap` means that it was ignored because an earlier instruction is missing. The trader must then resend
+ * from the sequence number `expected`.
  */
 export type InstructionOutcome =
   | { readonly outcome: 'taken' }
@@ -80,7 +81,7 @@ export type InstructionOutcome =
   | { readonly outcome: 'rejected'; readonly why: Rejection }
 
 /**
- * An instruction that was rejected or ignored instead of accepted (`taken`). `at` is its index in the command, from 0.
+ * The outcome of an instruction that was rejected or ignored. `at` is the instruction's index in the command, from 0.
  */
 export type Exception = Exclude<InstructionOutcome, { outcome: 'taken' }> & { readonly at: number }
 

@@ -20,13 +20,13 @@ const CANCELS = 0.16
 /** Number of a trader's newest orders that are candidates for a cancel. */
 const REMEMBERED = 64
 /**
- * Parameter of the geometric distribution of a generated order's price offset. The offset lowers a buy price and raises
- * a sell price, so that the order is less likely to trade at once. The mean offset is 5 ticks.
+ * Controls the random offset in a generated order's price. The offset has a geometric distribution with this parameter,
+ * so its mean is 5 ticks. It lowers a buy price and raises a sell price, which makes an immediate trade less likely.
  */
 const NEARER = 1 / 6
 /**
- * Distance of a generated order's starting price from the mid price, in ticks: above the mid price for a buy, below it
- * for a sell. A random offset (see `NEARER`) then moves the price in the opposite direction.
+ * Distance of a generated order's starting price from the mid price, in ticks. A buy starts above the mid price, and a
+ * sell starts below it. A random offset (see `NEARER`) then moves the price in the opposite direction.
  */
 const EAGER = 2
 /**

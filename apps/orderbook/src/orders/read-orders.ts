@@ -63,8 +63,8 @@ function numbered(file: string, { line, text, value }: FileRecord, numbering: Nu
 }
 
 /**
- * A range of consecutive sequence numbers in a file. Its first number is `from` in the file, and `to` after
- * renumbering.
+ * A range of consecutive sequence numbers that are renumbered together. `from` is the range's first number as written
+ * in the file. `to` is the new value of that first number.
  */
 interface Run {
   readonly from: number
@@ -73,9 +73,10 @@ interface Run {
 }
 
 /**
- * Renumbers each trader's instructions 1, 2, 3 …, because the order book accepts nothing after a missing sequence. A
- * file may have gaps, and a skipped line leaves one. The same file always gets the same numbers. Memory grows with the
- * number of traders and gaps.
+ * Renumbers each trader's instructions 1, 2, 3 … to close gaps. The order book accepts nothing after a missing sequence
+ * number. Gaps can be in the file itself, or come from skipped lines.
+ *
+ * The same file always gets the same numbers. Memory grows with the number of traders and gaps.
  */
 export class Numbering {
   readonly #traders = new Map<string, { taken: number; readonly runs: Run[] }>()

@@ -18,13 +18,13 @@ export interface MatcherOptions {
    */
   readonly storage?: LogStore
   /**
-   * Whether to verify the whole book whenever it is idle. That blocks for O(state), seconds for a large book, so it is
-   * meant for demos and tests. Default: false.
+   * Whether to verify the whole order book whenever it is idle. This is meant for demos and tests: the check takes
+   * O(state) and can block for seconds. Default: false.
    */
   readonly isChecked?: boolean
   /**
-   * Receives the events `leading` and `following` on a change of role, `status` twice a second, `streams` twice a
-   * second while leading, and `state` after each check.
+   * Receives the matcher's events. `leading` and `following` mark a change of role. `status` comes twice a second, and
+   * so does `streams` while this node leads. `state` follows each verification of the book (see `isChecked`).
    */
   readonly emit: Emit
 }
@@ -38,9 +38,10 @@ interface Matcher extends MatcherOptions {
 const STATUS_MS = 500
 
 /**
- * Runs a matcher: a voter of the group that replicates the order book. While it is the leader, it also accepts orders,
- * publishes trades (fills) and updates the derived collections (`Views`). Runs until the signal aborts or the group
- * fails on this node, and rejects with that reason.
+ * Runs a matcher: a voter of the group that replicates the order book. The leading matcher also accepts orders,
+ * publishes trades (fills) and updates the derived collections (`Views`).
+ *
+ * Runs until the signal aborts or the group fails on this node, and rejects with that reason.
  */
 export async function runMatcher(options: MatcherOptions): Promise<void> {
   const { network, signal, storage } = options
@@ -101,7 +102,8 @@ async function emitStatus({ network, book, group, emit, isChecked = false }: Mat
     const members = group.members.value
     const voters = members.filter(({ standing }) => standing === 'voter').length
     emit('status', { leader, isLeader, term, members: members.length, voters, instructions, open: ordersOpen, fills })
-    // Duplicate and out-of-order instructions are ignored, but their counters are part of the state.
+    // Count state changes, to detect when the book is idle. Duplicate and out-of-order instructions count too: they are
+    // not executed, but their counters are part of the state.
     const changes = instructions + duplicates + gaps
     if (isChecked && changes === before && changes !== checked) {
       emit('state', { ...totals, digest: digestOf(book), broken: book.brokenSums() })

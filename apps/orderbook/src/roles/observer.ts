@@ -35,9 +35,10 @@ const CHECK_MS = 50
 const ASK_MS = 500
 
 /**
- * Runs an observer of the market. It reads trades from the `Fills` stream, best prices from its own replica of the
- * order book, and the derived collections (`Views`). Runs until the signal aborts or the group fails on this node, and
- * rejects with that reason.
+ * Runs an observer of the market. It reads trades from the `Fills` stream, and best prices from its own replica of the
+ * order book. It also reads the derived collections (`Views`).
+ *
+ * Runs until the signal aborts or the group fails on this node, and rejects with that reason.
  */
 export async function runObserver(options: ObserverOptions): Promise<void> {
   const { network, signal } = options
@@ -123,11 +124,17 @@ function topOf(book: OrderBook, pairs: readonly string[]): Record<string, unknow
 export interface Taken {
   /** Fills that were not seen before. */
   readonly fresh: readonly Fill[]
-  /** Number of missed fills that will never arrive, because they are too old for the order book to still keep them. */
+  /**
+   * Number of missed trades (fills) that will never arrive, because the order book has already discarded them as too
+   * old.
+   */
   readonly lost: number
 }
 
-/** Deduplicates and orders fills, so that each is seen once however often and in whatever batches it is published. */
+/**
+ * Deduplicates and orders trades (fills). Each fill is passed on once, even if the leader publishes it repeatedly or in
+ * different batches.
+ */
 export class FillLog {
   /** Number of the next fill expected. */
   next = 1
@@ -141,8 +148,8 @@ export class FillLog {
   #published = 1
 
   /**
-   * Whether some fills are still outstanding: the leader has announced them, but they have been neither received nor
-   * given up as lost.
+   * Whether this log is still waiting for trades (fills) that the leader has announced. Fills that were given up as
+   * lost do not count.
    */
   get isBehind(): boolean {
     return this.#published > this.next

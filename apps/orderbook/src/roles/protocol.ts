@@ -10,8 +10,8 @@ import type { Position } from '../market/totals.ts'
 import type { Fill, TraderInstruction } from '../market/types.ts'
 
 /**
- * Maximum number of instructions (orders and cancels) in one `OrderBatch`. The same limit applies to the trader names
- * in its `asks`.
+ * Maximum length of each list in an `OrderBatch`: the orders and cancels in `instructions`, and the trader names in
+ * `asks`.
  */
 export const MAX_BATCH_ITEMS = 64
 
@@ -20,8 +20,8 @@ export interface OrderBatch {
   /** Id of the sending process, to which the leader addresses its report. */
   readonly client: string
   /**
-   * Names of traders for which the process requests the next expected sequence number. It needs that number before it
-   * can send a trader's instructions. The maximum length is `MAX_BATCH_ITEMS`.
+   * Names of traders whose next expected sequence number is requested. The process needs that number before it can send
+   * a trader's instructions. The maximum length is `MAX_BATCH_ITEMS`.
    */
   readonly asks: readonly string[]
   /** The orders and cancels to execute. The maximum length is `MAX_BATCH_ITEMS`. */
@@ -35,7 +35,10 @@ export interface TraderStanding extends TraderProgress {
 /** The leader's acknowledgement to a trader process. Reports are cumulative, so a later one makes up for a lost one. */
 export interface Report {
   readonly client: string
-  /** The progress of each trader that the process has just sent instructions for or asked about. */
+  /**
+   * The progress of each trader named in the process's latest batches, whether in an instruction or in a request for a
+   * sequence number.
+   */
   readonly standings: readonly TraderStanding[]
   /**
    * Whether an instruction was ignored because an earlier one is missing. The process must then resend from the
@@ -74,9 +77,11 @@ export const ReplayRequests: StreamDef<ReplayRequest> = defineStream<ReplayReque
 )
 
 /**
- * Raft options of the market. A single voter never bootstraps the group, and voters never continue without a majority,
- * so acknowledged orders are never lost. Voters wait a second before bootstrapping, so that they find each other and
- * form one lineage even on a busy machine.
+ * Raft options of the market. They ensure that acknowledged orders are never lost: a single voter never bootstraps the
+ * group, and voters never continue without a majority.
+ *
+ * Voters wait a second before bootstrapping. That lets them find each other and start a single Raft log, even on a busy
+ * machine.
  */
 export const CONSENSUS: ConsensusOptions = { preset: 'fast', minMembers: 2, bootstrapDelay: '1s', recoveryTimeout: 'never' }
 
@@ -113,8 +118,8 @@ export const Open: Definition<MapReader<string, OpenOrdersView>, MapWriter<strin
 export type Emit = (event: string, fields?: Readonly<Record<string, unknown>>) => void
 
 /**
- * Encodes a batch as `[client, asks, command]`. The instructions use the same encoding as in the group's log, and both
- * ends validate them.
+ * Returns the codec of order batches. A batch is encoded as `[client, asks, command]`, where `command` holds the
+ * instructions in the same encoding as the Raft log. Both ends validate the instructions.
  */
 function sentCodec(): Codec<OrderBatch> {
   const command = commandCodec(MAX_BATCH_ITEMS)

@@ -22,8 +22,8 @@ const MAX_FILLS_PER_BATCH = 256
 const REMINDER_MS = 200
 
 /**
- * Publishes each new fill until the signal aborts. Earlier fills, including those that the previous leader did not
- * publish, are sent when an observer requests them.
+ * Publishes each new trade (fill) until the signal aborts. Earlier fills are sent only when an observer requests them.
+ * That includes fills that the previous leader never published.
  */
 export async function publishFills({ clock, group, book, fills, replayRequests }: PublishFills, signal: AbortSignal): Promise<void> {
   let from = book.fillsFrom(Number.MAX_SAFE_INTEGER).next
@@ -52,7 +52,8 @@ export async function publishFills({ clock, group, book, fills, replayRequests }
         const seen = news.value
         const found = book.fillsFrom(from, MAX_FILLS_PER_BATCH)
         if (found.fills.length > 0 || isReminderDue) {
-          // Advance `from` before awaiting the send, because a replay request may lower it in the meantime.
+          // `from` is the number of the next fill to send. Advance it before the `await`, because an observer's replay
+          // request may lower it during the send.
           from = (found.fills.at(-1)?.number ?? from - 1) + 1
           isReminderDue = false
           await fills.send(found, { signal: over })

@@ -6,25 +6,28 @@ export class SendWindow {
   #waiting: TraderInstruction[] = []
   readonly #size: number
   /**
-   * Two counts of the unacknowledged instructions that have been sent. `rewind()` resets `#sent`, so that the
-   * instructions are sent again. `#sentOnce` counts those that were sent at least once, and is not reset.
+   * Counts of sent but unacknowledged instructions. `#sent` counts those sent since the last `rewind()`, which resets
+   * it to start a resend. `#sentOnce` counts those sent at least once, and `rewind()` does not reset it.
    */
   #sent = 0
   #sentOnce = 0
   /**
-   * The state that the market last reported for each trader: the next expected sequence number and the number of
-   * rejected instructions. `rejectedBefore` is the number of rejections from before this process sent anything.
+   * The market's latest report on each trader, by name. `expected` is the next sequence number, and `rejected` counts
+   * the trader's rejected instructions. `rejectedBefore` is that count from before this process sent anything.
    */
   readonly #traders = new Map<string, { expected: number; rejected: number; readonly rejectedBefore: number }>()
   /**
-   * Traders that have queued instructions, but whose next expected sequence number is not known yet. `isAsked` is true
-   * if that number has been requested since the last `rewind()`.
+   * Traders whose queued instructions cannot be sent yet, because their next expected sequence number is unknown.
+   * `isAsked` is true if that number was requested from the leader since the last resend (`rewind()`).
    */
   readonly #unknown = new Map<string, { isAsked: boolean }>()
   /** Number of instructions that were sent again. */
   repeated = 0
   acknowledged = 0
-  /** Number of instructions that the market had already processed before this process first tried to send them. */
+  /**
+   * Number of instructions that were skipped because the market had already processed them before this process's first
+   * attempt.
+   */
   takenBefore = 0
 
   constructor(size: number) {
@@ -40,8 +43,8 @@ export class SendWindow {
   }
 
   /**
-   * Number of instructions that the market has rejected since this process started sending, summed over the process's
-   * traders.
+   * Number of instructions that the market has rejected since this process started sending. It is the total for all
+   * traders of this process.
    */
   get rejected(): number {
     return this.#traders.values().reduce((sum, { rejected, rejectedBefore }) => sum + rejected - rejectedBefore, 0)
@@ -57,8 +60,8 @@ export class SendWindow {
   }
 
   /**
-   * Returns up to `most` traders whose next expected sequence number must be requested from the leader. No instruction
-   * of a trader is sent until that number is known.
+   * Returns up to `most` traders whose next expected sequence number must be requested from the leader. A trader's
+   * instructions are held back until that number is known.
    */
   asks(most: number): readonly string[] {
     const asks = this.#unknown.entries().filter(([, { isAsked }]) => !isAsked).take(most) // prettier-ignore
@@ -103,8 +106,8 @@ export class SendWindow {
   }
 
   /**
-   * Restarts sending from the beginning: all unacknowledged instructions, and all requests for a trader's expected
-   * sequence number, will be sent again.
+   * Starts a resend. All unacknowledged instructions will be sent again, and so will the pending requests for traders'
+   * sequence numbers.
    */
   rewind(): void {
     this.#sent = 0

@@ -14,8 +14,8 @@ export interface TraderTotals {
   /** Number of sent instructions that the market has acknowledged. */
   readonly acknowledged: number
   /**
-   * Number of acknowledged instructions that were rejected: cancels of orders no longer in the book, and orders beyond
-   * a limit.
+   * Number of instructions that the market acknowledged but rejected. It rejects an order that exceeds a limit, and a
+   * cancel whose order is no longer in the book.
    */
   readonly rejected: number
   /**
@@ -54,13 +54,13 @@ export class OrderSender {
   #rewoundAt = 0
   #read = 0
   /**
-   * Peer ids of the nodes that currently consume this node's orders. A change means that there is a new leader, to
-   * which the unacknowledged instructions must be resent.
+   * Peer ids of the nodes that currently consume this node's orders. Only the leader consumes orders, so a change means
+   * a new leader. The unacknowledged instructions must then be resent.
    */
   #takers = ''
   /**
-   * The expected sequence numbers from the last report of a gap (a missing instruction). Batches that were already in
-   * flight cause more reports of the same gap, and those must not trigger another resend.
+   * Identifies the last gap (missing instruction) that the leader reported, by the sequence numbers that the leader
+   * expected. This prevents repeated resends: batches already in flight make the leader report the same gap again.
    */
   #gap = ''
 
@@ -119,7 +119,7 @@ export class OrderSender {
 
   /**
    * Watches for a stalled market. Rejects with `ERR_TIMEOUT` if instructions are pending and none is acknowledged for
-   * `ACK_TIMEOUT_MS`, including when no leader is consuming orders.
+   * `ACK_TIMEOUT_MS`. The timeout also runs while no leader is consuming orders.
    */
   async watch(orders: Producer<OrderBatch>, signal: AbortSignal): Promise<void> {
     for (;;) {

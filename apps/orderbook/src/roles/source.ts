@@ -5,8 +5,8 @@ import type { ReadOptions } from '../orders/read-orders.ts'
 import type { TraderInstruction } from '../market/types.ts'
 
 /**
- * Generates `count` random orders and cancels of one trader, with the model that also produced the sample file; see
- * `traderFlow`.
+ * Generates `count` random orders and cancels of one trader. It uses `traderFlow`, the generator that also produced the
+ * sample order file.
  */
 export async function* generated(trader: string, seed: string, pairs: readonly string[], count: number): AsyncGenerator<TraderInstruction> {
   if (count === 0) return
@@ -32,8 +32,8 @@ export async function* fromFile(file: string, options: ReadOptions): AsyncGenera
 }
 
 /**
- * Validates a whole file without sending it, so that a mistake at its end is found before its beginning is sent. Throws
- * as `readOrders` does. A pipe is skipped, because it can be read only once.
+ * Validates a whole file before any of it is sent, so that a late mistake is found in time. Throws as `readOrders`
+ * does. A pipe is not validated, because it can be read only once.
  */
 export async function checkFile(file: string, signal: AbortSignal): Promise<void> {
   const found = await stat(file)

@@ -26,8 +26,8 @@ const MAX_IN_FLIGHT = 8
 const FULL_COMMAND = LIMITS.instructions / 4 - MAX_BATCH_ITEMS
 
 /**
- * Combines the batches of orders that arrive from traders into Raft commands, in order, and reports the results to the
- * traders. Runs until the signal aborts.
+ * Turns incoming order batches into Raft commands, and reports the results to the traders. Several batches can share
+ * one command, and their order is preserved. Runs until the signal aborts.
  */
 export async function takeOrders({ group, book, orders, reports, emit }: TakeOrders, signal: AbortSignal): Promise<void> {
   const underWay = createWatch(0)

@@ -27,11 +27,12 @@ const STATUS_MS = 500
 
 /**
  * Sends each instruction until the market acknowledges it; the market applies it only once. Resolves when all are
- * acknowledged. Instructions whose trader and sequence the market already has are counted and not sent.
+ * acknowledged. If the market already has an instruction with the same trader and sequence number, the new one is
+ * counted but not sent.
  *
- * Rejects with the source's error once all earlier instructions are acknowledged, with `ERR_TIMEOUT` after 60 s of
- * waiting without any acknowledgement, with `ERR_TRADER_LIMIT` if the market cannot take another trader, and with the
- * signal's reason.
+ * Rejects with `ERR_TIMEOUT` after 60 s of waiting without any acknowledgement. Rejects with `ERR_TRADER_LIMIT` if the
+ * market cannot take another trader, and with the signal's reason on abort. If the source throws, rejects with its
+ * error once all earlier instructions are acknowledged.
  */
 export async function runTrader(options: TraderOptions): Promise<TraderTotals> {
   const { network, source, rate = Number.POSITIVE_INFINITY, signal, emit, onSend = () => {} } = options

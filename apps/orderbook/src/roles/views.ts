@@ -22,16 +22,16 @@ export interface UpdateViewsOptions {
 
 const EVERY_MS = 100
 /**
- * Maximum number of traders whose entries in the derived collections are compared with the order book in one update
- * round.
+ * Maximum number of traders checked in one update round. The check compares a trader's entries in the derived
+ * collections with the order book.
  */
 const TRADERS = 256
 /** Maximum number of open orders listed per trader. */
 const SHOWN = 16
 
 /**
- * Opens the views (collections derived from the order book) as a writer. Every matcher keeps them open, even while it
- * is not the leader, because the matchers are the voters that replicate them.
+ * Opens the views (collections derived from the order book) as a writer. The matchers are the voters of these
+ * collections, so every matcher keeps them open, not just the leader.
  */
 export function openViews({ collections }: Network): Views {
   const [positions, open, prices] = [collections.writer(Positions), collections.writer(Open), collections.writer(LastPrices)]
@@ -44,9 +44,9 @@ export function openViews({ collections }: Network): Views {
 }
 
 /**
- * Keeps the views (collections derived from the order book) up to date until the signal aborts, checking 256 traders
- * per round. Wherever a view differs from the book, the full correct value is written rather than a delta. This also
- * repairs a late write from a previous leader.
+ * Keeps the views (collections derived from the order book) up to date until the signal aborts. Each round checks 256
+ * traders. If a view differs from the book, the full correct value is written, never a delta. This also repairs a late
+ * write from a previous leader.
  */
 export async function updateViews({ clock, book, views, emit }: UpdateViewsOptions, signal: AbortSignal): Promise<void> {
   const prices = new PricesSoFar(book)
@@ -86,8 +86,8 @@ function openOf(book: OrderBook, { open }: Views, traders: readonly string[], si
 }
 
 /**
- * Updates the prices with compare-and-exchange, so that an old leader with a stale copy cannot overwrite the new
- * leader's write.
+ * Returns the writes that update the latest trade prices. They use compare-and-exchange, so that a deposed leader
+ * cannot overwrite the new leader's prices with stale ones.
  */
 function pricesOf(prices: PricesSoFar, views: Views, signal: AbortSignal): Writes {
   const before = views.prices.get()

@@ -56,7 +56,7 @@ async function collateralFor(
 
 /**
  * Verifies attestation evidence with the verifier of its platform (TDX, SNP or CCA). The verifier also validates the
- * options, and rejects `--expect` and `--allow` values that belong to another platform.
+ * options. It rejects any `--expect` or `--allow` value meant for another platform.
  */
 async function verifyEvidence({ platform, report }: Evidence, collateral: Collateral | undefined, options: VerifyOptions): Promise<object> {
   const now = options.at ?? Date.now()

@@ -5,7 +5,10 @@ export interface CsvRow {
   /** Number of the row's first line, starting at 1. */
   readonly line: number
   readonly text: string
-  /** The cells, without their quotes or the white space outside quotes; or an error if the row is invalid. */
+  /**
+   * The cells, or an error if the row is invalid. Quotes around a cell are removed, and so is white space outside the
+   * quotes.
+   */
   readonly cells: readonly string[] | Error
   /** False if the file ends without a line break after this row. */
   readonly isEnded: boolean
@@ -20,8 +23,9 @@ export interface Dialect {
 }
 
 /**
- * The parser's state within a cell. In `quote`, it has just read a quote in a quoted cell; that quote closes the cell
- * unless a second quote follows. In `skip`, it is skipping the rest of a line that was reported as invalid.
+ * The parser's state within a cell. The state `quote` follows a quote character inside a quoted cell. That character
+ * closes the cell unless a second one follows. The state `skip` discards the rest of a line that was reported as
+ * invalid.
  */
 type State = 'start' | 'plain' | 'quoted' | 'quote' | 'closed' | 'skip'
 
@@ -43,8 +47,8 @@ export class CsvParser {
   #state: State = 'start'
   #line = 1
   /**
-   * State of the row being parsed: its text from earlier chunks, the offsets of its separators, and the number of line
-   * breaks in it.
+   * State of the row being parsed. `#text` is its text from earlier chunks. `#cuts` holds the offsets of its
+   * separators, and `#breaks` counts its line breaks.
    */
   #text = ''
   #cuts: number[] = []
@@ -84,9 +88,9 @@ export class CsvParser {
       if (this.#state === 'skip') continue
       const offset = this.#text.length + i
       const isMismatched = !this.#step(code, offset)
-      // Fail a multi-line row once it has twice as many separators as the header has cells, because a quote is then
-      // probably unclosed. The lines after an unclosed quote are parsed again, and this limit bounds how often one line
-      // can be reparsed.
+      // Detect an unclosed quote early: fail a multi-line row once it has twice as many separators (`#cuts`) as the
+      // header has cells (`width`). After an unclosed quote, the following lines are parsed again. This limit bounds
+      // how often that can happen to one line.
       if (!isMismatched && offset < maxLine && (this.#breaks === 0 || this.#cuts.length < 2 * width)) continue
       return this.#fail(piece, i, isMismatched ? MISMATCHED : `the row has more than ${maxLine} characters`)
     }
@@ -129,15 +133,15 @@ export class CsvParser {
       from = cut + 1
     }
     this.#reset(this.#breaks + 1)
-    // A quote inside an unquoted cell is normally text, as in `12" pipe`. It counts as unclosed only if it is unpaired
-    // and the row also has the wrong number of cells.
+    // Check for an unclosed quote inside an unquoted cell. Such a quote is normally just text, as in `12" pipe`. It is
+    // an error only if the row has both an odd number of quotes and the wrong number of cells.
     const isStray = cells.length !== (this.#dialect.width ?? cells.length) && text.split('"').length % 2 === 0
     return { line, text, cells: isStray ? invalidRecord(UNCLOSED) : cells, isEnded: lineEnd !== '' }
   }
 
   /**
-   * Returns true if an unclosed quote seems to have merged later rows into the current one. That is assumed if the row
-   * has the wrong number of cells, and one of its later lines has enough cells to be a row itself.
+   * Returns true if an unclosed quote seems to have merged later rows into the current row. Two signs must both be
+   * present. The row has the wrong number of cells. And one of its later lines has enough cells to be a row itself.
    */
   #hasSwallowedRows(): boolean {
     const { separator, width } = this.#dialect

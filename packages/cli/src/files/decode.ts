@@ -2,12 +2,13 @@ import { isAscii, isUtf8 } from 'node:buffer'
 import type { RecordRules } from './record.ts'
 
 /**
- * Replacement character for bytes that cannot be decoded. It is a lone surrogate, which unlike U+FFFD never occurs in
- * valid text, so a reader can reject the record that contains it.
+ * Marker for bytes that cannot be decoded, which lets a reader reject the affected record. It is a lone surrogate
+ * because valid text never contains one, whereas U+FFFD can occur in valid text.
  */
 const UNDECODABLE = '\udc80'
 /**
- * Matches signs that text is not Windows-1252: unassigned bytes, and common UTF-8 sequences as they look when misread.
+ * Matches signs that text was wrongly decoded as Windows-1252. The signs are bytes that this encoding does not assign,
+ * and the garbled forms of common UTF-8 sequences.
  */
 const NOT_WINDOWS = /[\x81\x8d\x8f\x90\x9d]|Ã[\xa0-\xbf]|â€/g
 

@@ -7,9 +7,9 @@ import type { TextStream } from './text.ts'
 const SEPARATORS = [',', ';', '\t', '|']
 const DECLARATION = /^\s*"?sep=(.)"?[\s,;]*$/i
 /**
- * Number of cells that makes the search for a header stop with an error, in two cases. If a row names this many
- * required columns but not all of them, it is reported as an incomplete header. If a row has this many non-empty cells,
- * it cannot be a title above the table, so the header is reported as missing.
+ * Threshold, in cells, for giving up the search for a header. It applies to any row that lacks a required column. If
+ * the row names this many required columns, it is reported as an incomplete header. Otherwise, if it has this many
+ * non-empty cells, it is too wide for a title, and the header is reported as missing.
  */
 const ENOUGH = 4
 const MAX_TITLES = 20
@@ -29,8 +29,8 @@ interface Reading extends Header {
 }
 
 /**
- * A function that looks ahead to the row with this index, and returns one parse of it for each candidate separator.
- * Blank rows are not counted.
+ * Looks ahead to the row at `index`, not counting blank rows. Returns the row parsed once with each candidate
+ * separator.
  */
 type Peek = (index: number) => Promise<readonly Reading[]>
 
@@ -128,9 +128,9 @@ async function firstHeader(peek: Peek, declared: string | undefined): Promise<He
 }
 
 /**
- * Counts the title rows that spreadsheets often put above a table. A title row has one non-empty cell. Titles are
- * recognized only if the last one is set off, by trailing empty cells or a blank line, and the next two rows each have
- * several non-empty cells.
+ * Counts the title rows that spreadsheets often put above a table. A title row has one non-empty cell. The last title
+ * must be set off by trailing empty cells or a blank line. The two rows after it must each have several non-empty
+ * cells. Otherwise the count is 0.
  */
 async function countTitles(peek: Peek): Promise<number> {
   const isWide = async (index: number): Promise<boolean> => (await peek(index)).some((reading) => filledIn(reading) > 1)
@@ -140,7 +140,7 @@ async function countTitles(peek: Peek): Promise<number> {
     if (row === undefined || next === undefined) break
     const isSetOff = next.line > row.line + 1 || readings.some(({ cells }) => cells.length > 1)
     if (isSetOff && (await isWide(index + 1)) && (await isWide(index + 2))) return index + 1
-    if (!isSetOff && index > 0) break // a one-column table; reading further would block on a pipe
+    if (!isSetOff && index > 0) break // this is a one-column table; stop, because reading further could block on a pipe
   }
   return 0
 }

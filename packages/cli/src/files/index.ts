@@ -1,6 +1,7 @@
 /**
- * Reads records from files as people, spreadsheets and programs save them: CSV with any separator and with titles above
- * the header, JSON lines and JSON arrays, in UTF-8, UTF-16 or Windows-1252.
+ * Reads records from CSV and JSON files, as saved by people, spreadsheets and programs. CSV may use any separator and
+ * have titles above the header. JSON may be one value per line, or an array. The encoding may be UTF-8, UTF-16 or
+ * Windows-1252.
  *
  * ```ts
  * import { writeFileSync } from 'node:fs'

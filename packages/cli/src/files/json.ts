@@ -45,15 +45,15 @@ class Scanner {
   #line = 1
   #isInArray = false
   /**
-   * State of the current value: its first character (empty between values), its first line number, and its text up to
-   * just over `max` characters.
+   * State of the JSON value being scanned. `#first` is its first character, or empty between values. `#firstLine` is
+   * the line on which it starts. `#text` is its text so far, which stops growing just past the length limit.
    */
   #first = ''
   #firstLine = 1
   #text = ''
   /**
-   * Nesting depth, counting only the kind of bracket (`{}` or `[]`) that the current JSON value starts with. A
-   * mismatched bracket of the other kind therefore cannot affect later values.
+   * Nesting depth within the current JSON value. Only the kind of bracket that opened the value (`{}` or `[]`) is
+   * counted. That way, a mismatched bracket of the other kind cannot affect later values.
    */
   #depth = 0
   #isQuoted = false
@@ -135,8 +135,8 @@ function valueOf(text: string, max: number): unknown {
 }
 
 /**
- * Rewrites V8's message to quote the text before the error, because V8's position is relative to the value and not to
- * the file.
+ * Rewrites V8's JSON syntax error to quote the text before the error. V8's own position would mislead, because it
+ * counts from the start of the value rather than the file.
  */
 function reasonOf({ message }: Error, text: string): string {
   return message

@@ -7,7 +7,8 @@ import { TextStream } from './text.ts'
 /** Maximum number of characters read to detect the format. */
 const MAX_START = 65_536
 /**
- * Matches workbooks, archives and compressed files, which have a control character among their first four characters.
+ * Matches the start of a binary file, such as a workbook, an archive or a compressed file. These have a control
+ * character among their first four characters.
  */
 const BINARY = /^[^]{0,3}(?!\t)\p{Cc}/u
 const ARRAY = /^\[\s*(?:[[{\]"]|$|(?:-?\d[\d.eE+-]*|true|false|null)\s*(?:,|\]\s*$|$))/
@@ -49,8 +50,9 @@ async function hasValuePerLine(file: string, first: string, stream: TextStream):
   const isNamedSo = JSON_LINES_NAME.test(file)
   const isCut = first.length >= MAX_START
   if (!first.startsWith('[')) return isCut ? !JSON_NAME.test(file) : isJson(first) || !(CONTINUED.test(first) || JSON_NAME.test(file))
-  // Treat an array of objects as a list of records, not as one JSON line, unless the file name says JSON lines.
-  // Programs write such arrays under any file name, and paginated output contains several of them.
+  // If the file starts with an array of objects, treat each object as a record. Programs write such arrays under any
+  // file name, and paginated output has several of them. Only a JSON Lines file name (`isNamedSo`) can make the whole
+  // array one record.
   const hasObjects = /^\[\s*(?:\{|\]|$)/.test(first)
   if (hasObjects && !isNamedSo) return false
   if (isCut) return isNamedSo && !hasObjects
@@ -70,7 +72,7 @@ function isJson(text: string): boolean {
 async function peekLines(stream: TextStream, count: number): Promise<readonly string[]> {
   let read = ''
   let lines: string[] = []
-  // The last element is a line that has not ended yet.
+  // Read until there are `count + 1` elements, because the last element of `lines` is an unfinished line.
   while (lines.length <= count && read.length < 2 * MAX_START) {
     const piece = await stream.read()
     if (piece === undefined) break

@@ -7,8 +7,8 @@ export interface FileRecord {
   /** The record as it is written in the file. */
   readonly text: string
   /**
-   * The content: a row's cells as strings by column name, a JSON value, or an `Error` that says why the record is
-   * invalid.
+   * The record's content. For a table row, it is an object that maps column names to cell strings. For JSON, it is the
+   * parsed value. For an invalid record, it is an `Error` that gives the reason.
    */
   readonly value: unknown
   /** True for an error after which the file cannot be read further. */
@@ -26,8 +26,8 @@ export interface RecordRules {
   /** Maximum length of a row or a JSON value, in characters. Default 4 096. */
   readonly maxLine?: number
   /**
-   * Maximum size of the file in bytes. Default: no limit. A larger file throws `ERR_TOO_LARGE`: a regular file
-   * immediately, a pipe when it reaches the limit.
+   * Maximum size of the file in bytes. Default: no limit. A larger file throws `ERR_TOO_LARGE`. A regular file fails
+   * immediately, and a pipe fails when it reaches the limit.
    */
   readonly maxBytes?: number
   /** Whether a top-level JSON array is one record, instead of one record per item. Default false. */
@@ -38,8 +38,8 @@ export interface RecordRules {
    */
   readonly onFormat?: (format: 'table' | 'json' | 'json-array') => void
   /**
-   * Called once the encoding has been detected; never for pure ASCII. `windows-1252` is a guess that covers all 8-bit
-   * text that is not UTF-8.
+   * Called once the encoding has been detected. It is never called for pure ASCII. `windows-1252` is only a guess, made
+   * for any 8-bit text that is not UTF-8.
    */
   readonly onEncoding?: (encoding: 'utf-8' | 'utf-16' | 'windows-1252') => void
   readonly signal?: AbortSignal
@@ -51,7 +51,9 @@ export function invalidRecord(message: string): MosaikError {
   return new MosaikError('ERR_INVALID_RECORD', message)
 }
 
-/** Returns the error for text that contains a lone surrogate, with which the decoder marks undecodable bytes. */
+/**
+ * Returns the error for a record that contains undecodable bytes. The decoder marks such bytes with a lone surrogate.
+ */
 export function undecodable(): MosaikError {
   return invalidRecord('the line has bytes that are not valid in the encoding of the file; save the file as UTF-8')
 }

@@ -72,9 +72,9 @@ function valuesOf(
     return isFilled ? invalidRecord(`${counts}; a cell that contains ${JSON.stringify(separator)} must be in quotes`) : values
   }
   if (!isEnded) return invalidRecord(`${counts}, and the file ends within this line; it may have been cut off`)
-  // Accept a row with too few cells, because spreadsheets omit empty cells at the end. The exception is a row whose
-  // last cell falls in a column that the caller ignores. Such a row is rejected, because an earlier cell may be
-  // missing.
+  // The row has too few cells. That is usually harmless, because spreadsheets omit empty cells at the end. Accept the
+  // row if its last cell is in a column that the caller reads (`positions`). Otherwise reject it, because an earlier
+  // cell may be missing.
   return [...positions.values()].includes(cells.length - 1)
     ? values
     : invalidRecord(`${counts}; add the missing cells, even if they are empty`)
