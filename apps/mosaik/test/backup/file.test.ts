@@ -44,8 +44,8 @@ it.each([
   [Buffer.alloc(0), 'f is empty'],
   [Buffer.from('{"key":1,"value":2}\n'), 'to load an exported file, use the import action'],
   [fileOf(ITEM, { format: 2 }), 'has backup format 2'],
-  [fileOf(ITEM, { entries: 2 }), '1 of 2 entries'],
-  [fileOf(ITEM + ITEM, { entries: 2 }), 'out of order'],
-  [fileOf('00000004 00000002 74455448 01'), 'cut off'],
+  [fileOf(ITEM, { entries: 2 }), 'has 1 entries, but the manifest declares 2'],
+  [fileOf(ITEM + ITEM, { entries: 2 }), 'not in ascending order'],
+  [fileOf('00000004 00000002 74455448 01'), 'ends in the middle'],
   [fileOf('00000004 00000001 74455448 ff'), 'truncated or corrupt'],
 ])('says what is wrong with a file (%#)', (stored, message) => expect(decodeBackup(stored, 'f')).rejects.toThrow(message))

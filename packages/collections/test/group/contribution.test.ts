@@ -143,7 +143,7 @@ it('the leader drops the pieces of a state whose only holder has died', async ()
   await halfway(world, continuing, ending[0]!)
   world.crash(other)
   await world.pass(200_000)
-  expect(warnings.filter((line) => line.includes('pieces of an unfinished merge'))).toHaveLength(1)
+  expect(warnings.filter((line) => line.includes('abandoning a merge'))).toHaveLength(1)
   expect(continuing.size).toBe(2 * FILES)
 })
 

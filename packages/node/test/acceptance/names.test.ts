@@ -58,7 +58,7 @@ it('warnings name groups and collections, but not a collection with a secret, an
       ['collection 100%s invoices', hidden, 'group cron'].toSorted(),
     )
     a.collections.writer(defineMap('salaries', { value: { encode: () => new Uint8Array(), decode: () => 0 } }, { secret: 's' }))
-    expect(lines.at(-1)).toContain(`${hidden}: a further handle`)
+    expect(lines.at(-1)).toContain(`${hidden}: another handle`)
     expect(metrics.text()).not.toContain('salaries')
     const backup = a.groups.join({ key: groupKey('lonely'), name: 'backup', quorum: 2 })
     await pass(11_000)
