@@ -214,7 +214,6 @@ function initialState(options: CoreOptions, prng: Prng): State {
     rooted: undefined,
     installing: undefined,
     lastMark: 0,
-    snapshotTakenAt: 0,
     chunks: 0,
     divergenceCheck: undefined,
     bootstrap: initialBootstrapState(),

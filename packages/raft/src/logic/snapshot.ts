@@ -31,12 +31,6 @@ const CHEAP_CHUNKS = 64
  */
 const CHUNKS_PER_INTERVAL = 4
 /**
- * Time in ms for which a snapshot counts as recent. During that time, a large state needs twice as many new log entries
- * as usual for its next snapshot. Snapshots would otherwise take a sixth of a busy member's time. The threshold in
- * bytes is not doubled.
- */
-const RECENT_MS = 10_000
-/**
  * Factor by which the leader's retained log may exceed the `tailEntries` and `tailBytes` limits. The extra entries are
  * for followers that are still fetching an older snapshot.
  */
@@ -46,8 +40,6 @@ interface LastSnapshot {
   readonly chunks: number
   /** Whether the last snapshot's root hash has yet to be committed. */
   readonly isPending: boolean
-  /** Whether the last snapshot was taken less than `RECENT_MS` ago. */
-  readonly isRecent: boolean
 }
 
 /**
@@ -90,7 +82,7 @@ export function proposeMark(s: State): void {
     log.lastIndex - s.commit >= options.limits.uncommittedEntries
   )
     return
-  const last = { chunks: s.chunks, isPending: s.lastMark > (s.snapshot?.index ?? 0), isRecent: s.now - s.snapshotTakenAt < RECENT_MS }
+  const last = { chunks: s.chunks, isPending: s.lastMark > (s.snapshot?.index ?? 0) }
   if (!isSnapshotDue(options.limits, last, s.commit - s.lastMark, log.bytesBetween(s.lastMark, s.commit))) return
   s.lastMark = appendOwn(s, { kind: 'snapshot-mark' })
 }
@@ -98,13 +90,11 @@ export function proposeMark(s: State): void {
 /** Whether the next snapshot is due, given the `entries` and `bytes` committed since the last one. */
 export function isSnapshotDue({ snapshotEntries, snapshotBytes }: Limits, last: LastSnapshot, entries: number, bytes: number): boolean {
   const times = (last.isPending ? PENDING_FACTOR : 1) * (1 + last.chunks / CHEAP_CHUNKS)
-  const intervals = ((last.isRecent ? 2 : 1) * last.chunks) / CHUNKS_PER_INTERVAL
-  return entries >= Math.max(times, intervals) * snapshotEntries || bytes >= times * snapshotBytes
+  return entries >= Math.max(times, last.chunks / CHUNKS_PER_INTERVAL) * snapshotEntries || bytes >= times * snapshotBytes
 }
 
 export function onSnapshotTaken(s: State, index: Index, root: string, chunks = 0): void {
   s.chunks = chunks
-  s.snapshotTakenAt = s.now
   if (s.lineage === undefined || s.log.termAt(index) === undefined) return
   s.taken.push(metaOf(s, index, root))
   if (s.taken.length > MAX_TAKEN) s.taken.shift()

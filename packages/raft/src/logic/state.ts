@@ -105,8 +105,6 @@ export interface State {
   rooted: { readonly mark: Index; readonly root: string } | undefined
   installing: SnapshotMeta | undefined
   lastMark: Index
-  /** Time at which the latest local snapshot was taken, in ms. */
-  snapshotTakenAt: number
   /** Number of chunks in the latest local snapshot. */
   chunks: number
   divergenceCheck: DivergenceCheck | undefined

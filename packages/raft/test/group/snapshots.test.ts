@@ -179,10 +179,7 @@ it('power is cut while a snapshot is stored, and while one is installed', SLOW, 
   }
 })
 
-it.each([
-  { pauseMs: 200, due: 88 },
-  { pauseMs: 20, due: 176 },
-])('a large state is taken after $due entries that come $pauseMs ms apart', SLOW, async ({ pauseMs, due }) => {
+it('a large state is taken less often', SLOW, async () => {
   await using world = new ShelfWorld('seldom', { sync: { fetchBatchSize: 1 } })
   const store = memoryLog()
   await world.filled(1, 44, () => ({ storage: store }))
@@ -190,12 +187,12 @@ it.each([
   const write = async (count: number): Promise<void> => {
     for (let i = 0; i < count; i++) {
       await world.run(world.nodes[0]!.group.execute({ from: i, count: 1, text: 'again' }))
-      await world.run(world.pass(pauseMs)) // time to tick and to hash the snapshot
+      await world.run(world.pass(20)) // time to tick and to hash the snapshot
       if (store.snapshot !== undefined) taken.add(store.snapshot.at.index)
     }
   }
-  // A snapshot is due after 8 entries, or after 8 × 44 / 4 entries if it has 44 chunks, or twice that within 10 s.
-  await write(due - 8)
+  // A snapshot is due after 8 entries, or after 8 × 44 / 4 entries if it has 44 chunks.
+  await write(80)
   expect(taken.size).toBe(1)
   await write(40)
   expect(taken.size).toBe(2)
