@@ -42,7 +42,7 @@ export interface BackoffOptions {
    *
    * After giving up, the consumer tries again in three cases:
    *
-   * - Its own catalog entry or the producer's changes.
+   * - The catalog entry of the consumer or of the producer changes.
    * - A lost or unreachable producer gets a new connection.
    * - The consumer was too slow, and has now read its whole queue.
    */

@@ -21,7 +21,7 @@ export interface Duplex {
   attach(sink: DuplexSink): void
   /**
    * Queues a chunk. Returns false if the writer should wait for `onDrain`. The chunk is ignored if sending has ended or
-   * the stream has closed. `done` may be called when the chunk's memory can be reused.
+   * the stream has closed. Some transports call `done` once the chunk's memory can be reused; others never call it.
    */
   send(chunk: Uint8Array, done?: () => void): boolean
   /** Writes the queued bytes immediately. Without this call, they are written after the currently running task. */

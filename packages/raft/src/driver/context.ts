@@ -94,7 +94,7 @@ export interface Incarnation {
    * @param isHandingOver whether this member still has writes from another lineage to add to this one
    */
   report(holdings: Holdings, isHandingOver: boolean): void
-  /** Raises this member's preference for voting and leading. */
+  /** Sets how willing this member is to vote and to lead. Callers only ever make it more willing. */
   prefer(preference: Preference): void
   /**
    * Sends a snapshot request or response directly to a peer, without involving the Raft core. Returns false if the

@@ -26,7 +26,7 @@ export interface Checked {
 export const MAX_IMPORT_ENTRIES = 5_000_000
 /** Maximum encoded size of one write to a group, in bytes. */
 const MAX_WRITE = 16 * 1024 * 1024
-/** Maximum nesting depth of a value that is written on its own. */
+/** Maximum nesting depth of a value that a collection can store with a single write, such as `insert`. */
 const MAX_DEPTH = 30
 /**
  * Maximum fraction of the heap that the file's entries may use. The rest is reserved for this node's replica of the

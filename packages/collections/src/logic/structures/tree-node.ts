@@ -63,7 +63,10 @@ export class TreeNode<V> {
     return low
   }
 
-  /** Like `find`, but compares whole keys, so `key` need not start with the prefix that the node's keys share. */
+  /**
+   * Returns the index of the first key that is not less than `key`. Unlike `find`, it compares whole keys, so `key` need
+   * not start with the prefix that this node's keys share.
+   */
   lowerBound(key: string): number {
     const { keys } = this
     let low = 0
