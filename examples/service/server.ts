@@ -46,7 +46,12 @@ async function drain(): Promise<void> {
   await app.close()
 }
 
-createServer(healthHandler(network)).listen(Number(process.env['HEALTH_PORT'] ?? 9090))
+const health = healthHandler(network)
+createServer((request, response) => {
+  // The node is ready a moment before the app listens. The load balancer must wait for both.
+  if (request.url === '/readyz' && network.isReady && !app.server.listening) response.writeHead(503).end()
+  else health(request, response)
+}).listen(Number(process.env['HEALTH_PORT'] ?? 9090))
 await network.ready()
 await app.listen({ host: '0.0.0.0', port: Number(process.env['PORT'] ?? 3000) })
 process.send?.('ready') // pm2 stops the old process after this message
