@@ -11,7 +11,7 @@ const LATE = 1.5
 
 interface Watched {
   readonly member: MemberId
-  process: { readonly id: string; readonly hasEnded: () => boolean } | undefined
+  local: { readonly id: string; readonly hasEnded: () => boolean } | undefined
 }
 
 /**
@@ -30,15 +30,15 @@ export class ProcessWatch {
   }
 
   onBondUp(member: MemberId): void {
-    if (this.#processes !== undefined) this.#watched.set(member.peerId, { member, process: undefined })
+    if (this.#processes !== undefined) this.#watched.set(member.peerId, { member, local: undefined })
   }
 
   /** Called when a bonded member has announced the id of its process. */
-  onAnnounced(peerId: PeerId, process: Uint8Array): void {
+  onAnnounced(peerId: PeerId, processId: Uint8Array): void {
     const watched = this.#watched.get(peerId)
-    if (watched === undefined || watched.process !== undefined) return
-    const hasEnded = this.#processes?.watch(process)
-    if (hasEnded !== undefined) watched.process = { id: process.join(), hasEnded }
+    if (watched === undefined || watched.local !== undefined) return
+    const hasEnded = this.#processes?.watch(processId)
+    if (hasEnded !== undefined) watched.local = { id: processId.join(), hasEnded }
   }
 
   /**
@@ -47,14 +47,14 @@ export class ProcessWatch {
    */
   takeEnded({ peers, log, options }: Readonly<State>, heard: ReadonlyMap<PeerId, number>): MemberId[] {
     const ended: MemberId[] = []
-    for (const [peerId, { member, process }] of this.#watched) {
+    for (const [peerId, { member, local }] of this.#watched) {
       const silence = heard.get(peerId)
       if (!isVoter(log.configuration, member)) {
         if (silence === undefined && !peers.has(peerId)) this.#watched.delete(peerId)
         continue
       }
       const isOnTime = sameMember(peers.get(peerId)?.id, member) && (silence ?? 0) < LATE * options.timing.heartbeatInterval
-      if (isOnTime || process === undefined || !checkOnce(process, heard)) continue
+      if (isOnTime || local === undefined || !checkOnce(local, heard)) continue
       this.#watched.delete(peerId)
       ended.push(member)
     }
@@ -62,7 +62,7 @@ export class ProcessWatch {
   }
 }
 
-function checkOnce({ id, hasEnded }: NonNullable<Watched['process']>, tick: object): boolean {
+function checkOnce({ id, hasEnded }: NonNullable<Watched['local']>, tick: object): boolean {
   const results = checks.get(tick) ?? new Map<string, boolean>()
   const result = results.get(id) ?? hasEnded()
   checks.set(tick, results.set(id, result))
