@@ -4,7 +4,7 @@ import type { Codec, Network, StreamDef } from '@mosaik/node'
 /**
  * Passes the 256 bytes of an item through unchanged. In a latency measurement, the first eight hold the sending time.
  */
-const bytes: Codec<Uint8Array> = { encode: (value) => value, decode: (value) => value }
+const bytes: Codec<Uint8Array> = { encode: (value) => value, decode: (value) => value, zeroCopy: true }
 
 export interface Order {
   readonly id: number

@@ -160,6 +160,23 @@ describe('reader', () => {
     expect(seen[1]?.buffer).toBe(seen[0]?.buffer)
   })
 
+  it('lets a handler keep only whole messages of a chunk that fills an eighth of its buffer', () => {
+    const mayKeepOf = (bufferBytes: number): boolean[] => {
+      const seen: boolean[] = []
+      const onMessage = (_: Uint8Array, mayKeep: boolean): void => void seen.push(mayKeep)
+      const reader = new LinkFrameReader({ onMessage, onCredit: () => {}, onClose: () => {} }, MEBIBYTE)
+      reader.lends = true
+      for (const chunk of cut(concat([595, 795, 595].map((length) => messageFrame(pattern(length)))), [1_000])) {
+        const memory = new Uint8Array(bufferBytes)
+        memory.set(chunk)
+        reader.push(memory.subarray(0, chunk.length))
+      }
+      return seen
+    }
+    expect(mayKeepOf(8_000)).toEqual([true, false, true])
+    expect(mayKeepOf(8_001)).toEqual([false, false, false])
+  })
+
   it('puts parts together, with control frames between them', () => {
     const message = pattern(3 * MEBIBYTE + 7)
     const all = written((w) => {

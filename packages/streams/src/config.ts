@@ -1,4 +1,4 @@
-import { backoff, check, type Codec, datumCodec, MosaikError, type Prng, type TicketValidator, uniqueId } from '@mosaik/core'
+import { backoff, check, type Codec, datumCodec, MosaikError, type Prng, type TicketValidator, uniqueId, withoutCopies } from '@mosaik/core'
 import type { Condition } from './logic/condition.ts'
 import { RetrySchedule } from './logic/retry.ts'
 import type {
@@ -44,11 +44,19 @@ export interface ConsumerSettings {
 /** The codec and defaults of a stream definition. */
 export interface StreamDefinitionParts {
   readonly codec: Codec<unknown>
+  /** Decodes bytes that nobody else uses. It skips the copy that `codec` makes, if the codec has `zeroCopy`. */
+  readonly directCodec: Codec<unknown>
   readonly defaults: StreamDefaults<unknown>
 }
 
 export function resolveDefinition<T>(type: Datum<T> | undefined, defaults: StreamDefaults<T>): StreamDefinitionParts {
-  const parts: StreamDefinitionParts = { codec: datumCodec(type) as Codec<unknown>, defaults: defaults as StreamDefaults<unknown> }
+  const codec = datumCodec(type) as Codec<unknown>
+  const isZeroCopy = type !== undefined && 'zeroCopy' in type && type.zeroCopy === true
+  const parts: StreamDefinitionParts = {
+    codec,
+    directCodec: isZeroCopy ? (datumCodec(withoutCopies(type)) as Codec<unknown>) : codec,
+    defaults: defaults as StreamDefaults<unknown>,
+  }
   // Validate the defaults now, so that an invalid one throws in `defineStream` and not at first use.
   producerSettings(parts.defaults, {})
   consumerSettings(parts.defaults, {}, {})

@@ -32,6 +32,33 @@ describe('consumers of one stream on one node', () => {
       expect(two).toEqual(Uint8Array.of(1, 2))
     }))
 
+  test.each([1, 2])('each of %i consumers may keep and change the bytes of a burst, also with zeroCopy', (count) =>
+    scenario(async ({ a, b }) => {
+      const Blobs = defineStream<Uint8Array>('blobs', { encode: (bytes) => bytes, decode: (bytes) => bytes, zeroCopy: true })
+      const producer = a.streams.produce(Blobs, { lagging: 'wait' })
+      const consumers = range(0, count).map(() => b.streams.consume(Blobs))
+      await Promise.all(consumers.map((consumer) => consumer.when.subscribed()))
+      const sent = Promise.all(range(0, 250).map((n) => producer.send(new Uint8Array(3_001).fill(n))))
+      const received = await Promise.all(consumers.map((consumer) => take(consumer, 250)))
+      await sent
+      for (const items of received) {
+        expect(items.map((item) => [...new Set(item)])).toEqual(range(0, 250).map((n) => [n]))
+        for (const item of items) item.fill(255)
+      }
+    }),
+  )
+
+  test.each([undefined, true])('items of eight bytes are aligned for typed arrays unless zeroCopy is set (%s)', (zeroCopy) =>
+    scenario(async ({ a, b }) => {
+      const Offsets = defineStream<number>('offsets', { encode: () => new Uint8Array(8), decode: (bytes) => bytes.byteOffset, zeroCopy })
+      const producer = a.streams.produce(Offsets)
+      const consumer = b.streams.consume(Offsets)
+      await consumer.when.subscribed()
+      await Promise.all(range(0, 20).map((n) => producer.send(n)))
+      expect((await take(consumer, 20)).every((offset) => offset % 8 === 0)).toBe(zeroCopy !== true)
+    }),
+  )
+
   test('with equal criteria they share, however those are written; with others they do not', () =>
     scenario(async ({ a, b }) => {
       const producer = a.streams.produce(Objects)

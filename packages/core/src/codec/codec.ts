@@ -8,6 +8,12 @@
 export interface Codec<T> {
   encode(value: T): Uint8Array
   decode(bytes: Uint8Array): T
+  /**
+   * Whether a stream may pass received bytes to `decode` without copying them, which is faster. `decode` may still
+   * modify or return them. However, they can then start at any offset of a larger network buffer, so a typed array such
+   * as `Float32Array` cannot view them. Default false.
+   */
+  readonly zeroCopy?: boolean | undefined
 }
 
 /**

@@ -12,6 +12,8 @@ import { LinkInbox } from './inbox.ts'
 import { type Link, type LinkOptions, MAX_MESSAGE_BYTES } from './link.ts'
 import { LinkOutbox } from './outbox.ts'
 
+type MessageHandler = Parameters<Link['onMessage']>[0]
+
 const DEFAULT_MESSAGE_BYTES = 1024 * 1024
 const DEFAULT_WINDOW_BYTES = 1024 * 1024
 const DEFAULT_HIGH_WATER_BYTES = 256 * 1024
@@ -54,7 +56,7 @@ class StreamLink implements Link {
    * a credit frame.
    */
   #taken = 0
-  #handler: ((message: Uint8Array) => void) | undefined
+  #handler: MessageHandler | undefined
   /** The reason passed to `close` on this side. */
   #closing: CloseReason | undefined
   #ended: CloseReason | undefined
@@ -89,7 +91,7 @@ class StreamLink implements Link {
     })
     this.#reader = new LinkFrameReader(
       {
-        onMessage: (payload) => this.#onMessage(payload),
+        onMessage: (payload, mayKeep) => this.#onMessage(payload, mayKeep),
         onCredit: (bytes) => {
           if (!this.#outbox.grant(bytes)) this.#violation('the granted flow-control credit exceeds the maximum of 64 MiB')
         },
@@ -135,14 +137,14 @@ class StreamLink implements Link {
     return message
   }
 
-  onMessage(handler: (message: Uint8Array) => void, { borrow = false }: { readonly borrow?: boolean } = {}): void {
+  onMessage(handler: MessageHandler, { borrow = false }: { readonly borrow?: boolean } = {}): void {
     if (this.#inbox.awaited) throw new MosaikError('ERR_INVALID_OPTION', 'onMessage() cannot be used while a receive() is pending')
     this.#handler = handler
     this.#reader.lends = borrow
     for (;;) {
       const message = this.#inbox.tryTake()
       if (message === undefined) break
-      this.#guard(() => handler(message))
+      this.#guard(() => handler(message, false))
     }
     this.#returnCredit()
   }
@@ -189,7 +191,7 @@ class StreamLink implements Link {
     }
   }
 
-  #onMessage(payload: Uint8Array): void {
+  #onMessage(payload: Uint8Array, mayKeep: boolean): void {
     if (this.#cancelFirst !== undefined) {
       this.#cancelFirst()
       this.#cancelFirst = undefined
@@ -198,7 +200,7 @@ class StreamLink implements Link {
     this.#taken += payload.length + MESSAGE_COST_BYTES
     // While closing, messages are dropped. Their flow-control credit is still returned, so that the peer can flush its
     // queue and close too.
-    if (this.#closing === undefined) this.#handler?.(payload)
+    if (this.#closing === undefined) this.#handler?.(payload, mayKeep)
   }
 
   /**

@@ -17,10 +17,16 @@ const CREDIT_REST_BYTES = 4
 const MAX_CLOSE_REST_BYTES = 5 + MAX_CLOSE_NAME_BYTES + MAX_CLOSE_DETAIL_BYTES
 /** Initial buffer size for a frame that spans several chunks. The buffer grows further only as data arrives. */
 const FIRST_ALLOCATION_BYTES = 4096
+/**
+ * A chunk is dense if it fills at least one part in this many of its buffer. Node reads TLS records of up to 16 KiB into
+ * shared buffers of 64 KiB.
+ */
+const DENSE_SHARE = 8
 
 /** Receives the frames that a `LinkFrameReader` has parsed. */
 export interface LinkFrameHandler {
-  onMessage(payload: Uint8Array): void
+  /** `mayKeep` is true if the payload's memory is never reused, and holds little besides this link's messages. */
+  onMessage(payload: Uint8Array, mayKeep: boolean): void
   onCredit(bytes: number): void
   onClose(reason: CloseReason): void
 }
@@ -120,13 +126,14 @@ export class LinkFrameReader {
   #messages(chunk: Uint8Array, from: number): number {
     const { buffer, byteOffset, length: end } = chunk
     const longest = this.#longestFrame
+    const isDense = end * DENSE_SHARE >= buffer.byteLength
     let at = from
     while (end - at >= FRAME_HEADER_BYTES && chunk[at + 4] === FrameKind.Message && this.#credit > 0 && !this.#stopped) {
       const length = lengthAt(chunk, at)
       const next = at + LENGTH_BYTES + length
       if (length === 0 || length > longest || next > end) break
       this.#credit -= length - 1 + MESSAGE_COST_BYTES
-      this.#handler.onMessage(new Uint8Array(buffer, byteOffset + at + FRAME_HEADER_BYTES, length - 1))
+      this.#handler.onMessage(new Uint8Array(buffer, byteOffset + at + FRAME_HEADER_BYTES, length - 1), isDense)
       at = next
     }
     return at
@@ -187,7 +194,7 @@ export class LinkFrameReader {
   /** Handles a complete frame, whose body is `rest`. */
   #frame(rest: Uint8Array): string | undefined {
     if (this.#kind === FrameKind.Message) {
-      this.#handler.onMessage(this.#partsBytes === 0 ? rest : this.#assemble(rest))
+      this.#handler.onMessage(this.#partsBytes === 0 ? rest : this.#assemble(rest), false)
       return undefined
     }
     if (this.#kind === FrameKind.Part) {

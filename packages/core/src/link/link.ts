@@ -74,9 +74,10 @@ export interface Link {
    * error's message.
    *
    * With `borrow` (default false), a message is valid only until the handler returns. The link then reuses one buffer,
-   * of at most 1 MiB, for messages that arrive in several chunks.
+   * of at most 1 MiB, for messages that arrive in several chunks. If the handler's second argument, `mayKeep`, is true,
+   * the message stays valid even with `borrow`, and its buffer holds mostly messages of this link.
    */
-  onMessage(handler: (message: Uint8Array) => void, options?: { readonly borrow?: boolean }): void
+  onMessage(handler: (message: Uint8Array, mayKeep?: boolean) => void, options?: { readonly borrow?: boolean }): void
   /**
    * Closes the link gracefully: sends the queued messages and the reason, then waits up to `timeoutMs` (default 2 s)
    * for the peer to close its side. After this call, `send` does nothing and incoming messages are dropped. Never

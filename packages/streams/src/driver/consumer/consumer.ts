@@ -54,6 +54,7 @@ export class StreamConsumer implements Consumer<unknown>, UpstreamHost {
   readonly subscriptions: SubscriptionPool
   readonly #name: string
   readonly #codec: Codec<unknown>
+  readonly #directCodec: Codec<unknown>
   readonly #metrics: ConsumerMetrics
   readonly #connectedPeers: ConnectedPeers
   readonly #upstreams = new Map<PeerId, Upstream>()
@@ -85,6 +86,7 @@ export class StreamConsumer implements Consumer<unknown>, UpstreamHost {
     this.subscriptions = subscriptions
     this.#name = definition.name
     this.#codec = parts.codec
+    this.#directCodec = parts.directCodec
     this.#onClose = onClose
     this.#metrics = context.metrics.consumer(this.id, definition.name)
     this.#metrics.active.add(1)
@@ -201,8 +203,8 @@ export class StreamConsumer implements Consumer<unknown>, UpstreamHost {
     this.#upstreams.get(peerId)?.connected()
   }
 
-  deliver(bytes: Uint8Array, upstream: Upstream): void {
-    const value = this.#codec.decode(bytes)
+  deliver(bytes: Uint8Array, upstream: Upstream, isOwned: boolean): void {
+    const value = (isOwned ? this.#directCodec : this.#codec).decode(bytes)
     if (this.isClosed) return
     upstream.count(bytes.length)
     this.#arrived.add(bytes.length)

@@ -34,10 +34,10 @@ export interface Subscriber {
   /** Called when the connection is lost but the subscription can still be resumed. `onStart` or `onEnded` follows. */
   onSuspended(): void
   /**
-   * Called with each item. The bytes are valid only during the call, and must not be modified. The subscriber decides
-   * what to do if it has no room.
+   * Called with each item. Unless `isOwned` is true, the bytes are valid only during the call, and must not be
+   * modified. The subscriber decides what to do if it has no room.
    */
-  onItem(bytes: Uint8Array, lagging: Lagging): void
+  onItem(bytes: Uint8Array, lagging: Lagging, isOwned: boolean): void
   /**
    * Called with the number of items that the producer has dropped. With `lagging: 'disconnect'`, a producer ends a
    * subscription that is too slow. The next subscription then gets the number of items missed in between.
@@ -201,7 +201,7 @@ export class Subscription {
       const link = createLink(stream, { clock, metrics, ...limits })
       this.#link = link
       link.send(this.#subscribe(producer))
-      link.onMessage((message) => this.#onMessage(message), { borrow: true })
+      link.onMessage((message, mayKeep = false) => this.#onMessage(message, mayKeep), { borrow: true })
       const reason = await link.closed
       return { reason, lost: reason.code === CloseReasons.UnexpectedClose.code || reason.code === CloseReasons.Timeout.code }
     } catch (error) {
@@ -257,7 +257,7 @@ export class Subscription {
     })
   }
 
-  #onMessage(message: Uint8Array): void {
+  #onMessage(message: Uint8Array, mayKeep: boolean): void {
     if (this.#over) return
     if (!this.#started) return this.#onStart(decodeStart(message))
     if (this.#escaped) {
@@ -265,12 +265,12 @@ export class Subscription {
       const id = decodeKept(message)
       if (id !== undefined) return this.#onKept(id)
       const dropped = decodeNotice(message)
-      if (dropped === 0) return this.#onItem(EMPTY)
+      if (dropped === 0) return this.#onItem(EMPTY, false)
       for (const subscriber of this.#subscribers) subscriber.onDropped(dropped, this.#lagging as Lagging)
       return
     }
     if (message.length === 0) this.#escaped = true
-    else this.#onItem(message)
+    else this.#onItem(message, mayKeep)
   }
 
   #onStart(lagging: Lagging): void {
@@ -292,11 +292,12 @@ export class Subscription {
     this.#id = id
   }
 
-  #onItem(bytes: Uint8Array): void {
+  #onItem(bytes: Uint8Array, mayKeep: boolean): void {
     if (!this.#window.allows(bytes.length)) throw protocolViolation('the producer sent more data than its flow-control credit allows')
     this.#window.spend(bytes.length)
     this.#received += 1
-    for (const subscriber of this.#subscribers) subscriber.onItem(bytes, this.#lagging as Lagging)
+    const isOwned = mayKeep && this.#subscribers.length === 1
+    for (const subscriber of this.#subscribers) subscriber.onItem(bytes, this.#lagging as Lagging, isOwned)
     if (this.#owing) this.#considerGrant()
   }
 

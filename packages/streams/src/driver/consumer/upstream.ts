@@ -23,8 +23,8 @@ export interface UpstreamHost {
    * whenever it is called.
    */
   readonly isClosed: boolean
-  /** Decodes and queues an item. Throws if the item is invalid. */
-  deliver(bytes: Uint8Array, upstream: Upstream): void
+  /** Decodes and queues an item. The codec may keep or change the bytes if `isOwned`. Throws if the item is invalid. */
+  deliver(bytes: Uint8Array, upstream: Upstream, isOwned: boolean): void
   /** Called when an item cannot be decoded, or does not fit the schema. */
   onInvalid(error: unknown, peerId: PeerId): void
   /** Called when the consumer has missed `count` items from the producer `peerId`. */
@@ -171,13 +171,13 @@ export class Upstream implements Subscriber {
     this.#host.onChannel(-1)
   }
 
-  onItem(bytes: Uint8Array, lagging: Lagging): void {
+  onItem(bytes: Uint8Array, lagging: Lagging, isOwned: boolean): void {
     if (this.#subscription === undefined) return // an earlier consumer's callback for this same item has caused this consumer to unsubscribe
     const isFull = this.#queued >= this.bufferSize || this.#queuedBytes >= WINDOW_BYTES
     if (isFull && lagging === 'drop') return this.onDropped(1, lagging)
     if (isFull && lagging === 'disconnect') return this.#leaveTooSlow(this.#subscription)
     try {
-      this.#host.deliver(bytes, this)
+      this.#host.deliver(bytes, this, isOwned)
     } catch (error) {
       this.#subscription?.roomChanged() // the invalid item used up credit but takes no queue space, so grant that credit again
       this.#host.onInvalid(error, this.peerId)
