@@ -3,7 +3,7 @@ import { MosaikError } from '../check/error.ts'
 const CALLED = '\n  called\n'
 /**
  * Maximum number of stack traces captured in one synchronous stretch of code. Further calls get no trace, because each
- * capture takes several microseconds.
+ * capture takes several microseconds. After a stretch that had more calls, the next one captures only one trace.
  */
 const MAX_CAPTURES_PER_TICK = 8
 
@@ -18,23 +18,28 @@ export interface CallSite {
   readonly stack?: string
 }
 
-let left = MAX_CAPTURES_PER_TICK
+let limit = MAX_CAPTURES_PER_TICK
+let calls = 0
+
+function endStretch(): void {
+  limit = calls > MAX_CAPTURES_PER_TICK ? 1 : MAX_CAPTURES_PER_TICK
+  calls = 0
+}
 
 /**
  * Records where the application called the function `entry`, so that `located` can add that stack trace to a later
  * error. V8 itself includes the caller in an asynchronous stack trace only if the call is awaited.
  *
- * To keep bursts of calls cheap, at most 8 traces are captured in a row. Further calls return undefined until the
- * microtask queue next runs.
+ * To keep bursts of calls cheap, at most 8 traces are captured in a row, and only one if a burst came directly before.
+ * Further calls return undefined until the microtask queue next runs.
  *
  * Internal: shared by Mosaik's packages; programs should not need it.
  *
  * @category Internal
  */
 export function callSite(entry: (...args: never[]) => unknown): CallSite | undefined {
-  if (left === 0) return undefined
-  if (left === MAX_CAPTURES_PER_TICK) queueMicrotask(() => void (left = MAX_CAPTURES_PER_TICK))
-  left--
+  if (calls++ === 0) queueMicrotask(endStretch)
+  if (calls > limit) return undefined
   const site: CallSite = {}
   Error.captureStackTrace(site, entry)
   return site
