@@ -132,7 +132,7 @@ export class TreeNode<V> {
   /** Inserts `right`, the upper half of the child at `at`, after that child has been split. */
   insertBehind(at: number, right: TreeNode<V>): void {
     const children = this.children as TreeNode<V>[]
-    this.#insertKey(at, (children[at] as TreeNode<V>).keys.at(-1) as string)
+    this.#insertKey(at, separatorOf(children[at] as TreeNode<V>, right))
     children.splice(at + 1, 0, right)
   }
 
@@ -144,7 +144,7 @@ export class TreeNode<V> {
     const { keys, values, children, heads } = this
     const { length } = keys
     if (length <= WIDTH) return undefined
-    const middle = grownAt >= length - 2 ? length - 1 : length >> 1
+    const middle = grownAt >= length - 2 ? length - 1 : this.#splitPoint()
     const right = new TreeNode(this.owner, keys.splice(middle), values.splice(middle), children?.splice(middle))
     right.heads = heads.splice(middle)
     right.skip = this.skip
@@ -153,6 +153,22 @@ export class TreeNode<V> {
     this.#narrow()
     right.#narrow()
     return right
+  }
+
+  /**
+   * Returns the position near the middle at which neighbouring keys differ earliest. Splitting there gives both halves
+   * a long common prefix, so that their heads tell their keys apart. In a queue it separates the priorities.
+   */
+  #splitPoint(): number {
+    const { heads } = this
+    const middle = heads.length >> 1
+    let [best, shortest] = [middle, HEAD_LENGTH]
+    for (let step = 0; step < WIDTH / 2; step++) {
+      const at = middle + (step % 2 === 0 ? step : -step - 1) / 2
+      const common = Math.clz32((heads[at - 1] as number) ^ (heads[at] as number)) >> 3
+      if (common < shortest) [best, shortest] = [at, common]
+    }
+    return best
   }
 
   /**
@@ -219,6 +235,17 @@ export class TreeNode<V> {
     this.skip = length
     this.heads = this.keys.map((key) => headOf(key, length))
   }
+}
+
+/**
+ * Returns an upper bound of the keys in `left` that is below all keys in its sibling `right`. For a leaf, the bound also
+ * covers later keys that start like its last key. They would otherwise go to `right`, and shorten its common prefix.
+ */
+function separatorOf<V>(left: TreeNode<V>, right: TreeNode<V>): string {
+  const last = left.keys.at(-1) as string
+  if (left.children !== undefined) return last
+  const length = commonLength(last, right.keys[0] as string) + 1
+  return last.charCodeAt(length) < 0xff ? [last.slice(0, length), '\xff'].join('') : last
 }
 
 /** Packs the four characters at `from` into an integer that sorts like them. Missing characters count as zero. */
