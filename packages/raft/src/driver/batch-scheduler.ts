@@ -3,11 +3,10 @@ import type { Clock } from '@mosaik/core'
 type Task = () => void
 
 /**
- * The node counts as busy when this many groups have events to process in one event-loop iteration. A busy node delays
- * new calls by one iteration, to save Raft rounds. The events usually complete earlier calls, and those callers then
- * call again. One Raft round can then replicate both their calls and the delayed ones.
+ * Maximum number of groups that submit their new calls in one event-loop iteration. The others wait for their turn, and
+ * collect more calls meanwhile. A node with many busy groups thus needs fewer Raft rounds for the same calls.
  */
-const BUSY_GROUPS = 16
+const GROUPS_PER_ITERATION = 12
 
 /**
  * Batches the work of all groups of a node into one event-loop iteration: first the groups handle their events, then
@@ -32,11 +31,6 @@ export class BatchScheduler {
   readonly #last: Task[] = []
   /** Whether a batch is already scheduled or running. */
   #isArmed = false
-  /**
-   * Whether the previous batch postponed the tasks that propose new calls (see `beforeGroups`), because the node was
-   * busy.
-   */
-  #hasDelayedFirst = false
 
   constructor(clock: Clock) {
     this.#clock = clock
@@ -45,7 +39,7 @@ export class BatchScheduler {
   }
 
   /**
-   * Runs a task at the start of the next event-loop iteration, or one iteration later if the node is busy. Any Raft
+   * Runs a task at the start of the next event-loop iteration, or of a later one if many tasks are waiting. Any Raft
    * events that the task submits are processed in the same iteration as the task.
    */
   readonly beforeGroups = (task: Task): void => this.#add(this.#first, task)
@@ -71,8 +65,7 @@ export class BatchScheduler {
 
   readonly #run = (): void => {
     try {
-      this.#hasDelayedFirst = !this.#hasDelayedFirst && this.#first.length > 0 && this.#work.length >= BUSY_GROUPS
-      if (!this.#hasDelayedFirst) runAll(this.#first)
+      runAll(this.#first, GROUPS_PER_ITERATION)
       runAll(this.#work)
       if (this.#last.length > 0) runAll(this.#sends)
       runAll(this.#last)
@@ -92,13 +85,13 @@ export class BatchScheduler {
 }
 
 /**
- * Runs and removes the tasks that are in the list now. Tasks that are added meanwhile stay for the next iteration. If a
+ * Runs and removes the tasks that are in the list now, up to `most`. Tasks that are added meanwhile stay for the next iteration. If a
  * task throws, the tasks after it stay too.
  */
-function runAll(tasks: Task[]): void {
+function runAll(tasks: Task[], most: number = Number.POSITIVE_INFINITY): void {
   let done = 0
   try {
-    for (const { length } = tasks; done < length;) (tasks[done++] as Task)()
+    for (const length = Math.min(tasks.length, most); done < length;) (tasks[done++] as Task)()
   } finally {
     if (done > 0) tasks.splice(0, done)
   }

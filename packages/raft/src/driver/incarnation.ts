@@ -115,6 +115,7 @@ class RunningIncarnation implements Incarnation {
       clock,
       send: (effect) => this.#send(effect),
       afterSends: context.env.afterSends,
+      calls: context.calls,
       perform: (effect) => executor.execute(effect, this),
       onActivity: () => context.wake(),
       onError: (error) => context.fail(fault(error)),

@@ -23,13 +23,14 @@ const APPEND_MS = 4
 const MAX_POSTPONED = 256
 /**
  * When a leader is about to apply at least this many entries, it first sends its commit index. Its followers can then
- * apply the entries at the same time.
+ * apply the entries at the same time. A leader with pending calls of its own does not: their callers usually call
+ * again, and the next append carries the commit index.
  */
 const LONG_APPLY = 32
 /**
  * A leader delays a heartbeat by this many event-loop iterations if it only announces a new commit index. The
- * application often makes another call in that time, and the resulting append replaces the heartbeat. Even a busy node
- * proposes that call by the second iteration.
+ * application often makes another call in that time, and the resulting append replaces the heartbeat. The count starts
+ * again for as long as calls wait for their turn.
  */
 const NOTIFY_ITERATIONS = 3
 
@@ -38,12 +39,21 @@ export interface SteppedCore {
   step(event: Event): readonly Effect[]
 }
 
+/** The calls that the application has made on this member. They tell whether a leader will soon send another append. */
+export interface OwnCalls {
+  /** Number of calls whose outcome is not known yet. */
+  readonly size: number
+  /** Whether calls are waiting for their turn to be proposed. */
+  readonly isFlushDue: boolean
+}
+
 export interface RunnerInit {
   readonly core: SteppedCore
   readonly clock: Clock
   readonly send: (effect: SendEffect) => void
   /** Runs a task later in this event-loop iteration, after the links have sent the pending frames. */
   readonly afterSends: (task: () => void) => void
+  readonly calls: OwnCalls
   /** Executes any effect other than a send. */
   readonly perform: (effect: Exclude<Effect, SendEffect>) => void
   /**
@@ -87,7 +97,7 @@ export class Runner {
 
   constructor(init: RunnerInit) {
     this.#init = init
-    this.#notifier = new CommitNotifier(init.clock, (effect) => this.#send(effect))
+    this.#notifier = new CommitNotifier(init.clock, (effect) => this.#send(effect), init.calls)
   }
 
   /** Queues an event. It is processed at the end of this event-loop iteration. */
@@ -227,7 +237,7 @@ export class Runner {
       if (effect.type === 'send' || (deferred.length === 0 && !isApply(effect))) this.#dispatch(effect)
       else deferred.push(effect)
     }
-    if (deferred.some(isLongApply)) this.#notifier.flush()
+    if (this.#init.calls.size === 0 && deferred.some(isLongApply)) this.#notifier.flush()
     this.#putBack(rest)
     this.#scheduled = true
     this.#init.afterSends(() => {
@@ -280,9 +290,11 @@ function isLongApply(effect: Effect): boolean {
 export class CommitNotifier {
   readonly #clock: Clock
   readonly #send: (effect: SendEffect) => void
+  readonly #calls: OwnCalls
   #held = new Map<PeerId, SendEffect>()
 
-  constructor(clock: Clock, send: (effect: SendEffect) => void) {
+  constructor(clock: Clock, send: (effect: SendEffect) => void, calls: OwnCalls) {
+    this.#calls = calls
     this.#clock = clock
     this.#send = send
   }
@@ -307,7 +319,12 @@ export class CommitNotifier {
   }
 
   #flushAfter(iterations: number): void {
-    this.#clock.turn(() => (iterations > 1 ? this.#flushAfter(iterations - 1) : this.flush()))
+    this.#clock.turn(() => {
+      if (this.#held.size === 0) return
+      if (this.#calls.isFlushDue) this.#flushAfter(NOTIFY_ITERATIONS)
+      else if (iterations > 1) this.#flushAfter(iterations - 1)
+      else this.flush()
+    })
   }
 
   /** Sends the delayed heartbeats now. */

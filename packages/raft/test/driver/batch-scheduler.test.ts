@@ -73,19 +73,14 @@ it('runs the remaining tasks in the next iteration when one throws', () => {
   expect(told).toEqual(['a', 'c', 'b', 'd'])
 })
 
-it('lets new calls wait for one iteration, and never for two, while 16 groups have events', () => {
+it('submits the calls of twelve groups in each iteration, in order of arrival, and delays no events for them', () => {
   const { told, first, work, turn } = rig()
-  const iteration = (groups: number): string[] => {
-    for (let i = 0; i < groups; i++) work('events')
-    turn()
-    return told.splice(0).filter((name) => name !== 'events')
-  }
-  first('a')
-  expect(iteration(15)).toEqual(['a'])
-  first('b')
-  expect(iteration(16)).toEqual([])
-  first('c')
-  expect(iteration(16)).toEqual(['b', 'c'])
-  first('d')
-  expect([iteration(16), iteration(0)]).toEqual([[], ['d']])
+  const names = Array.from({ length: 30 }, (_, i) => `calls ${i}`)
+  const iteration = (): string[] => (turn(), told.splice(0))
+  for (const name of names) first(name)
+  work('events')
+  expect(iteration()).toEqual([...names.slice(0, 12), 'events'])
+  first('later')
+  expect([iteration(), iteration()]).toEqual([names.slice(12, 24), [...names.slice(24), 'later']])
+  expect(turn()).toBe(0)
 })

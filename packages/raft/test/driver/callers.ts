@@ -59,12 +59,13 @@ export class Caller {
 
   /** Makes one call for each line, all in one event-loop iteration. */
   burst(lines: readonly string[], timeout: number): Called[] {
-    const called = lines.map((line) => this.#call(line, timeout))
+    const called = lines.map((line) => this.call(line, timeout))
     this.calls.flush()
     return called
   }
 
-  #call(line: string, timeout: number): Called {
+  /** Makes a call, which waits for the next `burst`. */
+  call(line: string, timeout: number): Called {
     const called: Called = { line, fate: undefined }
     this.calls.call(EXECUTE, [line], this.#host.encodeCommands([line]), { timeout }).then(
       ({ replies }) => (called.fate = this.#host.openReply(replies[0]) as number),

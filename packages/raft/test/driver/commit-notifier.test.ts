@@ -19,8 +19,10 @@ function rig() {
   const turns: (() => void)[] = []
   const sent: SendEffect[] = []
   const clock = { turn: (task: () => void) => void turns.push(task) } as Clock
+  const calls = { size: 0, isFlushDue: false }
   return {
-    held: new CommitNotifier(clock, (effect) => sent.push(effect)),
+    held: new CommitNotifier(clock, (effect) => sent.push(effect), calls),
+    calls,
     sent,
     turn: (count = 1) => {
       for (let i = 0; i < count; i++) for (const task of turns.splice(0)) task()
@@ -41,6 +43,18 @@ describe('a commit notification', () => {
     expect(held.takes(news(a, 3))).toBe(true)
     turn(3)
     expect(sent.at(-1)).toEqual(news(a, 3))
+  })
+
+  it('waits for as long as calls wait for their turn, and then three iterations', () => {
+    const { held, calls, sent, turn } = rig()
+    held.takes(news(a, 1))
+    calls.isFlushDue = true
+    turn(10)
+    calls.isFlushDue = false
+    turn(2)
+    expect(sent).toEqual([])
+    turn()
+    expect(sent).toEqual([news(a, 1)])
   })
 
   it('is replaced by an append, a regular heartbeat or a resignation to the same follower', () => {

@@ -9,7 +9,8 @@ import type { Proposal } from '../../src/logic/messages.ts'
 
 const TOGETHER = 4_096
 const MIB = 1024 * 1024
-const NO_LINKS = { send: () => {}, afterSends: () => expect.unreachable() }
+const NO_CALLS = { size: 0, isFlushDue: false }
+const NO_LINKS = { calls: NO_CALLS, send: () => {}, afterSends: () => expect.unreachable() }
 const memory = new Uint8Array(2 * MIB)
 
 function proposal(id: number, bytes: number): Proposal {
@@ -115,7 +116,7 @@ test('slow appends do not postpone a goodbye', () => {
 })
 
 /** What happens in one turn with two events, of which the first commits `count` entries and the second one more. */
-function turnThatApplies(count: number): string[] {
+function turnThatApplies(count: number, calls = NO_CALLS): string[] {
   const [turns, deferred]: [(() => void)[], (() => void)[]] = [[], []]
   const log: string[] = []
   const clock = { turn: (task: () => void) => void turns.push(task) } as Clock
@@ -126,6 +127,7 @@ function turnThatApplies(count: number): string[] {
   const runner = new Runner({
     core: { step: () => (log.push('step'), steps.shift() as Effect[]) },
     clock,
+    calls,
     send: ({ message }) => void log.push(message.type),
     afterSends: (task) => void deferred.push(task),
     perform: ({ type }) => void log.push(type),
@@ -147,12 +149,17 @@ test('a leader announces the commit index before a long apply', () => {
   expect(turnThatApplies(32).slice(2, 6)).toEqual(['read-answer', 'heartbeat', 'links write', 'apply'])
 })
 
+test('a leader with pending calls of its own leaves the commit index to its next append', () => {
+  expect(turnThatApplies(32, { size: 1, isFlushDue: false })).not.toContain('heartbeat')
+})
+
 test('the time of a deferred apply counts against the appends of its event-loop iteration', () => {
   const [turns, deferred]: [(() => void)[], (() => void)[]] = [[], []]
   let [now, steps] = [0, 0]
   const runner = new Runner({
     core: { step: () => (steps++, [{ type: 'apply', entries: [] }]) },
     clock: { turn: (task: () => void) => void turns.push(task), monotonic: () => now } as Clock,
+    calls: NO_CALLS,
     send: () => {},
     afterSends: (task) => void deferred.push(task),
     perform: () => void (now += 5),

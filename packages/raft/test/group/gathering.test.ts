@@ -3,6 +3,7 @@ import { expect, it } from 'vitest'
 import { groupKey } from '../../src/group-key.ts'
 import { memoryLog } from '../../src/storage/memory-log.ts'
 import { simGroup } from '../../src/testing/sim-group.ts'
+import { groupOf } from '../driver/callers.ts'
 import { GroupWorld, Journal, outcome } from './world.ts'
 import type { Node } from './world.ts'
 
@@ -25,6 +26,44 @@ it.each(['leader', 'follower'])('the calls of one iteration at a %s are batched,
   expect(await world.sameState(nodes)).toEqual(lines)
   expect(counted(node, 'calls')).toBeGreaterThan(2_900)
   expect(getEventListeners(signal, 'abort')).toHaveLength(0)
+})
+
+it('calls that wait for the same turn form one run, although earlier calls finish between them', () => {
+  const { cluster } = groupOf('one run', ['a', 'b', 'c'], {})
+  cluster.tick(5_000)
+  const leader = cluster.leader()!
+  const caller = cluster.of(leader)
+  // The first calls fill the small buffers with which a member starts.
+  caller.burst(linesOf(100), 1_000)
+  cluster.stabilize()
+  caller.burst(['earlier'], 1_000)
+  caller.call('first', 1_000)
+  cluster.stabilize()
+  caller.burst(['second'], 1_000)
+  const { log } = leader.core.state
+  expect(caller.journal.lines.at(-1)).toBe('earlier')
+  expect(log.spanAt(log.lastIndex)).toMatchObject({ index: log.lastIndex - 1, data: { kind: 'run' } })
+})
+
+it('a busy group sends as few messages beside 35 others as beside 3', async () => {
+  const messagesPerGroup = async (count: number): Promise<number> => {
+    await using world = new GroupWorld('crowded')
+    const nodes = await world.cluster(3)
+    const joined = linesOf(count).map((name) =>
+      nodes.map(({ groups }) => groups.join({ key: groupKey(name), machine: new Journal(), consensus: 'fast' })),
+    )
+    await world.run(world.pass(5_000))
+    const leaders = joined.map((members) => members.find(({ isLeader }) => isLeader)!)
+    const lines = (): string => nodes.map(({ endpoint }) => endpoint.metrics.text()).join('')
+    const sent = (): number =>
+      [...lines().matchAll(/^mosaik_groups_bonds_messages_sent\S* (\d+)$/gm)].reduce((sum, [, n]) => sum + Number(n), 0)
+    const before = sent()
+    for (let i = 0; i < 40; i++) await world.run(Promise.all([world.pass(50), ...leaders.map((leader) => leader.execute('line'))]))
+    return (sent() - before) / count
+  }
+  const [few, many] = [await messagesPerGroup(4), await messagesPerGroup(36)]
+  expect(few).toBeGreaterThan(4 * 40)
+  expect(many / few).toBeLessThan(1.05)
 })
 
 it('a call that is aborted or cannot be encoded fails alone', async () => {

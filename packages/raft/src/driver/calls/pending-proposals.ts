@@ -19,6 +19,11 @@ export const MAX_CALLS = 65_536
 const WINDOW_BYTES = 8 * 1024 * 1024
 /** Approximate framing overhead of one proposal, in bytes. */
 const PROPOSAL_BYTES = 24
+/**
+ * Maximum distance between a call's number and the low-water mark, up to which the mark may be outdated. The group
+ * caches the outcomes of all calls above the mark.
+ */
+const MAX_STALE_CALLS = 1_024
 
 type AnyCall = PendingCall<unknown>
 
@@ -69,6 +74,11 @@ export class PendingProposals {
 
   get size(): number {
     return this.#calls.size
+  }
+
+  /** Whether calls are waiting for their turn to be proposed. */
+  get isFlushDue(): boolean {
+    return this.#isFlushDue
   }
 
   call<Result>(
@@ -123,10 +133,13 @@ export class PendingProposals {
   }
 
   /**
-   * Returns the lowest pending command number, or `next` if there is none. It searches upwards from the previous
-   * result, because finding the first key of a map with many deleted entries is slow.
+   * Returns a lower bound on the pending command numbers, or `next` if there is none. It searches upwards from the
+   * previous result, because finding the first key of a map with many deleted entries is slow.
+   *
+   * The bound stays the same for calls that are proposed together, because only then can they form one run.
    */
   #lowest(next: number): number {
+    if (this.#isFlushDue && next - this.#low < MAX_STALE_CALLS) return this.#low
     while (this.#low < next && !this.#calls.has(this.#low)) this.#low++
     return this.#low
   }
