@@ -11,7 +11,7 @@ import type { Case } from '../rows/groups/measure.ts'
 import { startMembers } from '../rows/groups/members.ts'
 import { startOriginals } from '../rows/original.ts'
 import { failed } from '../table.ts'
-import { moreRuns, RELEASE } from './section.ts'
+import { finely, RELEASE } from './section.ts'
 import type { Context, Row, Section } from './section.ts'
 
 const OURS = 'Mosaik'
@@ -114,11 +114,6 @@ function section(title: string, clusters: Readonly<Record<string, Cluster>>, com
       return await alternate(title, context.runs, trials)
     },
   }
-}
-
-/** For ratios near 1, which need more and shorter turns. */
-function finely(coarse: Section): Section {
-  return { ...coarse, run: (context) => coarse.run({ ...context, runs: moreRuns(context), ms: context.ms / 2 }) }
 }
 
 export const inMemory: Section = section(

@@ -9,7 +9,7 @@ import { withChildren } from '../rows/flows.ts'
 import { beginning, death, DEFAULT, etcdBeginning, etcdDeath, etcdMachineLoss, FAST, machineLoss } from '../rows/groups/lives.ts'
 import { MACHINES, startAtOnce } from '../rows/growth.ts'
 import { progress } from '../table.ts'
-import { moreRuns, select } from './section.ts'
+import { select } from './section.ts'
 import type { Section } from './section.ts'
 
 type Trial = Trials[string]
@@ -71,7 +71,7 @@ export const firstWrite: Section = {
       Mosaik: (row) => beginning(row, DEFAULT, context.current.launch),
       etcd: hasEtcd && (() => etcdBeginning()),
     })
-    return alternate(this.title, 3 * context.runs, trials) // etcd's time depends on a random election timeout
+    return alternate(this.title, 5 * context.runs, trials) // etcd's time depends on a random election timeout
   },
 }
 
@@ -93,8 +93,7 @@ export const failover: Section = {
       'fast, vanished': canMakeMachines && ((row) => machineLoss(row, FAST, entry)),
       'etcd, vanished': canMakeMachines && hasEtcd && ((row) => etcdMachineLoss(row)),
     })
-    // More kills, because etcd often needs a second election after one, which doubles its time.
-    return new Map([...(await alternate(this.title, moreRuns(context), kills)), ...(await alternate(this.title, context.runs, losses))])
+    return await alternate(this.title, context.runs, { ...kills, ...losses })
   },
 }
 

@@ -9,13 +9,13 @@ import type { Settings, Table } from '../table.ts'
 import { callOptions, hundredGroups, inMemory, mapInserts, onDisk, ownSignals, queueInserts } from './calls.ts'
 import { failover, firstWrite, manyNodes, nodeStart } from './lifecycle.ts'
 import { lateReader, localReads } from './readers.ts'
-import { RELEASE, RELEASE_COMMIT, repeated } from './section.ts'
+import { finely, RELEASE, RELEASE_COMMIT, repeated } from './section.ts'
 import type { Row, Section } from './section.ts'
 import { fanOut, oneToOne } from './streams.ts'
 
 const SECTIONS: readonly Section[] = [
   ...[inMemory, callOptions, ownSignals, onDisk],
-  ...[repeated(hundredGroups), mapInserts, repeated(queueInserts), oneToOne, fanOut],
+  ...[repeated(hundredGroups), mapInserts, repeated(queueInserts), finely(oneToOne), finely(fanOut)],
   ...[localReads, lateReader, nodeStart, firstWrite, failover, manyNodes],
 ]
 

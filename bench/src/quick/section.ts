@@ -49,3 +49,11 @@ export const moreRuns = ({ runs }: Context): number => 2 * runs - 1
 export function repeated(section: Section): Section {
   return { ...section, run: (context) => section.run({ ...context, runs: moreRuns(context) }) }
 }
+
+/**
+ * Divides a section's time into more and shorter turns. A shared machine changes its speed within seconds, and short
+ * turns let both sides of a ratio see the same speed.
+ */
+export function finely(section: Section): Section {
+  return { ...section, run: (context) => section.run({ ...context, runs: 2 * context.runs + 1, ms: context.ms / 2 }) }
+}

@@ -10,7 +10,7 @@ import type { Row, Section } from './section.ts'
 
 /** Further warm-up for each consumer, since all of them compile their code on the same cores. */
 const WARM_EACH_MS = 200
-const LEAD_IN_MS = 350
+const LEAD_IN_MS = 250
 const DRAIN_STEP_MS = 100
 const MAX_DRAIN_STEPS = 50
 /** Share of a core below which the receivers count as idle. */
