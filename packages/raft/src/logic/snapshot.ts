@@ -27,9 +27,14 @@ const PENDING_FACTOR = 8
 const CHEAP_CHUNKS = 64
 /**
  * Limits the hashing work for snapshots to this many chunks per `snapshotEntries` log entries. A larger state therefore
- * gets less frequent snapshots. With the defaults, the limit equals one state item per log entry.
+ * gets less frequent snapshots. With the defaults, the limit is at most one state item per log entry.
  */
 const CHUNKS_PER_INTERVAL = 4
+/**
+ * Chunks beyond this number count twice towards the interval. Hashing a state that exceeds the processor's caches would
+ * otherwise take a sixth of a busy member's time.
+ */
+const CACHED_CHUNKS = 16
 /**
  * Factor by which the leader's retained log may exceed the `tailEntries` and `tailBytes` limits. The extra entries are
  * for followers that are still fetching an older snapshot.
@@ -90,7 +95,8 @@ export function proposeMark(s: State): void {
 /** Whether the next snapshot is due, given the `entries` and `bytes` committed since the last one. */
 export function isSnapshotDue({ snapshotEntries, snapshotBytes }: Limits, last: LastSnapshot, entries: number, bytes: number): boolean {
   const times = (last.isPending ? PENDING_FACTOR : 1) * (1 + last.chunks / CHEAP_CHUNKS)
-  return entries >= Math.max(times, last.chunks / CHUNKS_PER_INTERVAL) * snapshotEntries || bytes >= times * snapshotBytes
+  const work = last.chunks + Math.max(0, last.chunks - CACHED_CHUNKS)
+  return entries >= Math.max(times, work / CHUNKS_PER_INTERVAL) * snapshotEntries || bytes >= times * snapshotBytes
 }
 
 export function onSnapshotTaken(s: State, index: Index, root: string, chunks = 0): void {
