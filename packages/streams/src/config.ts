@@ -44,7 +44,7 @@ export interface ConsumerSettings {
 /** The codec and defaults of a stream definition. */
 export interface StreamDefinitionParts {
   readonly codec: Codec<unknown>
-  /** Decodes bytes that nobody else uses. It skips the copy that `codec` makes, if the codec has `zeroCopy`. */
+  /** Like `codec`, but without its copies if the codec has `zeroCopy`. Its `decode` must get bytes that nobody else uses. */
   readonly directCodec: Codec<unknown>
   readonly defaults: StreamDefaults<unknown>
 }

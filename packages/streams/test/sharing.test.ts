@@ -59,6 +59,17 @@ describe('consumers of one stream on one node', () => {
     }),
   )
 
+  test.each([undefined, true])('a queued item is a copy of what encode returned unless zeroCopy is set (%s)', (zeroCopy) =>
+    scenario(async ({ a, b }) => {
+      const Blobs = defineStream<Uint8Array>('blobs', { encode: (bytes) => bytes, decode: (bytes) => bytes, zeroCopy })
+      const item = new Uint8Array(4_096)
+      const sent = a.streams.produce(Blobs).send(item)
+      item.fill(1)
+      const [received] = await Promise.all([b.streams.consume(Blobs).receive(), sent])
+      expect(received[0]).toBe(zeroCopy === true ? 1 : 0)
+    }),
+  )
+
   test('with equal criteria they share, however those are written; with others they do not', () =>
     scenario(async ({ a, b }) => {
       const producer = a.streams.produce(Objects)

@@ -3,15 +3,17 @@
  *
  * Streams and groups copy the result of `encode`, so a codec may reuse its buffer. `decode` receives a copy, which it
  * may modify or return. A small copy is a view into a shared buffer of at most 16 KiB, much like a result of
- * `Buffer.from`.
+ * `Buffer.from`. With `zeroCopy`, streams skip both copies.
  */
 export interface Codec<T> {
   encode(value: T): Uint8Array
   decode(bytes: Uint8Array): T
   /**
-   * Whether a stream may pass received bytes to `decode` without copying them, which is faster. `decode` may still
-   * modify or return them. However, they can then start at any offset of a larger network buffer, so a typed array such
-   * as `Float32Array` cannot view them. Default false.
+   * Whether streams may use this codec's bytes without copying them, which is faster. Default false.
+   *
+   * The result of `encode` must then never change. `decode` may still modify or return its input. However, that input
+   * may start at any offset of a network buffer, so a typed array such as `Float32Array` cannot view it. The buffer
+   * typically has 64 KiB, includes other traffic, and stays in memory for as long as the input does.
    */
   readonly zeroCopy?: boolean | undefined
 }

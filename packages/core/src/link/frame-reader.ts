@@ -25,7 +25,7 @@ const DENSE_SHARE = 8
 
 /** Receives the frames that a `LinkFrameReader` has parsed. */
 export interface LinkFrameHandler {
-  /** `mayKeep` is true if the payload's memory is never reused, and holds little besides this link's messages. */
+  /** `mayKeep` is true if the payload's memory is never reused, and the payload lies in a dense chunk. */
   onMessage(payload: Uint8Array, mayKeep: boolean): void
   onCredit(bytes: number): void
   onClose(reason: CloseReason): void

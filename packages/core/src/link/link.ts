@@ -75,7 +75,7 @@ export interface Link {
    *
    * With `borrow` (default false), a message is valid only until the handler returns. The link then reuses one buffer,
    * of at most 1 MiB, for messages that arrive in several chunks. If the handler's second argument, `mayKeep`, is true,
-   * the message stays valid even with `borrow`, and its buffer holds mostly messages of this link.
+   * the message stays valid even with `borrow`, and this link's data fills at least an eighth of the message's buffer.
    */
   onMessage(handler: (message: Uint8Array, mayKeep?: boolean) => void, options?: { readonly borrow?: boolean }): void
   /**

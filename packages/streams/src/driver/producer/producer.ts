@@ -74,7 +74,7 @@ export class StreamProducer implements Producer<unknown> {
     const { clock, logger } = context
     this.#fanout = new Fanout({
       what,
-      codec: parts.codec,
+      codec: parts.directCodec,
       lagging: settings.lagging,
       clock,
       isOnline: () => this.#connectedPeers.isOnline,
