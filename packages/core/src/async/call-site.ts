@@ -30,8 +30,8 @@ function endStretch(): void {
  * Records where the application called the function `entry`, so that `located` can add that stack trace to a later
  * error. V8 itself includes the caller in an asynchronous stack trace only if the call is awaited.
  *
- * To keep bursts of calls cheap, at most 8 traces are captured in a row, and only one if a burst came directly before.
- * Further calls return undefined until the microtask queue next runs.
+ * To keep bursts of calls cheap, at most 8 traces are captured in a row, and only one if the previous calls were a longer
+ * burst. Further calls return undefined until the microtask queue next runs.
  *
  * Internal: shared by Mosaik's packages; programs should not need it.
  *

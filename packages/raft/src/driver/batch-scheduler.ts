@@ -3,10 +3,11 @@ import type { Clock } from '@mosaik/core'
 type Task = () => void
 
 /**
- * Maximum number of groups that submit their new calls in one event-loop iteration. The others wait for their turn, and
- * collect more calls meanwhile. A node with many busy groups thus needs fewer Raft rounds for the same calls.
+ * Maximum number of batches of calls or reads that are submitted in one event-loop iteration. Other batches wait for
+ * their turn, and collect more calls meanwhile. A node with many busy groups thus needs fewer Raft rounds for the same
+ * calls. Each group queues at most one batch of each kind.
  */
-const GROUPS_PER_ITERATION = 12
+const BATCHES_PER_ITERATION = 12
 
 /**
  * Batches the work of all groups of a node into one event-loop iteration: first the groups handle their events, then
@@ -65,7 +66,7 @@ export class BatchScheduler {
 
   readonly #run = (): void => {
     try {
-      runAll(this.#first, GROUPS_PER_ITERATION)
+      runAll(this.#first, BATCHES_PER_ITERATION)
       runAll(this.#work)
       if (this.#last.length > 0) runAll(this.#sends)
       runAll(this.#last)

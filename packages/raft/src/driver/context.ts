@@ -29,8 +29,8 @@ export interface MemberEnvironment {
   readonly settings: GroupSettings
   readonly clock: Clock
   /**
-   * Schedules a task for this event-loop iteration. The task runs after the application has made its calls, and before
-   * the groups process their Raft events.
+   * Schedules a task that submits new calls. The task runs after the application has made its calls, and before the
+   * groups process their Raft events. It waits for a later event-loop iteration if many such tasks are queued.
    */
   readonly afterCalls: (task: () => void) => void
   /** Runs a task later in this event-loop iteration, after the links have sent the pending frames. */

@@ -23,7 +23,7 @@ const APPEND_MS = 4
 const MAX_POSTPONED = 256
 /**
  * When a leader is about to apply at least this many entries, it first sends its commit index. Its followers can then
- * apply the entries at the same time. A leader with pending calls of its own does not: their callers usually call
+ * apply the entries at the same time. The leader's own pending calls do not count: their callers usually call
  * again, and the next append carries the commit index.
  */
 const LONG_APPLY = 32
@@ -237,7 +237,7 @@ export class Runner {
       if (effect.type === 'send' || (deferred.length === 0 && !isApply(effect))) this.#dispatch(effect)
       else deferred.push(effect)
     }
-    if (this.#init.calls.size === 0 && deferred.some(isLongApply)) this.#notifier.flush()
+    if (entriesToApply(deferred) - this.#init.calls.size >= LONG_APPLY) this.#notifier.flush()
     this.#putBack(rest)
     this.#scheduled = true
     this.#init.afterSends(() => {
@@ -278,8 +278,10 @@ function isApply(effect: Effect): boolean {
   return effect.type === 'apply'
 }
 
-function isLongApply(effect: Effect): boolean {
-  return effect.type === 'apply' && effect.entries.reduce((sum, { data }) => sum + entryCountOf(data), 0) >= LONG_APPLY
+function entriesToApply(effects: readonly Effect[]): number {
+  let count = 0
+  for (const effect of effects) if (effect.type === 'apply') for (const { data } of effect.entries) count += entryCountOf(data)
+  return count
 }
 
 /**

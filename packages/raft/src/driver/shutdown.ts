@@ -2,6 +2,7 @@ import { shortId, sleep } from '@mosaik/core'
 import { laggingPeers, leavesLastCopy, leavesVoteBehind, peersBehind } from '../logic/membership/departure.ts'
 import type { State } from '../logic/state.ts'
 import type { PendingProposals } from './calls/pending-proposals.ts'
+import type { PendingReads } from './calls/pending-reads.ts'
 import type { DriverContext } from './context.ts'
 import type { LineageMigration } from './lineage/migration.ts'
 
@@ -15,6 +16,7 @@ const HANDOVER_MS = 2_000
 
 interface ShutdownContext extends DriverContext {
   readonly calls: PendingProposals
+  readonly reads: PendingReads
   readonly migration: LineageMigration
 }
 
@@ -76,9 +78,10 @@ export class GracefulShutdown {
     const aborted = new Promise<void>((resolve) => signal.addEventListener('abort', () => resolve(), { once: true }))
     // Errors are ignored here, because `#warn` reports any unfinished merge later.
     await Promise.race([aborted, this.#finishMerges(signal).catch(() => {})])
-    const { incarnation, calls } = this.#context
+    const { incarnation, calls, reads } = this.#context
     if (incarnation !== undefined && !this.#isOver) {
       calls.flush()
+      reads.flush()
       const proposal = calls.closingProposal()
       if (proposal !== undefined) incarnation.runner.propose([proposal])
       incarnation.close(false)

@@ -73,7 +73,7 @@ it('runs the remaining tasks in the next iteration when one throws', () => {
   expect(told).toEqual(['a', 'c', 'b', 'd'])
 })
 
-it('submits the calls of twelve groups in each iteration, in order of arrival, and delays no events for them', () => {
+it('submits twelve batches of calls in each iteration, in order of arrival, and delays no events for them', () => {
   const { told, first, work, turn } = rig()
   const names = Array.from({ length: 30 }, (_, i) => `calls ${i}`)
   const iteration = (): string[] => (turn(), told.splice(0))

@@ -150,7 +150,8 @@ test('a leader announces the commit index before a long apply', () => {
 })
 
 test('a leader with pending calls of its own leaves the commit index to its next append', () => {
-  expect(turnThatApplies(32, { size: 1, isFlushDue: false })).not.toContain('heartbeat')
+  expect(turnThatApplies(64, { size: 33, isFlushDue: false })).not.toContain('heartbeat')
+  expect(turnThatApplies(64, { size: 32, isFlushDue: false })).toContain('heartbeat')
 })
 
 test('the time of a deferred apply counts against the appends of its event-loop iteration', () => {

@@ -1,9 +1,11 @@
 import { getEventListeners } from 'node:events'
 import { expect, it } from 'vitest'
+import { PendingReads } from '../../src/driver/calls/pending-reads.ts'
 import { groupKey } from '../../src/group-key.ts'
 import { memoryLog } from '../../src/storage/memory-log.ts'
 import { simGroup } from '../../src/testing/sim-group.ts'
 import { groupOf } from '../driver/callers.ts'
+import { stubContext } from '../driver/context.ts'
 import { GroupWorld, Journal, outcome } from './world.ts'
 import type { Node } from './world.ts'
 
@@ -185,6 +187,29 @@ it('calls made in the iteration in which a member is closed precede its departur
   const calls = ['a', 'b'].map((line) => outcome(leaver.group.execute(line)))
   await world.run(Promise.all([leaver.group.close(), ...calls]))
   expect(await world.sameState(nodes.filter((node) => node !== leaver))).toEqual(['first', 'a', 'b'])
+})
+
+it('a query made just before a member is closed is answered, although many other groups wait for their turn', async () => {
+  await using world = new GroupWorld('closing a crowded node')
+  const node = await world.node()
+  const others = linesOf(120).map((name) => node.groups.join({ key: groupKey(name), machine: new Journal(), consensus: 'fast' }))
+  await world.run(Promise.all([node.group, ...others].map((group) => group.execute('first'))))
+  const calls = others.map((group) => group.execute('second'))
+  const query = outcome(node.group.query('size'))
+  await world.run(Promise.all([node.group.close(), query, ...calls]))
+  expect(await query).toBe('done')
+})
+
+it('aborted queries do not use up the turns of other groups', () => {
+  const tasks: (() => void)[] = []
+  const clock = { monotonic: () => 0, after: () => () => {} }
+  const reads = new PendingReads(stubContext({ clock, afterCalls: (task: () => void) => void tasks.push(task) }, { missing: () => '' }))
+  for (let i = 0; i < 20; i++) {
+    const stop = new AbortController()
+    void outcome(reads.read(() => i, { timeout: 1_000, signal: stop.signal }))
+    stop.abort('enough')
+  }
+  expect([reads.size, tasks.length]).toEqual([0, 1])
 })
 
 it('a memory log whose write is wrapped sees every entry', async () => {

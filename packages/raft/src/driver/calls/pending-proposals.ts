@@ -31,7 +31,7 @@ type AnyCall = PendingCall<unknown>
  * Tracks this member's commands until their outcome is known. Each command gets a number within a client session, so
  * that the group applies it only once. Commands are proposed in order, and retried until they are applied. A `feed`
  * call is done as soon as the leader has appended it. All calls of one event-loop iteration are proposed together, at
- * its end.
+ * its end. On a node with many busy groups, the calls of several iterations may be.
  */
 export class PendingProposals {
   readonly #context: DriverContext
@@ -113,7 +113,7 @@ export class PendingProposals {
     this.#context.env.afterCalls(this.flush)
   }
 
-  /** Proposes the calls that were made during this event-loop iteration. */
+  /** Proposes the calls that were made since the last flush. */
   readonly flush = (): void => {
     this.#isFlushDue = false
     if (this.#hasLeader && !this.#mustRetry) this.#proposeNext()
@@ -246,7 +246,7 @@ export class PendingProposals {
     this.#mustRetry = false
     if (mustResend) this.#requeue()
     else this.#propose(again)
-    this.#proposeNext(mustResend)
+    if (mustResend || !this.#isFlushDue) this.#proposeNext(mustResend)
   }
 
   /** Rejects all pending and future calls with `error`. */

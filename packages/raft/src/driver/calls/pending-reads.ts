@@ -17,8 +17,8 @@ interface Read extends Waiter<Read> {
 }
 
 /**
- * The strong queries that were made in one event-loop iteration. They share one ReadIndex request, which is sent after
- * the last of them was made.
+ * The strong queries that were made between two flushes, usually in one event-loop iteration. They share one ReadIndex
+ * request, which is sent after the last of them was made.
  */
 interface Batch {
   readonly id: number
@@ -42,6 +42,7 @@ export class PendingReads {
   readonly #aborts: AbortTracker<Read>
   /** The batch that new reads join. It has not been submitted to the core yet. */
   #open: Batch | undefined
+  #isFlushDue = false
   #size = 0
   #next = 1
   #hasLeader = false
@@ -101,13 +102,19 @@ export class PendingReads {
     const batch: Batch = { id: this.#next++, reads: [], waiting: 0, isAsked: false }
     this.#batches.set(batch.id, batch)
     this.#context.env.metrics.reads.begin(batch.id)
-    this.#context.env.afterCalls(() => {
-      if (this.#open !== batch) return
-      this.#open = undefined
-      if (batch.waiting === 0) this.#batches.delete(batch.id)
-      else if (this.#hasLeader) this.#ask(batch)
-    })
+    if (!this.#isFlushDue) this.#context.env.afterCalls(this.flush)
+    this.#isFlushDue = true
     return batch
+  }
+
+  /** Submits the reads that were made since the last flush. */
+  readonly flush = (): void => {
+    const batch = this.#open
+    this.#isFlushDue = false
+    this.#open = undefined
+    if (batch === undefined) return
+    if (batch.waiting === 0) this.#batches.delete(batch.id)
+    else if (this.#hasLeader) this.#ask(batch)
   }
 
   leaderChanged(hasLeader: boolean): void {
