@@ -1,4 +1,5 @@
 import { readFileSync } from 'node:fs'
+import { pause } from './pause.ts'
 
 const TICKS_PER_SECOND = 100
 const PAGE_BYTES = 4096
@@ -62,4 +63,20 @@ function machineCpu(): number {
 function ownCpu(): number {
   const { user, system } = process.cpuUsage()
   return (user + system) / 1e6
+}
+
+const IDLE_STEP_MS = 100
+const MAX_IDLE_STEPS = 50
+/** Share of a core below which processes count as idle. */
+const IDLE = 0.3
+
+/** Waits until the processes have finished the work that a load has left behind. Throws if that takes more than 5 s. */
+export async function untilIdle(pids: readonly number[]): Promise<void> {
+  for (let step = 0; step < MAX_IDLE_STEPS; step += 1) {
+    const used = watchCpu(pids)
+    await pause(IDLE_STEP_MS)
+    const { cpu, seconds } = used()
+    if (Number.isNaN(cpu) || cpu / seconds < IDLE) return
+  }
+  throw new Error(`the processes are still busy ${(MAX_IDLE_STEPS * IDLE_STEP_MS) / 1_000} s after their load has ended`)
 }

@@ -1,6 +1,7 @@
 import type { Build } from '../builds.ts'
 import { hasEtcd } from '../peers/etcd.ts'
 import { Originals } from '../peers/original.ts'
+import { untilIdle } from '../processes.ts'
 import { alternate } from '../rows/alternate.ts'
 import { Keepers } from '../rows/collections/keepers.ts'
 import { startEtcd, startGroup } from '../rows/groups/contenders.ts'
@@ -20,6 +21,7 @@ const ORIGINAL = 'the original'
 const OLD = `release ${RELEASE}`
 /** A load runs this share of a measurement longer, unmeasured: a cluster is slower at first after a pause. */
 const LEAD_IN = 0.4
+const MAX_LEAD_IN_MS = 320
 /** Warms a cluster of ours. At 1 024 calls in flight there are too few rounds of Raft for V8 to optimize their code in that time. */
 const WARM_LOAD = calls('write', 64)
 const WARM_EACH_MS = 500
@@ -60,7 +62,14 @@ const groups = (storage: Storage): Record<string, Cluster> =>
   onBothBuilds(async (row, { launch }, stack) => rateOf(stack.use(await startGroup(row, storage, launch))))
 
 const collections = (store: 'Map' | 'PriorityQueue'): Record<string, Cluster> =>
-  onBothBuilds(async (row, { launch }, stack) => rateOf(stack.use(await Keepers.start(row, [store], launch)).drive(store)))
+  onBothBuilds(async (row, { launch }, stack) => {
+    const running = stack.use(await Keepers.start(row, [store], launch)).drive(store)
+    return async (load, ms, leadInMs) => {
+      const rate = await rateOf(running)(load, ms, leadInMs)
+      await untilIdle(running.pids) // An unfinished snapshot would otherwise slow the other side's turn.
+      return rate
+    }
+  })
 
 function etcd(storage: Storage): Cluster {
   return async (row, _, stack) => (hasEtcd ? rateOf(stack.use(await startEtcd(row, storage))) : undefined)
@@ -109,7 +118,7 @@ function section(title: string, clusters: Readonly<Record<string, Cluster>>, com
       const trials: Record<string, () => Promise<number>> = {}
       for (const [name, { cluster, load }] of wanted) {
         const rate = rates.get(cluster)
-        if (rate !== undefined) trials[name] = () => rate(load, context.ms, Math.round(context.ms * LEAD_IN))
+        if (rate !== undefined) trials[name] = () => rate(load, context.ms, Math.min(MAX_LEAD_IN_MS, Math.round(context.ms * LEAD_IN)))
       }
       return await alternate(title, context.runs, trials)
     },

@@ -6,7 +6,7 @@ import { memoryOf } from '../processes.ts'
 import { alternate } from '../rows/alternate.ts'
 import type { Figures, Trials } from '../rows/alternate.ts'
 import { withChildren } from '../rows/flows.ts'
-import { beginning, death, DEFAULT, etcdBeginning, etcdDeath, etcdMachineLoss, FAST, machineLoss } from '../rows/groups/lives.ts'
+import { beginning, death, DEFAULT, etcdBeginning, etcdDeath, etcdMachineLoss, machineLoss } from '../rows/groups/lives.ts'
 import { MACHINES, startAtOnce } from '../rows/growth.ts'
 import { progress } from '../table.ts'
 import { select } from './section.ts'
@@ -71,7 +71,7 @@ export const firstWrite: Section = {
       Mosaik: (row) => beginning(row, DEFAULT, context.current.launch),
       etcd: hasEtcd && (() => etcdBeginning()),
     })
-    return alternate(this.title, 5 * context.runs, trials) // etcd's time depends on a random election timeout
+    return alternate(this.title, 4 * context.runs - 1, trials) // etcd's time depends on a random election timeout
   },
 }
 
@@ -80,7 +80,6 @@ export const failover: Section = {
   rows: [
     { name: "failover, the leader's process is killed ÷ etcd", ours: 'killed', peer: 'etcd, killed', unit: 'ms' },
     { name: "failover, the leader's machine vanishes ÷ etcd", ours: 'vanished', peer: 'etcd, vanished', unit: 'ms' },
-    { name: "failover, the leader's machine vanishes, preset `fast` ÷ etcd", ours: 'fast, vanished', peer: 'etcd, vanished', unit: 'ms' },
   ],
   async run(context) {
     const { launch, entry } = context.current
@@ -90,7 +89,6 @@ export const failover: Section = {
     })
     const losses = select<Trial>(context, {
       vanished: canMakeMachines && ((row) => machineLoss(row, DEFAULT, entry)),
-      'fast, vanished': canMakeMachines && ((row) => machineLoss(row, FAST, entry)),
       'etcd, vanished': canMakeMachines && hasEtcd && ((row) => etcdMachineLoss(row)),
     })
     return await alternate(this.title, context.runs, { ...kills, ...losses })

@@ -9,13 +9,13 @@ import type { Settings, Table } from '../table.ts'
 import { callOptions, hundredGroups, inMemory, mapInserts, onDisk, ownSignals, queueInserts } from './calls.ts'
 import { failover, firstWrite, manyNodes, nodeStart } from './lifecycle.ts'
 import { lateReader, localReads } from './readers.ts'
-import { finely, RELEASE, RELEASE_COMMIT, repeated } from './section.ts'
+import { atLength, briefly, finely, RELEASE, RELEASE_COMMIT, repeated } from './section.ts'
 import type { Row, Section } from './section.ts'
 import { fanOut, oneToOne } from './streams.ts'
 
 const SECTIONS: readonly Section[] = [
-  ...[inMemory, callOptions, ownSignals, onDisk],
-  ...[repeated(hundredGroups), mapInserts, repeated(queueInserts), finely(oneToOne), finely(fanOut)],
+  ...[inMemory, callOptions, ownSignals, briefly(onDisk)],
+  ...[atLength(hundredGroups), briefly(mapInserts), atLength(repeated(queueInserts)), finely(oneToOne), finely(fanOut)],
   ...[localReads, lateReader, nodeStart, firstWrite, failover, manyNodes],
 ]
 

@@ -45,9 +45,14 @@ export function select<T>({ wanted }: Context, trials: Readonly<Record<string, T
 /** The number of runs for trials that are short or noisy: 5 instead of 3. */
 export const moreRuns = ({ runs }: Context): number => 2 * runs - 1
 
-/** Gives a section more runs. Its rates vary with the garbage collector and with snapshots, which a single run may miss. */
+/** Gives a section more runs. */
 export function repeated(section: Section): Section {
   return { ...section, run: (context) => section.run({ ...context, runs: moreRuns(context) }) }
+}
+
+/** Lengthens a section's turns. Snapshots and full garbage collections take much of its time, and a short turn may miss them. */
+export function atLength(section: Section): Section {
+  return { ...section, run: (context) => section.run({ ...context, ms: 2.5 * context.ms }) }
 }
 
 /**
@@ -56,4 +61,9 @@ export function repeated(section: Section): Section {
  */
 export function finely(section: Section): Section {
   return { ...section, run: (context) => section.run({ ...context, runs: 2 * context.runs + 1, ms: context.ms / 2 }) }
+}
+
+/** Shortens a section's measurements. Its ratios are far from their floors, so they need less precision. */
+export function briefly(section: Section): Section {
+  return { ...section, run: (context) => section.run({ ...context, ms: 0.6 * context.ms }) }
 }

@@ -1,7 +1,7 @@
 import type { Build } from '../builds.ts'
 import { LISTEN } from '../listen.ts'
 import { pause } from '../pause.ts'
-import { watchCpu } from '../processes.ts'
+import { untilIdle } from '../processes.ts'
 import { alternate } from '../rows/alternate.ts'
 import { sample, startStream, startSubject, warm } from '../rows/flows.ts'
 import type { Ends, Start } from '../rows/flows.ts'
@@ -11,24 +11,19 @@ import type { Row, Section } from './section.ts'
 /** Further warm-up for each consumer, since all of them compile their code on the same cores. */
 const WARM_EACH_MS = 200
 const LEAD_IN_MS = 250
-const DRAIN_STEP_MS = 100
-const MAX_DRAIN_STEPS = 50
-/** Share of a core below which the receivers count as idle. */
-const IDLE = 0.2
 
-export const oneToOne: Section = section(1, 'objects', [
+export const oneToOne: Section = section(1, [
   { name: 'stream of bytes, 1 → 1 ÷ NATS', ours: 'bytes', peer: 'NATS', unit: '/s' },
   { name: 'stream of objects, 1 → 1 ÷ NATS', ours: 'objects', peer: 'NATS', unit: '/s', floor: 1.2, goal: 1.5 },
-  { name: `stream of objects, 1 → 1 ÷ release ${RELEASE}`, ours: 'objects', peer: 'release', unit: '/s', floor: 0.9 },
 ])
 
-export const fanOut: Section = section(8, 'bytes', [
+export const fanOut: Section = section(8, [
   { name: 'stream of bytes, 1 → 8 ÷ NATS', ours: 'bytes', peer: 'NATS', unit: '/s', floor: 1.5, goal: 2 },
   { name: `stream of bytes, 1 → 8 ÷ release ${RELEASE}`, ours: 'bytes', peer: 'release', unit: '/s', floor: 0.9 },
 ])
 
-/** Starts and warms each flow once. A flow is paused while another one is measured. `released` is what the release sends. */
-function section(consumers: number, released: 'bytes' | 'objects', rows: readonly Row[]): Section {
+/** Starts and warms each flow once. A flow is paused while another one is measured. */
+function section(consumers: number, rows: readonly Row[]): Section {
   const title = `streams 1 to ${consumers}`
   return {
     title,
@@ -43,7 +38,7 @@ function section(consumers: number, released: 'bytes' | 'objects', rows: readonl
       const flows = select<() => Promise<Ends>>(context, {
         bytes: () => startStream(on(current), { listen: LISTEN, items: 'bytes', consumers }),
         objects: () => startStream(on(current), { listen: LISTEN, items: 'objects', consumers }),
-        release: release !== undefined && (() => startStream(on(release), { listen: LISTEN, items: released, consumers })),
+        release: release !== undefined && (() => startStream(on(release), { listen: LISTEN, items: 'bytes', consumers })),
         NATS: nats !== undefined && (() => startSubject(on(current), nats.port, consumers)),
       })
       const trials: Record<string, () => Promise<number>> = {}
@@ -70,11 +65,5 @@ async function rateOf(ends: Ends, ms: number): Promise<number> {
 /** Pauses the sender, and waits until the receivers have taken what was queued for them. */
 async function drain({ sender, receivers }: Ends): Promise<void> {
   sender.tell({ type: 'pause' })
-  for (let step = 0; step < MAX_DRAIN_STEPS; step += 1) {
-    const used = watchCpu(receivers.map(({ pid }) => pid))
-    await pause(DRAIN_STEP_MS)
-    const { cpu, seconds } = used()
-    if (Number.isNaN(cpu) || cpu / seconds < IDLE) return
-  }
-  throw new Error(`the receivers are still busy ${(MAX_DRAIN_STEPS * DRAIN_STEP_MS) / 1_000} s after their sender was paused`)
+  await untilIdle(receivers.map(({ pid }) => pid))
 }
