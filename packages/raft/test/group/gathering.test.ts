@@ -202,7 +202,7 @@ it('a query made just before a member is closed is answered, although many other
 
 it('aborted queries do not use up the turns of other groups', () => {
   const tasks: (() => void)[] = []
-  const clock = { monotonic: () => 0, after: () => () => {} }
+  const clock = { now: () => 0, monotonic: () => 0, after: () => () => {}, turn: () => {} }
   const reads = new PendingReads(stubContext({ clock, afterCalls: (task: () => void) => void tasks.push(task) }, { missing: () => '' }))
   for (let i = 0; i < 20; i++) {
     const stop = new AbortController()
