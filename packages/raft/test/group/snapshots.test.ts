@@ -191,8 +191,9 @@ it('a large state is taken less often', SLOW, async () => {
       if (store.snapshot !== undefined) taken.add(store.snapshot.at.index)
     }
   }
-  // A snapshot is due after 8 entries, or after 8 × 44 / 4 entries if it has 44 chunks.
-  await write(80)
+  // A snapshot is due after 8 entries, or after 8 × (44 + 28) / 4 entries if it has 44 chunks. The 28 chunks beyond
+  // the 16th count twice.
+  await write(136)
   expect(taken.size).toBe(1)
   await write(40)
   expect(taken.size).toBe(2)
