@@ -41,7 +41,7 @@ export interface Definitions {
 
 /**
  * Raft timing for a room. An unresponsive member is detected after 2 s. If the group then has no majority, the
- * remaining members continue in a child lineage 5 s later.
+ * remaining members wait another 5 s and continue on their own, in a new (child) lineage.
  */
 const CONSENSUS: ConsensusOptions = {
   preset: 'fast',

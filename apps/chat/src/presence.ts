@@ -21,7 +21,8 @@ export async function stayListed(people: People, me: PeerId, name: string, clock
 }
 
 /**
- * Removes members that vanished without leaving. Only the leader removes them, because it has a bond with every member.
+ * Removes chat members that vanished without leaving. Only the leader removes them, because it has a direct link (a
+ * bond) to every member and can therefore tell who is gone.
  */
 export class PresencePruner {
   readonly #absences = new AbsenceTracker()

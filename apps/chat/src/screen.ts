@@ -32,8 +32,8 @@ export function openScreen(write: (line: string) => void, isForPeople: boolean, 
   }
   const close = (): void => {
     if (!isOpen) return
-    // Clear `isOpen` first, because `close` can be called again from within `input.close()`. That call resets the
-    // terminal, which emits another error if the terminal is gone.
+    // Clear `isOpen` first, because this function can be re-entered. `input.close()` resets the terminal. If the
+    // terminal is gone, that emits an error, and the error handler calls `close` again.
     isOpen = false
     input.close()
   }

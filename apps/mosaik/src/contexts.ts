@@ -79,7 +79,7 @@ export function writeContexts(contexts: Contexts, file: string | undefined = con
 
 type Environment = Readonly<Record<string, string | undefined>>
 
-/** The connection flags that are saved in a context, each mapped to its environment variable. */
+/** The connection flags that are saved in a context (a named set of flags), each mapped to its environment variable. */
 const KEPT = {
   networkId: 'MOSAIK_NETWORK_ID',
   peers: 'MOSAIK_PEERS',

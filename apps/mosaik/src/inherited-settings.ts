@@ -1,6 +1,6 @@
 /**
- * Lets short-lived commands run inside a service's container, where the environment holds the service's own ports,
- * addresses and identity.
+ * Lets short-lived commands run inside a service's container without conflicting with the service. The environment
+ * variables there hold the service's own ports, addresses and identity.
  */
 import { networkOptionsOf } from '@mosaik/cli'
 import type { ProgramCommand, Run } from '@mosaik/cli'
@@ -21,9 +21,9 @@ const FLAGS: Readonly<Record<Setting, RegExp>> = {
 }
 
 /**
- * Returns which of the settings `listen`, `announce` and `secret` may belong to a service in the same environment. Such
- * an "inherited" setting comes from a variable that all Mosaik programs read, such as `MOSAIK_LISTEN`. Settings from a
- * flag, a saved context or a `MOSAIK_CLI_` variable are not inherited.
+ * Returns which of the settings `listen`, `announce` and `secret` are inherited. A setting is inherited if it comes
+ * from a variable that all Mosaik programs read, such as `MOSAIK_LISTEN`. It may then be meant for a service that runs
+ * in the same environment. Settings from a flag, a saved context or a `MOSAIK_CLI_` variable are not inherited.
  */
 export function inheritedSettings(argv: readonly string[], given: Environment, withContext: Environment): ReadonlySet<Setting> {
   const flags = argv.includes('--') ? argv.slice(0, argv.indexOf('--')) : argv
@@ -37,8 +37,8 @@ export function inheritedSettings(argv: readonly string[], given: Environment, w
 }
 
 /**
- * Wraps a command so that it can run next to a service with the same environment variables. The command's node ignores
- * inherited ports, addresses and keys that the service is already using.
+ * Wraps a command so that it can run next to a service that has the same environment variables. If those variables name
+ * ports, addresses or keys that the service is already using, the command's node ignores them.
  */
 export function besideService(command: ProgramCommand, inherited: ReadonlySet<Setting>): ProgramCommand {
   return { ...command, main: (run) => command.main({ ...run, connect: (overrides) => connect(run, inherited, overrides) }) }

@@ -41,7 +41,7 @@ const DEPRECATED_PREFIX = 'MOSAIK_MOSAIK_'
 const SERVICE_LINK = /_SERVICE_(?:HOST|PORT)(?:_|$)|_PORT_\d+_(?:TCP|UDP|SCTP)(?:_|$)/
 
 /**
- * Returns the variables of a flag as `--help` lists them, in order of precedence.
+ * Returns the names of the environment variables that can set a flag, as `--help` lists them, in order of precedence.
  *
  * @param program like `mosaik-bootstrap`, for `MOSAIK_BOOTSTRAP_<NAME>`
  */

@@ -27,7 +27,7 @@ export interface ConnectionOptions extends OutputOptions {
   readonly previousNetworkSecretText?: string
   /** Addresses or peer ids of nodes to dial first. */
   readonly peers: readonly string[]
-  /** How far to search for peers by the network's name alone. Undefined: no search. */
+  /** Where to look for peers without knowing their addresses, using only the network's name. Undefined: no search. */
   readonly zeroConfig?: ZeroConfigScope
   /** Addresses of relays through which peers may dial this node, each ending in `/p2p/<peer id>`. */
   readonly relays: readonly string[]
@@ -36,7 +36,7 @@ export interface ConnectionOptions extends OutputOptions {
   readonly tags: readonly string[]
   /** Display name of this node. Undefined: the name of the program or its role, and the host name. */
   readonly nodeLabel?: string
-  /** Multiaddrs to listen on. Empty: the default of the program, or of the library. */
+  /** Multiaddrs to listen on. If the list is empty, the program's default applies, or else the library's. */
   readonly listen: readonly string[]
   /** Address at which to serve `/metrics`, `/healthz` and `/readyz`. */
   readonly metrics: HostAndPort | undefined

@@ -14,7 +14,10 @@ export interface CommandLine {
   readonly description: string
   /** The program's own flags, in addition to the shared ones. */
   readonly flags?: readonly Option[]
-  /** Positional arguments, in order. Their values appear in the options under their names. */
+  /**
+   * Positional arguments, in order. After parsing, each argument's value appears in `Parsed.options` under the
+   * argument's name.
+   */
   readonly operands?: readonly Argument[]
   /** True for a command that starts no node. Of the shared flags, it has only the output flags. */
   readonly isLocal?: boolean
@@ -34,7 +37,10 @@ export type ProgramLine<Line extends CommandLine = CommandLine> =
   | Line
   | { readonly name: string; readonly description: string; readonly commands: readonly Line[] }
 
-/** The result of parsing: the selected command line and the values of all its options. */
+/**
+ * The result of parsing a program's arguments. `line` describes the program or subcommand that was selected, and
+ * `options` holds the values of all its options.
+ */
 export interface Parsed<Line extends CommandLine> {
   readonly line: Line
   readonly options: ConnectionOptions & Readonly<Record<string, unknown>>

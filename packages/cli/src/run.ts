@@ -52,11 +52,11 @@ export interface Run<Own extends object = object> {
   readonly logger: Logger
   /**
    * Starts a node as the flags specify, serves its metrics, and emits the event `started`. The node is closed when
-   * `main` has finished. Its `dataDir` is `MOSAIK_DATA_DIR`. `overrides` take precedence over the flags, including
-   * `networkId` over `--network-id`.
+   * `main` has finished. The node's `dataDir` comes from the environment variable `MOSAIK_DATA_DIR`. `overrides` take
+   * precedence over the flags; this includes `networkId` over `--network-id`.
    *
-   * Commands with `isLocal` must not call this. Rejects like `createNetwork`, or if the metrics address cannot be
-   * bound.
+   * Commands with `isLocal` must not call this. Rejects with the errors of `createNetwork`, or if the metrics address
+   * cannot be bound.
    */
   connect(
     overrides?: NetworkOptions & { readonly networkId?: string },

@@ -55,7 +55,10 @@ export interface CollectionDescription {
   readonly size: number
   readonly version: Version
   readonly isOnline: boolean
-  /** The values that merges have displaced. Missing if there were none since this node opened the collection. */
+  /**
+   * Summary of the values that lost a conflict in a merge. Undefined if there were none since this node opened the
+   * collection.
+   */
   readonly displaced?: DisplacedSummary
   /** The options that were passed to the definition. */
   readonly options: CollectionOptions & { readonly capacity?: number }
@@ -198,8 +201,8 @@ class NodeCollections implements Collections {
 
   /**
    * Lets handles of the same collection share one replica. Returns this node's existing replica, or undefined if a new
-   * one is needed. If the replica exists, the newly joined `group` is a duplicate handle on its group member, and is
-   * closed here.
+   * one is needed. An existing replica already has its own handle on the Raft group, so the new handle `group` is
+   * closed in that case.
    */
   #share({ types }: Parts, group: Joined): Shared | undefined {
     const shared = this.#shared.get(group.id)
@@ -210,7 +213,7 @@ class NodeCollections implements Collections {
         shared.replica.publicName,
       )
     }
-    void group.close() // Close only the duplicate group handle. The shared member keeps the `preference` that was passed when joining.
+    void group.close() // The collection already has a handle on this group, so close the new one. The group member keeps running, and keeps the `preference` that this second `join` gave it.
     return shared
   }
 

@@ -53,8 +53,9 @@ export interface CollectionDefinitionParts<State, Reader, Writer> extends KindFa
 }
 
 /**
- * Creates a definition. Its id is `uniqueId(name)` or, with a version, `deriveId(uniqueId(name), 'v' + version)`.
- * Throws `ERR_INVALID_OPTION`; options of the group are validated later, when the collection is opened.
+ * Creates a collection's definition. Its id is `uniqueId(name)` or, with a version,
+ * `deriveId(uniqueId(name), 'v' + version)`. Throws `ERR_INVALID_OPTION` for an invalid argument. The options for the
+ * collection's Raft group are not validated until the collection is opened.
  */
 export function define<State, Reader, Writer>(
   name: string,

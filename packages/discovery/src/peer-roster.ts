@@ -14,13 +14,19 @@ export interface PeerFollower {
   onConnected(peerId: PeerId): void
 }
 
-/** Watches a node's catalog and connections on behalf of all parts of one protocol. */
+/**
+ * Watches a node's catalog and connections, and reports changes to a `PeerFollower`. All parts of one protocol share
+ * one roster.
+ */
 export interface PeerRoster {
-  /** The entries of all other nodes, as last reported to the follower. */
+  /** The catalog entries of all other nodes, as last reported to the roster's listener (its `PeerFollower`). */
   readonly entries: Iterable<PeerEntry>
-  /** Reports changes to the follower as they happen. Rejects when `signal` aborts or discovery closes. */
+  /**
+   * Reports changes among the node's peers to the `PeerFollower` callbacks as they happen. Rejects when `signal` aborts
+   * or discovery closes.
+   */
   follow(signal: AbortSignal): Promise<void>
-  /** Reports pending changes of the catalog to the follower at once. */
+  /** Reports any pending catalog changes at once, through the `PeerFollower` callbacks. */
   refresh(): void
 }
 
@@ -31,7 +37,7 @@ export function createPeerRoster(discovery: Discovery, follower: PeerFollower): 
 class CatalogRoster implements PeerRoster {
   readonly #discovery: Discovery
   readonly #follower: PeerFollower
-  /** The catalog as last reported to the follower. */
+  /** The catalog as it was last reported to `#follower`, the listener for peer changes. */
   #catalog: Catalog
   #connected: ReadonlySet<PeerId>
 

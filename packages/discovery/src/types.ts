@@ -34,8 +34,9 @@ export interface DiscoveryOptions {
   /** Initial tags of this node's entry, as in `addTags`. */
   tags?: string | readonly string[]
   /**
-   * Shortest interval at which this node renews its entry and periodically syncs its catalog. Default 15 s; durations
-   * range from 10 ms to 24 h. Keep it well below `purgeAfter`, or peers remove this node between two announcements.
+   * Shortest interval between two periodic renewals of this node's entry, and between two periodic syncs of its
+   * catalog. From 10 ms to 24 h, default 15 s. Keep it well below `purgeAfter`, or peers remove this node from their
+   * catalogs between two renewals.
    */
   announceInterval?: Duration
   /**
@@ -240,8 +241,8 @@ export interface Discovery extends AsyncDisposable {
   /** Returns this node's signed entry as bytes, for another node's `feed`. */
   exportMe(): Uint8Array
   /**
-   * Adds an unsigned entry to the local catalog. It is never sent to peers and never expires, but a signed entry
-   * replaces it. The endpoint learns its addresses without dialling them.
+   * Adds an unsigned entry to the local catalog. The entry is never sent to peers and never expires, but a signed entry
+   * of the same peer replaces it. The endpoint learns the entry's addresses without dialling them.
    *
    * Returns false if the entry describes this node, another network or a peer with a signed entry. Also returns false
    * if the catalog is full, and after `close`.

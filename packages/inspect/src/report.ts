@@ -141,7 +141,7 @@ export interface GroupReport {
 export interface MemberReport {
   readonly peerId: PeerId
   readonly standing: 'voter' | 'learner' | 'observer'
-  /** True if the reporting node has a bond with this member in this group. */
+  /** True if the reporting node has a bond (the link that carries group traffic) with this member in this group. */
   readonly isReachable: boolean
   /** Number of entries of the leader's log that the member lacks. Only the leader reports this. */
   readonly lag: number | undefined
@@ -163,7 +163,10 @@ export interface CollectionReport {
   readonly version: { readonly lineage: LineageId; readonly index: number }
   /** True if this replica has everything that was committed when it last connected. */
   readonly isCurrent: boolean
-  /** Values that merges have displaced, if any. Its `latest` list is empty if the node withholds names. */
+  /**
+   * Summary of the values that lost a conflict in a merge, if any. Its `latest` list is empty if the node is configured
+   * not to reveal names.
+   */
   readonly displaced?: DisplacedSummary
   /**
    * The collection's settings. To open the same collection, another program must pass these and the name to `defineMap`
@@ -192,7 +195,7 @@ export interface CollectionDefinition {
 /** A logged warning or error. Lines that differ only in their values are combined into one item. */
 export interface WarningReport {
   readonly level: 'warning' | 'error'
-  /** The component that logged it, for example `mosaik:discovery`. */
+  /** The component that logged the warning or error, for example `mosaik:discovery`. */
   readonly component: string | undefined
   /** Text of the latest occurrence. */
   readonly text: string
@@ -205,8 +208,8 @@ export type HistoryEvent = NodeEventReport | GroupEventReport
 
 export interface NodeEventReport {
   /**
-   * `left`: the node announced its departure. `lost`: it became unreachable, or restarted without announcing that.
-   * `returned`: it is reachable again.
+   * Kind of event. `left`: the node announced its departure. `lost`: it became unreachable, or restarted without first
+   * announcing its departure. `returned`: it is reachable again.
    */
   readonly type: 'joined' | 'left' | 'lost' | 'returned'
   /** Time from the event to the report, in ms, measured on a monotonic clock. */
@@ -236,7 +239,7 @@ export interface GroupEventReport {
 }
 
 export interface DiskReport {
-  /** Directory of the first log store on this disk. Undefined if the node withholds names. */
+  /** Directory of the first log store on this disk. Undefined if the node leaves names out of its reports. */
   readonly path: string | undefined
   /** Groups whose logs are on this disk. */
   readonly groups: readonly GroupId[]

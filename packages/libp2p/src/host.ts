@@ -92,9 +92,9 @@ export interface ServiceHost {
   /** See `Endpoint.connect`. */
   connect(to: string, options?: WaitOptions): Promise<PeerId>
   /**
-   * Dials a peer that is already connected, and makes the new connection the verified one. Streams on the old
-   * connection continue until they end; new streams use the new connection. With `isEphemeral`, the address is not
-   * added to the address book.
+   * Replaces the connection to an already connected peer by dialling `addresses`. New streams use the new connection.
+   * Streams on the old connection continue until they end. With `isEphemeral`, the dialled address is not added to the
+   * address book.
    */
   upgrade(peer: PeerId, addresses: readonly string[], options?: WaitOptions & { readonly isEphemeral?: boolean }): Promise<void>
   /**

@@ -58,10 +58,13 @@ export interface EndpointOptions {
    */
   relay?: RelayOption
   /**
-   * Where to look for peers of the same network without knowing an address: among this user's processes on this machine
-   * (`'machine'`), also on the local network by mDNS (`'lan'`), or also on the internet (`'internet'`). Default
-   * `'off'`. The variable `MOSAIK_ZERO_CONFIG` sets an upper limit on this option, on `mdns` and on the use of public
-   * DHTs.
+   * Where to look for peers of the same network without knowing an address. Default `'off'`.
+   * - `'machine'`: among this user's processes on this machine.
+   * - `'lan'`: also on the local network, by mDNS.
+   * - `'internet'`: also on the internet.
+   *
+   * The environment variable `MOSAIK_ZERO_CONFIG` limits how far the node may look. That limit overrides this option,
+   * `mdns` and the use of public DHTs.
    */
   zeroConfig?: ZeroConfig
   /**

@@ -8,8 +8,8 @@ import type { Datastore } from './rendezvous/kad/record-store.ts'
 import { RECORD_VALIDITY } from './rendezvous/kad/config.ts'
 
 /**
- * Time for which a peer's record stays in libp2p's peer store after its last connection has closed, ms. libp2p still
- * reads the record when it reports the disconnect.
+ * Time for which a peer's record stays in libp2p's peer store after its last connection has closed, ms. The delay is
+ * needed because libp2p reads the record when it reports the disconnect.
  */
 const GRACE_MS = 1000
 
@@ -45,8 +45,8 @@ export class PeerRecords {
     const put = datastore.put.bind(datastore)
     datastore.put = (key, value, options) => put(key, new Uint8Array(value), options)
 
-    // Skip needless writes to the peer store until `recordProtocols` is called. libp2p rewrites a peer record for every
-    // new handler and stream, only to add the protocol name. It ignores the outcome of the write.
+    // libp2p rewrites a peer's record for every new handler and stream, only to add the protocol name. Skip those
+    // writes until `recordProtocols` is called. The empty result is safe, because libp2p ignores it.
     const { peerStore } = libp2p
     const merge = peerStore.merge.bind(peerStore)
     peerStore.merge = (peer, data, options) =>
@@ -54,8 +54,8 @@ export class PeerRecords {
   }
 
   /**
-   * Starts recording protocol names in the peer store, beginning with the protocols that this node serves. Only
-   * identify and the DHT read them.
+   * Starts recording protocol names in libp2p's peer store, beginning with the protocols that this node serves. Until
+   * this call they are not recorded, because only libp2p's identify service and the DHT read them.
    */
   async recordProtocols(): Promise<void> {
     this.#recordsProtocols = true
@@ -63,9 +63,9 @@ export class PeerRecords {
   }
 
   /**
-   * Keeps the records of disconnected peers for a DHT, which reads their addresses from the peer store. Each record is
-   * kept for the lifetime of a DHT provider record, and longer while `isRouted` returns true for its peer. Returns a
-   * function that ends the retention.
+   * Keeps disconnected peers in the peer store, because a DHT reads their addresses from there. Each peer is kept for
+   * the lifetime of a DHT provider record, and after that for as long as `isRouted` returns true for it. Returns a
+   * function that cancels this request to keep peers.
    */
   retain(isRouted: IsRouted): () => void {
     this.#tables.add(isRouted)

@@ -37,12 +37,15 @@ export function interfaceAddresses(): readonly InterfaceAddress[] {
 }
 
 /**
- * Returns the most recent error with which listing the network interfaces failed in this process. Each endpoint polls
- * for this error and logs it.
+ * Returns the error from this process's most recent failure to list the network interfaces. Each endpoint polls for
+ * this error and logs it.
  */
 export const interfacesFailure = (): Error | undefined => failure
 
-/** Returns true if the system has listed an IPv6 address. */
+/**
+ * Returns true if this machine has an IPv6 address. Returns false if listing the network interfaces has never
+ * succeeded.
+ */
 export const hasIp6 = (): boolean => interfaceAddresses().some(({ family }) => family === 'IPv6') && wasListed
 
 export const isWildcard = (host: string): boolean => host === '0.0.0.0' || host === '::'

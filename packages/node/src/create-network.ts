@@ -77,8 +77,9 @@ function environmentOf({ env = false }: NetworkOptions): Environment | undefined
 }
 
 /**
- * Creates the endpoint. Without `listen`, it first tries the port of the first `host:port` bootstrap address, and falls
- * back to free ports if another process has that port.
+ * Creates the endpoint. If the `listen` option is not set, the endpoint tries to listen on the port of the first
+ * bootstrap address that has the form `host:port`. If another process has that port, the endpoint listens on free ports
+ * instead.
  */
 async function openEndpoint(name: string, options: NetworkOptions, signal: AbortSignal): Promise<Endpoint> {
   const passed = ENDPOINT_OPTIONS.flatMap((key) => (options[key] === undefined ? [] : [[key, options[key]]]))
@@ -102,8 +103,8 @@ async function openEndpoint(name: string, options: NetworkOptions, signal: Abort
 }
 
 /**
- * Keeps a startup timeout from stopping a node that has already started. The returned signal aborts with the caller's
- * signal, but only until the result is disposed.
+ * Returns a signal that aborts with the caller's `signal`, but only until the result is disposed. This keeps a timeout
+ * that was meant for startup from stopping the node after it has started.
  */
 function whileStarting(signal: AbortSignal | undefined): { readonly signal: AbortSignal } & Disposable {
   signal?.throwIfAborted()

@@ -52,8 +52,9 @@ export async function buildNetwork(endpoint: Endpoint, options: LayerOptions, li
     ended.abort(new MosaikError('ERR_CLOSED', 'the network was closed'))
     const { clock } = endpoint
     const deadlineAt = clock.monotonic() + timeoutMs
-    // Returns the time left until the close deadline, ms. At the deadline, `close` stops waiting for a slow layer (such
-    // as the groups). It then closes the layers below, which cuts the slow one off.
+    // Returns the time left until the deadline for closing, ms. If a layer (such as the groups) is still closing at the
+    // deadline, `close` stops waiting for it. `close` then shuts down discovery and the endpoint, so the slow layer
+    // loses its connections.
     const left = (): number => Math.max(1, deadlineAt - clock.monotonic())
     inspector[Symbol.dispose]()
     const leaving = [streams.close(), collections.close(), groups.close({ timeout: timeoutMs - Math.min(timeoutMs / 5, GOODBYE_MS) })]
@@ -114,8 +115,8 @@ export async function buildNetwork(endpoint: Endpoint, options: LayerOptions, li
 }
 
 /**
- * Rethrows `error`, or stays pending if the process is about to exit. A rejected top-level await would crash the
- * process in the middle of the close.
+ * Returns a promise that rejects with `error`. If the error is `ERR_CLOSED` and the process is about to exit, the
+ * promise stays pending instead. A rejected top-level await would crash the process while the node is still closing.
  */
 function rejectUnlessExiting(error: unknown, lifecycle: Lifecycle | undefined): Promise<never> {
   return MosaikError.is(error, 'ERR_CLOSED') && lifecycle?.willExit() === true ? new Promise(() => {}) : Promise.reject(error)

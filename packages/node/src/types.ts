@@ -16,8 +16,8 @@ export interface CloseOnSignalOptions {
    */
   drain?: () => unknown
   /**
-   * Time limit for `drain`. The same limit then applies separately to closing the network. At most 10 min; default 10
-   * s.
+   * Time limit for `drain`. Closing the network, which follows, gets the same amount of time again. At most 10 min;
+   * default 10 s.
    */
   timeout?: Duration
 }
@@ -29,8 +29,10 @@ export interface CloseOnSignalOptions {
 export interface NetworkOptions {
   /**
    * Nodes to dial first, each `host:port` or a multiaddr. They are added to `discovery.bootstrap`. Every address of a
-   * DNS name is dialled. Without `listen`, the node also listens on the port of the first `host:port`, if that port is
-   * free. So replicas that share one DNS name need no other configuration.
+   * DNS name is dialled.
+   *
+   * Without `listen`, the node also listens on the port of the first `host:port`, if that port is free. Replicas behind
+   * one DNS name therefore all listen on the port that the others dial, and need no other configuration.
    */
   bootstrap?: string | readonly string[]
   /**
@@ -94,8 +96,10 @@ export interface NetworkOptions {
   groups?: GroupsOptions
   /**
    * Default `quorum` of this node's groups and collections: the number of members that must confirm every bootstrap,
-   * recovery, commit and strong read. If it is more than half of all members, only one lineage accepts writes. 1 to
-   * 255. Default: `MOSAIK_QUORUM`, or 1. `groups.quorum` overrides it.
+   * recovery, commit and strong read. If it is more than half of all members, a split group accepts writes on at most
+   * one side (in one lineage).
+   *
+   * The range is 1 to 255. Default: `MOSAIK_QUORUM`, or 1. `groups.quorum` overrides this option.
    */
   quorum?: number
   /**
@@ -131,7 +135,7 @@ export interface Network extends AsyncDisposable {
   readonly streams: Streams
   readonly groups: Groups
   readonly collections: Collections
-  /** The node's metrics: the registry of the option `metrics`, or its own. */
+  /** The node's metrics registry: the one passed in the option `metrics`, or else one that the node has created. */
   readonly metrics: Metrics
   /**
    * True once this node has caught up, so that a rolling update may stop the next replica. That is the case when its

@@ -31,7 +31,8 @@ export function randomGroupKey(): GroupKey {
 
 /**
  * Derives a group key from a ticket validator's secret, so that everyone who has that secret has the key. Throws
- * `ERR_INVALID_OPTION` for a validator without a secret, since anyone could compute its key.
+ * `ERR_INVALID_OPTION` if the validator has no secret, because anyone could compute a key that is derived from public
+ * values.
  */
 export function groupKeyFrom(validator: TicketValidator): GroupKey {
   if (typeof validator?.signature !== 'string' || validator.secret !== true) {

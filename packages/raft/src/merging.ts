@@ -12,8 +12,8 @@ import type { ApplyContext, KeyedStateMachine, SnapshotItem, SnapshotReceiver, S
 export interface Coverage {
   has(session: string, number: number): boolean
   /**
-   * Adds a write's stamp (its session and command number), or marks an existing stamp as recently added. The least
-   * recently added stamps are forgotten first.
+   * Adds a write to the set, identified by its client session and command number. If the write is already in the set,
+   * it is marked as recently added. The set forgets the least recently added writes first.
    */
   add(session: string, number: number): void
 }
@@ -28,17 +28,21 @@ export interface Coverage {
 export interface MergeCoverages {
   /** The writes that the local state includes. The incoming state is merged into the local one. */
   readonly ours: Pick<Coverage, 'has'>
-  /** The writes that the incoming state includes. */
+  /**
+   * The set of writes that the incoming state has seen. The incoming state is the one being merged into the local
+   * state.
+   */
   readonly theirs: Pick<Coverage, 'has'>
   /**
    * The writes that the merged state includes, initially the union of `ours` and `theirs`. Whenever the merge drops an
-   * entry of either state, the machine must add the stamp (write id) of that entry.
+   * entry of either state, the state machine must add that entry's stamp (the id of the write that created it) to this
+   * set.
    */
   readonly merged: Pick<Coverage, 'add'>
 }
 
 /**
- * A merged state that has been built beside the current one.
+ * The result of a merge that has been computed, but has not yet replaced the current state.
  *
  * Internal: shared by Mosaik's packages; programs should not need it.
  *
@@ -46,8 +50,8 @@ export interface MergeCoverages {
  */
 export interface PreparedMerge {
   /**
-   * Whether the merge changes the local state's entries, their order or their stamps (the ids of the writes that
-   * created them).
+   * Whether the merge changes the local state. A change is any difference in the entries, in their order, or in their
+   * stamps. An entry's stamp is the id of the write that created it.
    */
   readonly isChanged: boolean
   /** Makes the merged state the current state. A merge that is never committed is discarded. */
@@ -65,12 +69,12 @@ export interface PreparedMerge {
 export type Steps<Result> = Generator<void, Result, void>
 
 /**
- * The methods with which a state machine merges the states of two lineages. Each entry of such a state carries a
+ * The methods that a state machine provides to merge the states of two lineages. Each entry of such a state carries a
  * *stamp*, the id of the write that created it.
  *
  * Every method must be deterministic. Members with the same entries and stamps must produce the same bytes. They must
- * also make the same calls to a `Coverage`, in the same order. It must not matter whether a member applied the log or
- * installed a snapshot.
+ * also make the same calls, in the same order, to a `Coverage` (the set of writes that a state has seen). This holds
+ * whether a member got its state by applying the log or by installing a snapshot.
  *
  * Internal: shared by Mosaik's packages; programs should not need it.
  *
@@ -78,11 +82,11 @@ export type Steps<Result> = Generator<void, Result, void>
  */
 export interface StateMerging<Command, Reply> {
   /**
-   * Applies a command and records its stamp, the pair of `session` and `number`. Once the state has stamps, this method
-   * is called instead of the machine's own `apply`. Each entry that the command writes keeps that stamp.
+   * Applies a command, and marks each entry that it writes with a stamp: the command's id, made of `session` and
+   * `number`. Once the state's entries have stamps, this method is called instead of the machine's own `apply`.
    *
-   * The machine adds the command's stamp to `coverage`, and then the stamps of any removed or overwritten entries. It
-   * adds nothing if it refuses the write.
+   * The machine must also update `coverage`, the set of writes that the state has seen. It adds the command's stamp
+   * first, and then the stamps of any removed or overwritten entries. It adds nothing if it refuses the write.
    */
   apply(command: Command, context: ApplyContext, session: string, number: number, coverage: Coverage): Reply
   /**
@@ -91,8 +95,8 @@ export interface StateMerging<Command, Reply> {
    */
   restamp(): Steps<void>
   /**
-   * Returns an immutable view of the stamps (write ids) of all entries. The view matches the entries that the machine's
-   * `source` returns at the same moment.
+   * Returns an immutable view of the stamps (write ids) of all entries. The stamps belong to the entries that the state
+   * machine's `source` would return at the time of this call.
    */
   stamps(): SnapshotSource
   /**
@@ -107,14 +111,14 @@ export interface StateMerging<Command, Reply> {
    */
   records(): Iterable<Uint8Array>
   /**
-   * Shortens a record from another state's `records()`. A value is omitted if the current state already holds it with
-   * the same stamp (write id).
+   * Shortens a record that `records()` returned for another state. It omits each value that the current state already
+   * holds from the same write, as identified by the write's id (its stamp).
    */
   abridge(record: Uint8Array): Uint8Array
   /**
    * Merges another state into a copy of the current state. `records` encodes the other state, and may have been
-   * shortened by `abridge`. The copy is taken in the generator's first step. The result may be committed only if no
-   * command has been applied since that step.
+   * shortened by `abridge`. The returned generator copies the current state in its first step. Its result may be
+   * committed only if no command has been applied since the copy was made.
    */
   merge(records: Iterable<Uint8Array>, coverages: MergeCoverages): Steps<PreparedMerge>
 }

@@ -27,7 +27,10 @@ export interface ReadStateOptions extends WaitOptions {
 
 /** A member's state at one log index. */
 export interface GroupStateCopy extends StateHead {
-  /** The snapshot items in the order of their keys, each as key length (u32, big-endian), value length (u32), key, value. */
+  /**
+   * The key-value items of the state's snapshot, sorted by key. Each is encoded as: key length (u32, big-endian), value
+   * length (u32), key, value.
+   */
   readonly items: Uint8Array
 }
 

@@ -138,9 +138,12 @@ export interface JoinOptions {
   requireTicket?: TicketValidator | readonly TicketValidator[]
   sync?: SyncOptions
   /**
-   * How much of the log to keep before the latest snapshot. It lets a member that was briefly away catch up from the
-   * log. The limits are `entries` entries (default 4 096, up to 2²⁴) and `bytes` bytes (default 8 MiB). A snapshot is
-   * taken when the log reaches twice that size, or later if the state is large. Not part of the group's id.
+   * How much of the log to keep before the latest snapshot, so that a member that was briefly away can catch up from
+   * the log. `entries` limits the number of entries (default 4 096, up to 2²⁴), and `bytes` limits their size (default
+   * 8 MiB).
+   *
+   * A snapshot is taken when the log grows to twice the limit, or later if the state is large. This option is not part
+   * of the group's id.
    */
   retention?: {
     entries?: number
@@ -154,8 +157,8 @@ export interface JoinOptions {
   }
   /**
    * Whether to propose this member's commands again when its lineage is merged into another one. The commands keep
-   * their order, and each is applied once, however many members resubmit it. The `superseded` event comes first.
-   * Default false.
+   * their order, and each is applied once, however many members resubmit it. The `superseded` event is emitted before
+   * they are resubmitted. Default false.
    */
   resubmit?: boolean
   /**
@@ -191,7 +194,10 @@ export interface Member {
 
 /** A member with its current reachability and progress. */
 export interface MemberStatus extends Member {
-  /** Whether this node has a bond with the member. Always true for this node itself. */
+  /**
+   * Whether this node has a bond (the link that carries group traffic) with the member. Always true for this node
+   * itself.
+   */
   readonly isReachable: boolean
   /** Number of the leader's entries that the member lacks. Set only on the leader. */
   readonly lag?: number
@@ -260,18 +266,22 @@ export type GroupEvent =
   | { readonly type: 'leader'; readonly leader: PeerId | undefined; readonly term: Term }
   | { readonly type: 'membership'; readonly members: readonly Member[] }
   /**
-   * This member has started or joined a lineage. If `parent` is set, that lineage has lost its majority and the new one
-   * continues it. Writes may then be missing if only the lost members held them.
+   * This member has started or joined a lineage. If `parent` is set, the parent lineage has lost its majority and the
+   * new lineage continues it. The new lineage may then lack writes that only the parent's lost members held.
    *
    * After a restart from its store, a member emits this event for each ancestor lineage that the store still records.
    * It then emits one for its own lineage.
    */
   | { readonly type: 'lineage'; readonly lineage: LineageId; readonly parent?: LineageId; readonly fork?: Index }
   /**
-   * This member's lineage has ended, and the member has moved to lineage `by`. `entries` holds the old lineage's
-   * commands since the two lineages diverged. With `resubmit` they are proposed again; otherwise their effect is lost.
-   * `complete` is false if the log no longer held all of those commands. `state` is then the machine's former state:
-   * its snapshot or a view of its items. A store on disk keeps the whole ended lineage in `directory`.
+   * This member's lineage (one history of the group) has ended, and the member has moved to the lineage `by`.
+   *
+   * - `entries` holds the old lineage's commands since the two lineages diverged. With the `resubmit` option they are
+   *   proposed again; otherwise their effect is lost.
+   * - `complete` is false if the log no longer held all of those commands.
+   * - `state` is set if `complete` is false. It is the state machine's former state, as a snapshot or a view of its
+   *   items.
+   * - `directory` is where a store on disk keeps the whole ended lineage.
    */
   | {
       readonly type: 'superseded'
@@ -283,9 +293,12 @@ export type GroupEvent =
       readonly directory?: string
     }
   /**
-   * Emitted on the leader whenever `peers` changes. `peers` lists the group's nodes that are running (they renew their
-   * catalog entries) but have had no bond with the leader for 30 s. They may form a separate lineage. Two lineages
-   * merge as soon as a member of one reaches a member of the other.
+   * Reports nodes of the group that are running but cut off from the leader. `peers` lists the nodes that still renew
+   * their catalog entries, but have had no bond (group connection) with the leader for 30 s. The leader emits this
+   * event whenever that list changes.
+   *
+   * Such nodes may form a separate lineage. Two lineages merge as soon as a member of one reaches a member of the
+   * other.
    */
   | { readonly type: 'apart'; readonly peers: readonly PeerId[] }
   /** This member's state or log differs from the majority's. */
@@ -417,7 +430,7 @@ export interface Groups extends AsyncDisposable {
 
 export interface UnreadyGroup {
   readonly id: GroupId
-  /** A sentence that names the group and says what is missing. */
+  /** A sentence that names the group and says why it is not ready. */
   readonly reason: string
   /** Set if the group has failed on this node. */
   readonly error?: Error
@@ -428,6 +441,9 @@ export interface GroupsOptions {
   storage?: (group: GroupId) => LogStore
   /** Timeout of a new bond's handshake, in which both members prove that they have the group's key. Default 2 s. */
   handshakeTimeout?: Duration
-  /** Default `quorum` of the groups and collections of this node, 1 to 255. Default 1. */
+  /**
+   * Default `quorum` (the number of members that must confirm each write) for this node's groups and collections. From
+   * 1 to 255, default 1.
+   */
   quorum?: number
 }

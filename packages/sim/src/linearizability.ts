@@ -1,7 +1,7 @@
 /** One operation of a concurrent history. It must take effect at some moment between `calledAt` and `endedAt`. */
 export interface TimedOperation<S> {
   readonly calledAt: number
-  /** `Infinity` if the caller never learned the outcome. */
+  /** The time at which the operation ended, or `Infinity` if the caller never learned the outcome. */
   readonly endedAt: number
   /** Returns the state after the operation, or undefined if the operation is impossible in `state`. */
   readonly step: (state: S) => S | undefined
@@ -20,12 +20,12 @@ interface Moment {
 }
 
 /**
- * Whether the operations are linearizable. They are if some sequential order respects real time and makes every result
- * possible.
+ * Whether the operations are linearizable: some sequential order of them respects real time and explains every result.
  *
- * The given order is tried first, because a search is too slow when many operations never ended. The search is that of
- * Wing and Gong, with Lowe's cache: the same set of operations is never tried twice with the same state. `key`
- * identifies states. Returns false after `MAX_TRIED` failed orderings.
+ * The order in which the operations are given is tried first, because a search is too slow when many of them never
+ * ended. If that order fails, the function searches with the algorithm of Wing and Gong. Lowe's cache ensures that the
+ * same set of operations is never tried twice with the same state. `key` returns a string that identifies a state.
+ * Returns false after `MAX_TRIED` failed orderings.
  */
 export function isLinearizable<S>(operations: readonly TimedOperation<S>[], initial: S, key: (state: S) => string): boolean {
   if (isInOrder(operations, initial)) return true
@@ -50,7 +50,8 @@ export function isLinearizable<S>(operations: readonly TimedOperation<S>[], init
         at = head.next
       } else at = at.next
     } else {
-      // This operation has ended without being placed in the order, so backtrack.
+      // The search has reached the end of an operation that it has not yet placed in the linear order. The operation
+      // cannot be placed any later, so undo the last choice.
       const last = done.pop()
       if (last === undefined) return false
       state = last.before

@@ -24,7 +24,10 @@ interface World {
 export abstract class WatchedRun<Probe> {
   abstract readonly world: World
   violation: Violation | undefined
-  /** The latest lines of the run's log. `wire` has the last trace events before a violation. */
+  /**
+   * The latest lines of the run's log. The next field, `wire`, holds the last trace events before an invariant was
+   * violated.
+   */
   readonly story: string[] = []
   wire: readonly string[] = []
   readonly gathering: GatheredCounts = new GatheredCounts()

@@ -44,7 +44,10 @@ export interface ConsumerSettings {
 /** The codec and defaults of a stream definition. */
 export interface StreamDefinitionParts {
   readonly codec: Codec<unknown>
-  /** Like `codec`, but without its copies if the codec has `zeroCopy`. Its `decode` must get bytes that nobody else uses. */
+  /**
+   * A variant of `codec` that does not make defensive copies of the bytes, if the stream's codec sets `zeroCopy`.
+   * Otherwise it is `codec` itself. Pass its `decode` only bytes that nothing else uses.
+   */
   readonly directCodec: Codec<unknown>
   readonly defaults: StreamDefaults<unknown>
 }
@@ -125,7 +128,10 @@ type Loose<O> = { readonly [K in keyof O]?: O[K] | undefined }
 
 type RuleOptions = { readonly require?: (peer: PeerView) => boolean; readonly requireTicket?: Validators }
 
-/** Collects the rules of the definition and of the call. A peer must satisfy all of them. */
+/**
+ * Combines the `require` and `requireTicket` rules from the stream's definition and from the caller's options. A peer
+ * must satisfy all of them.
+ */
 function rules(...sources: readonly RuleOptions[]): PeerRules {
   for (const source of sources) check.guard(source, 'requireTicket')
   return {

@@ -17,11 +17,11 @@ export interface PeerCondition {
    * with 0 the condition always holds. Default 1.
    */
   minimumOf?: number
-  /** A peer counts only if it has all of these tags. Default: none. */
+  /** The tags that a peer must all have to count towards the condition. Default: none. */
   tags?: string | readonly string[]
   /**
-   * A peer counts only if this returns true for it, without throwing. It is called again whenever the peer's entry
-   * changes.
+   * A filter on peers. A peer counts only if the filter returns true for it; a filter that throws excludes the peer.
+   * The filter runs again whenever the peer's catalog entry changes.
    */
   where?: (peer: PeerView) => boolean
 }
@@ -75,8 +75,9 @@ export interface ProducerOptions<T> {
    */
   onlineWhen?: PeerCondition
   /**
-   * Selects the consumers to serve. It is called on admission, and again whenever a consumer's entry or round-trip time
-   * changes. Returning false or throwing ends the subscription with `NotAllowed`. Default: every node in the catalog.
+   * Selects the consumers to serve. It is called when a consumer subscribes, and again whenever the consumer's catalog
+   * entry or round-trip time changes. Returning false or throwing ends the subscription with `NotAllowed`. Default:
+   * every node in the catalog.
    */
   require?: (peer: PeerView) => boolean
   /**
@@ -174,12 +175,13 @@ export interface StreamDef<T, Input = never> {
 export type { Datum }
 
 /**
- * Cumulative counts of data. A producer counts the accepted data that matched at least one consumer. A consumer counts
- * the data that the application has read. A channel counts the data that passed through it.
+ * Running totals of a stream's items. A producer counts the items that it accepted and that matched at least one
+ * consumer. A consumer counts the items that the application has read. A channel (one subscription) counts the items
+ * that passed through it.
  */
 export interface Stats {
   readonly datums: number
-  /** Total encoded size of the counted data, in bytes. */
+  /** Total encoded size of the items counted in `datums`, in bytes. */
   readonly bytes: number
   /**
    * Number of items missed because of `lagging: 'drop'`. A producer counts an item once for each consumer that missed
@@ -342,9 +344,10 @@ export interface StreamDescription {
 /** The streams of one node. */
 export interface Streams extends AsyncDisposable {
   /**
-   * Creates this node's producer of a stream, and advertises it. Throws `ERR_ALREADY_EXISTS` (`error.existing` is the
-   * first producer), `ERR_INVALID_OPTION`, `ERR_TOO_LARGE` (the node's entry has no room for another stream) or
-   * `ERR_CLOSED`.
+   * Creates this node's producer of a stream, and advertises it. Throws:
+   * - `ERR_ALREADY_EXISTS` if this node already has a producer of the stream. `error.existing` is that producer.
+   * - `ERR_TOO_LARGE` if the node's catalog entry has no room for another stream.
+   * - `ERR_INVALID_OPTION` or `ERR_CLOSED`.
    */
   produce<T, Input = never>(definition: StreamDef<T, Input>, options?: ProducerOptions<T>): Producer<T, Input>
   /** Returns this node's producer of a stream, if any, as in `streams.producer(Ticks) ?? streams.produce(Ticks)`. */

@@ -56,9 +56,9 @@ export interface ImageOptions extends WaitOptions {
   /** Public keys (RSA, PEM) that sign the repositories' indexes. Default: the distribution's. */
   repositoryKeys?: readonly string[]
   /**
-   * For Ubuntu only: the time of the archive snapshot to download packages from, like `20260301T030000Z`. The snapshot
-   * also replaces Ubuntu's current archive in the URLs in `repositories` and in a lock file. Default: the last full
-   * hour, if the distribution's own repositories are used.
+   * For Ubuntu only: the time of the archive snapshot to download packages from, like `20260301T030000Z`. URLs in
+   * `repositories` or in a lock file that point to Ubuntu's current archive are changed to point to this snapshot.
+   * Default: the last full hour, if the distribution's own repositories are used.
    */
   snapshot?: string
   /** Lock file that pins the packages; created if it does not exist. Default: `image.lock.json` in `output`. */

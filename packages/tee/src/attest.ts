@@ -42,14 +42,16 @@ const OPTIONS = [
 ] as const satisfies readonly (keyof AttestOptions)[]
 
 /**
- * Obtains an attestation report (evidence) from the hardware, and adds it to this node's entry as a ticket. The ticket
- * is renewed until the attestation is closed. A renewal does not interrupt peers that accepted the previous ticket.
+ * Obtains an attestation report (evidence) from the hardware, and publishes it as a ticket (a credential) in this
+ * node's catalog entry. The ticket is renewed until the attestation is closed. A renewal does not interrupt peers that
+ * accepted the previous ticket.
  *
- * Rejects if the first evidence cannot be produced (`ERR_TEE_UNAVAILABLE`). Later failures are logged, counted, and
- * retried with increasing delays.
+ * Rejects if the first evidence cannot be produced (`ERR_TEE_UNAVAILABLE`). Later failures are logged, counted in the
+ * metrics, and retried with increasing delays.
  *
  * A ticket may include collateral (the vendor's certificates and revocation lists). If the collateral is missing or
- * expires before the ticket, fetching it is retried with increasing delays. The ticket is then replaced.
+ * expires before the ticket, it is fetched again, with increasing delays. Once collateral that lasts longer arrives,
+ * the ticket is replaced.
  */
 export async function attest(board: TicketBoard, options: AttestOptions): Promise<Attestation> {
   checkNames('options', options, OPTIONS)

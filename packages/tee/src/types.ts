@@ -113,7 +113,7 @@ export type Inspection = {
     }
 )
 
-/** Reason of a refusal, for programs, logs and metric labels. */
+/** The reason why an attestation was refused, as a short code for programs, logs and metric labels. */
 export type TeeRefusalReason =
   // Problems with the format of the evidence, or with the vendor's collateral.
   | 'malformed'
@@ -157,7 +157,7 @@ export type TeeRefusalReason =
  * refused attestation ticket.
  */
 export interface TeeRefusal {
-  /** Undefined if the platform could not be read. */
+  /** The platform that produced the refused evidence. Undefined if it could not be determined. */
   readonly platform: Platform | undefined
   readonly reason: TeeRefusalReason
   /** The platform's patch status. Set if the reason is `tcb-status` or `open-advisory`. */
@@ -230,8 +230,8 @@ export interface TdxPolicy {
    */
   readonly allow?: readonly TdxAllowance[]
   /**
-   * Ids of the Intel security advisories to tolerate. They matter for a platform that is not up to date, but whose
-   * patch status is listed in `allow`. Default: all are tolerated.
+   * Ids of the Intel security advisories to tolerate. This option matters only when a platform is not up to date and
+   * `allow` accepts its patch status. Default: all advisories are tolerated.
    */
   readonly advisories?: readonly string[]
   /**
@@ -351,8 +351,8 @@ export interface CcaPolicy {
   /** Accepted measurements (hex) of platform components. Default: any. */
   readonly software?: readonly string[]
   /**
-   * Conditions to accept that are refused by default. `debug`: the platform is not in its "secured" lifecycle state.
-   * Default: none.
+   * Conditions to accept although they are normally refused. The only one is `debug`, which means that the platform is
+   * not in its "secured" lifecycle state. Default: none.
    */
   readonly allow?: readonly 'debug'[]
 }
@@ -410,7 +410,10 @@ export interface CollateralLookup {
 /** Fetches collateral for one platform: `intelPcs()`, `amdKds()`, or your own implementation. */
 export interface CollateralSource {
   readonly platform: Platform
-  /** Fetches the collateral for this evidence. Rejects with `ERR_UNREACHABLE`, naming the service and the cause. */
+  /**
+   * Fetches the collateral (the vendor's certificates and lists) that is needed to verify this evidence. Rejects with
+   * `ERR_UNREACHABLE` on failure; the error names the service and the cause.
+   */
   fetch(evidence: Evidence, options?: WaitOptions): Promise<Collateral>
 }
 
@@ -425,14 +428,17 @@ export interface CollateralStore extends CollateralLookup, AsyncDisposable {
    */
   find(evidence: Evidence): Collateral | undefined
   /**
-   * Returns the collateral for this evidence, and fetches it first if it is missing or due for a refresh. Rejects with
-   * `ERR_UNREACHABLE` if all sources fail and the store has no valid collateral. The error names the service and the
-   * cause.
+   * Returns the collateral (the vendor's certificates and lists) needed to verify this evidence. Fetches the collateral
+   * first if it is missing or due for a refresh. Rejects with `ERR_UNREACHABLE` if all sources fail and the store has
+   * no valid collateral. The error names the service and the cause.
    */
   fetch(evidence: Evidence, options?: WaitOptions): Promise<Collateral>
-  /** Returns all entries as one file, for the `bundle` option on a machine without a network. */
+  /**
+   * Returns the store's whole content as one file. Pass it as the `bundle` option of a store on a machine without a
+   * network.
+   */
   export(): Uint8Array
-  /** Cancels running fetches. `find` continues to return entries in memory. Idempotent. */
+  /** Cancels running fetches. After closing, `find` still returns the entries that are in memory. Idempotent. */
   close(): Promise<void>
 }
 
@@ -444,7 +450,10 @@ export interface CollateralStoreOptions {
   readonly sources?: readonly CollateralSource[]
   /** Output of another store's `export()`. */
   readonly bundle?: Uint8Array
-  /** Directory that keeps the entries across restarts. Default: memory only. */
+  /**
+   * Directory in which the store saves its collateral (the vendor's certificates and lists), to keep it across
+   * restarts. Default: memory only.
+   */
   readonly directory?: string
   /** Clock for expiry and refreshes. Default: the system clock. */
   readonly clock?: Pick<Clock, 'now' | 'after'>

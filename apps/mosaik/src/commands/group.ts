@@ -132,8 +132,8 @@ async function controlGroup(run: Run<GroupFlags>, client: NetworkClient, state: 
   const to = options.action === 'transfer' && options.node !== undefined ? nodeCalled(options.node, overview) : undefined
   const collection = overview.collections.find((each) => each.group === state.id)
   if (collection === undefined) return askMember(run, client, state, to)
-  // The group holds a collection, so this node can join it as an observer. It then starts the leadership transfer or
-  // recovery itself, which works with members of any Mosaik release.
+  // The group holds a collection, so this node can join it as an observer and start the leadership transfer or recovery
+  // itself. Unlike asking a member to do it, this works whichever Mosaik release the members run.
   const wanted = {
     name: state.name ?? options.name,
     kind: collection.kind as CollectionKindName,

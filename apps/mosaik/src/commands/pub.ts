@@ -105,9 +105,10 @@ async function* typed({ signal }: Run): AsyncGenerator<unknown> {
  */
 const KNOWN_MS = 5_000
 /**
- * Maximum time to wait for unknown consumers to subscribe, ms. The number of subscriptions cannot be predicted, for two
- * reasons. `mosaik sub` does not list its consumer in a status report. And consumers on the same node share a
- * subscription only if their `where` filters are equal.
+ * Maximum time to wait for consumers that the nodes' status reports do not reveal, ms. The reports cannot tell how many
+ * subscriptions to expect, for two reasons:
+ * - `mosaik sub` does not list its consumer in a status report.
+ * - Consumers on the same node share a subscription only if their `where` filters are equal.
  */
 const UNKNOWN_MS = 1_000
 const POLL_MS = 10

@@ -140,8 +140,8 @@ function dateFrom(text: string | null): Date {
 }
 
 /**
- * Number of existing values to sample from the collection. The sample decides whether a command-line argument is read
- * as text.
+ * Maximum number of a collection's existing values that `valueOf` inspects. If all of them are text, it reads a
+ * command-line argument as text too.
  */
 const SAMPLE = 100
 

@@ -56,8 +56,9 @@ function replicaState({ by: { peerId }, report: { size, version, isCurrent } }: 
 }
 
 /**
- * Sorts the most up-to-date replica first. This order is only a fallback for when there is no leader's replica, because
- * log indexes cannot be compared across lineages (diverged Raft logs).
+ * Sorts the most up-to-date replica first. The order can be wrong if the replicas are in different lineages (diverged
+ * Raft logs), whose log indexes are not comparable. The caller therefore prefers the leader's replica, and uses this
+ * order only if there is none.
  */
 function byProgress({ report: a }: Replica, { report: b }: Replica): number {
   return Number(b.isCurrent) - Number(a.isCurrent) || b.version.index - a.version.index

@@ -29,11 +29,14 @@ export interface MonitorOptions {
 
 export interface RefreshOptions extends WaitOptions {
   /**
-   * Time for which each node measures its rates, ms, from 100 to 10 000. By default, rates are calculated from the
-   * previous round, if there was one.
+   * Time for which each node measures its rates, ms, from 100 to 10 000. By default, rates are calculated by comparing
+   * with the previous polling round, if there was one.
    */
   readonly measure?: number
-  /** Selects the nodes to poll; the others have no report afterwards. By default, all reachable nodes are polled. */
+  /**
+   * A filter that selects the nodes to poll. After the refresh, the overview has no report for the other nodes. By
+   * default, all reachable nodes are polled.
+   */
   readonly only?: (node: Pick<ObservedNode, 'peerId' | 'groups' | 'streams'>) => boolean
 }
 
@@ -100,8 +103,9 @@ export function createMonitor(network: Inspectable, { ask, compare }: MonitorOpt
   }
 
   const find = async (peer: PeerId, measure: number | undefined, signal: AbortSignal): Promise<PollResult> => {
-    // In the first polling round (`at` is still 0), measure each node's round-trip time just once. A second round means
-    // that the command is long-running, so it starts continuous measurement.
+    // In the first polling round (`at` is still 0), measure each node's round-trip time just once, because the command
+    // may exit after this round. A command that polls again is long-running, so later rounds use continuous
+    // measurement.
     const once = at === 0
     const late = (): Error => new MosaikError('ERR_TIMEOUT', `${peer} has not answered within ${POLL_TIMEOUT_MS} ms`)
     const options = measure === undefined ? {} : { measure }

@@ -47,8 +47,8 @@ function nodeState(observedNode: ObservedNode, nameOf: NameOf): NodeState {
 }
 
 /**
- * Maximum time to detect that a node has failed, ms. A replacement node may have started up to this long before the
- * failure was detected.
+ * Maximum time to detect that a node has failed, ms. A node that started up to this long before a failure was detected
+ * can still count as the failed node's replacement.
  */
 const DETECTION_MS = 10_000
 

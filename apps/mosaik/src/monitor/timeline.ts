@@ -87,7 +87,8 @@ function nodeFacts(reported: readonly Fact<NodeEventReport>[]): readonly Fact[] 
       const isSame = last?.event.type === type && report.at - last.at <= SAME_EVENT_MS
       if (isSame) for (const witness of report.witnesses) last.witnesses.add(witness)
       // Keep a `joined` event only if it is the first event since the peer started. Drop all events after the peer's
-      // `left` event. For example, a node that missed the graceful departure may still report the peer as lost.
+      // `left` event, because they are stale. For example, a node that missed the graceful departure may still report
+      // the peer as lost.
       else if (last === undefined || (type !== 'joined' && last.event.type !== 'left')) facts.push(report)
     }
     return facts
@@ -123,8 +124,8 @@ function eventOf({ at: exact, event, witnesses }: Fact, nameOf: NameOf): Unworde
 }
 
 /**
- * Combines events that differ only in their group. Also combines events about lost or returning nodes that differ only
- * in their node.
+ * Combines similar events into one. Two events are similar if they differ only in the group that they concern. Two
+ * `lost` or two `returned` events are also similar if they differ only in the node that they concern.
  */
 function combined(events: readonly Unworded[]): readonly Unworded[] {
   const all: Unworded[] = []
@@ -142,8 +143,8 @@ function combined(events: readonly Unworded[]): readonly Unworded[] {
 }
 
 /**
- * Returns whether the second event's group is already listed in `first`. For an event without a group, checks its node
- * instead.
+ * Whether the event `first` already lists the group of the second event. If the second event has no group, returns
+ * whether `first` already lists that event's node.
  */
 function overlap(first: Unworded, { groups: [group], nodes: [node] }: Unworded): boolean {
   return group === undefined ? first.nodes.some(({ peerId }) => peerId === node?.peerId) : first.groups.some(({ id }) => id === group.id)

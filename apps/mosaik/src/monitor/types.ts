@@ -129,10 +129,7 @@ export interface GroupState {
   readonly mayLose: number
   /** All members, voters first. */
   readonly members: readonly MemberState[]
-  /**
-   * A text from one of the members that says which members are missing and what happens next. Set only while no leader
-   * is known.
-   */
+  /** One member's explanation of which members are missing and what happens next. Set only while no leader is known. */
   readonly missing: string | undefined
   /** The leader of each lineage if the group has forked; otherwise empty. */
   readonly rivals: readonly PeerId[]

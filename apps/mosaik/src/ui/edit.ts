@@ -138,9 +138,9 @@ const once: Changes<OnceWriter<unknown>> = {
 }
 
 /**
- * Implements the page's edits for a priority queue. The queue's conditional write compares only values, so it cannot
- * check a priority or that a key is absent. This node makes those checks on its own replica. A no-op write first brings
- * the replica up to date.
+ * Implements the web page's edits of a priority queue. The queue's conditional write compares only values: it cannot
+ * check an entry's priority, or that a key is absent. This node therefore checks both on its own replica. Before
+ * checking, it makes a write that changes nothing, to bring the replica up to date.
  */
 const queue: Changes<Queue> = {
   typed: ['priority', 'key', 'value'],

@@ -48,7 +48,10 @@ export const traderCommand: ProgramCommand<TraderFlags> = {
   },
 }
 
-/** Validates `--name` and `--pairs`. They apply only to generated orders; a file has its own names. */
+/**
+ * Validates `--name` and `--pairs`. These flags apply only to generated orders, because orders from a file already name
+ * their trader and pair.
+ */
 function checkGenerated({ name, pairs }: TraderFlags): void {
   if (pairs.length === 0) throw new MosaikError('ERR_INVALID_OPTION', '--pairs names no pair; give one or more, such as APPLE/EUR,PEAR/EUR')
   try {

@@ -4,7 +4,7 @@ import type { ChildEvent } from './child.ts'
 export interface FinalEvents {
   /** The `totals` event of each trader. */
   readonly traders: readonly ChildEvent[]
-  /** The `state` event of each surviving matcher. */
+  /** The `state` event of each surviving matcher (a process that replicates the order book). */
   readonly matchers: readonly ChildEvent[]
   /** The observer's last `status` event. */
   readonly observer: ChildEvent

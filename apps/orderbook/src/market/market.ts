@@ -178,7 +178,7 @@ export class OpenOrders {
 
   /** Returns up to `limit` orders in sequence order, starting at `sequence`. */
   from(sequence: number, limit: number): Resting[] {
-    if (!this.#isInOrder) this.#sort() // a snapshot restores orders by price, so they may be out of sequence
+    if (!this.#isInOrder) this.#sort() // orders are restored from a snapshot in price order, so they may need sorting by sequence number
     return this.#bySequence
       .values()
       .filter(({ id }) => id.sequence >= sequence)

@@ -55,8 +55,9 @@ export function placeOfKey(key: Uint8Array): OrderPlace {
 }
 
 /**
- * Normalizes the key at which an iteration of the snapshot starts. The key is zero-padded or truncated to the length of
- * the longest kind of key. Starting at the result still finds every key at or after the original one.
+ * Brings the key at which a snapshot iteration starts to a fixed length, that of the longest kind of key. A shorter key
+ * is padded with zeros, and a longer one is truncated. An iteration from the result still finds every key at or after
+ * the original one.
  */
 export function padKey(key: Uint8Array): Uint8Array {
   const full = new Uint8Array(LONGEST)

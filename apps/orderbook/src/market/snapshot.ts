@@ -16,7 +16,10 @@ interface View {
   readonly accounts: readonly (readonly [trader: number, pair: number, tally: AccountTotals])[]
   readonly books: readonly Readonly<Record<Side, BookSideView<Resting>>>[]
   readonly fills: readonly Fill[]
-  /** Looks up the index of a trader or pair in the live market, which is safe because indexes never change. */
+  /**
+   * A function that returns the index of a trader or pair. It reads the live market rather than a copy, which is safe
+   * because indexes never change.
+   */
   readonly numberOf: (name: string, of: 'trader' | 'pair') => number
 }
 

@@ -37,11 +37,12 @@ export interface ReadOrder {
 }
 
 /**
- * Streams the instructions of a file in order. The file is CSV, or JSON if its name or first line indicates that. Each
- * trader's sequences are renumbered; see `Numbering`. A pipe is read as it is written.
+ * Streams the instructions of a file in order. The file is read as JSON if its name or first line indicates that, and
+ * otherwise as CSV. Each trader's instructions are renumbered to close gaps; see `Numbering`. Data from a pipe is read
+ * as it arrives.
  *
- * Throws `BadLineError`, file system errors and `AbortError`. Even with `skip`, it throws `BadLineError` if the rest of
- * the file cannot be read, as with a missing header.
+ * Throws `BadLineError`, file system errors and `AbortError`. With `onBad: 'skip'`, a bad line throws only if it makes
+ * the rest of the file unreadable, as a missing header does.
  */
 export async function* readOrders(file: string, options: ReadOptions = {}): AsyncGenerator<ReadOrder, void, undefined> {
   const numbering = new Numbering()
@@ -82,8 +83,9 @@ export class Numbering {
   readonly #traders = new Map<string, { taken: number; readonly runs: Run[] }>()
 
   /**
-   * Returns the instruction with its sequence numbers renumbered. Throws `ERR_INVALID_ORDER` if its sequence number
-   * does not increase, or if it cancels an order that is not in the file.
+   * Returns the instruction with its new sequence number. In a cancellation, the reference to the order is renumbered
+   * too. Throws `ERR_INVALID_ORDER` if the original number is not above the trader's previous one, or if the cancelled
+   * order is not in the file.
    */
   take(instruction: TraderInstruction): TraderInstruction {
     const trader = this.#traders.get(instruction.trader) ?? { taken: 0, runs: [] }

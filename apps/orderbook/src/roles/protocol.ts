@@ -36,8 +36,8 @@ export interface TraderStanding extends TraderProgress {
 export interface Report {
   readonly client: string
   /**
-   * The progress of each trader named in the process's latest batches, whether in an instruction or in a request for a
-   * sequence number.
+   * The progress of each trader that appears in the latest batches from the trader process. A trader appears in a batch
+   * by sending an instruction or by requesting a sequence number.
    */
   readonly standings: readonly TraderStanding[]
   /**
@@ -158,8 +158,8 @@ function reportSchema() {
 }
 
 /**
- * Returns the schema of a `FillBatch`. It requires consecutive fill numbers, because an observer would otherwise
- * request the missing fills forever.
+ * Returns the schema of a `FillBatch`, a batch of trades (fills). The fills must have consecutive numbers. If a batch
+ * had a gap, an observer would request the missing fills forever.
  */
 function publishedSchema() {
   const id = z.object({ trader: z.string(), sequence: POSITIVE })

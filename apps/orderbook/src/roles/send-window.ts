@@ -25,8 +25,8 @@ export class SendWindow {
   repeated = 0
   acknowledged = 0
   /**
-   * Number of instructions that were skipped because the market had already processed them before this process's first
-   * attempt.
+   * Number of instructions that were skipped because the market had processed them before this process first tried to
+   * send them.
    */
   takenBefore = 0
 

@@ -59,8 +59,9 @@ export class OrderSender {
    */
   #takers = ''
   /**
-   * Identifies the last gap (missing instruction) that the leader reported, by the sequence numbers that the leader
-   * expected. This prevents repeated resends: batches already in flight make the leader report the same gap again.
+   * The last gap (missing instruction) that the leader reported, identified by the sequence numbers that the leader
+   * expected. Batches that are already in flight make the leader report the same gap again. Remembering the gap ensures
+   * that it triggers only one resend.
    */
   #gap = ''
 

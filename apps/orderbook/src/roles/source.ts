@@ -32,8 +32,8 @@ export async function* fromFile(file: string, options: ReadOptions): AsyncGenera
 }
 
 /**
- * Validates a whole file before any of it is sent, so that a late mistake is found in time. Throws as `readOrders`
- * does. A pipe is not validated, because it can be read only once.
+ * Validates a whole file before any of it is sent, so that a mistake near its end does not leave it partly sent. Throws
+ * the same errors as `readOrders`. A pipe is not validated, because it can be read only once.
  */
 export async function checkFile(file: string, signal: AbortSignal): Promise<void> {
   const found = await stat(file)

@@ -65,8 +65,8 @@ function commandOf(batch: readonly OrderBatch[]): readonly TraderInstruction[] {
 }
 
 /**
- * Builds one acknowledgement (`Report`) for each trader process in the batch. The traders' progress is read after the
- * command was applied, so the reports contain only committed state.
+ * Builds one acknowledgement (`Report`) for each trader process in the batch. It runs after the batch's Raft command
+ * was applied, so the traders' progress that it reports is committed state.
  */
 export function reportsOn(batch: readonly OrderBatch[], reply: MarketReply, book: OrderBook): readonly Report[] {
   const exceptions = new Map('refused' in reply ? [] : reply.exceptions.map((exception) => [exception.at, exception]))

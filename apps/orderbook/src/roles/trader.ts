@@ -26,13 +26,13 @@ export interface TraderOptions {
 const STATUS_MS = 500
 
 /**
- * Sends each instruction until the market acknowledges it; the market applies it only once. Resolves when all are
- * acknowledged. If the market already has an instruction with the same trader and sequence number, the new one is
- * counted but not sent.
+ * Sends each instruction (an order or a cancel) until the market acknowledges it; the market applies it only once.
+ * Resolves when all are acknowledged. If the market already has an instruction with the same trader and sequence
+ * number, the new one is not sent, but still counts in the returned totals.
  *
  * Rejects with `ERR_TIMEOUT` after 60 s of waiting without any acknowledgement. Rejects with `ERR_TRADER_LIMIT` if the
- * market cannot take another trader, and with the signal's reason on abort. If the source throws, rejects with its
- * error once all earlier instructions are acknowledged.
+ * market cannot take another trader, and with the signal's reason on abort. If `options.source` throws, rejects with
+ * its error once all earlier instructions are acknowledged.
  */
 export async function runTrader(options: TraderOptions): Promise<TraderTotals> {
   const { network, source, rate = Number.POSITIVE_INFINITY, signal, emit, onSend = () => {} } = options

@@ -45,8 +45,8 @@ export function openViews({ collections }: Network): Views {
 
 /**
  * Keeps the views (collections derived from the order book) up to date until the signal aborts. Each round checks 256
- * traders. If a view differs from the book, the full correct value is written, never a delta. This also repairs a late
- * write from a previous leader.
+ * traders. If a view differs from the book, the full correct value is written, never a delta. So if a previous leader's
+ * delayed write puts an outdated value into a view, a later round corrects it.
  */
 export async function updateViews({ clock, book, views, emit }: UpdateViewsOptions, signal: AbortSignal): Promise<void> {
   const prices = new PricesSoFar(book)

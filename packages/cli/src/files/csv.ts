@@ -89,8 +89,8 @@ export class CsvParser {
       const offset = this.#text.length + i
       const isMismatched = !this.#step(code, offset)
       // Detect an unclosed quote early: fail a multi-line row once it has twice as many separators (`#cuts`) as the
-      // header has cells (`width`). After an unclosed quote, the following lines are parsed again. This limit bounds
-      // how often that can happen to one line.
+      // header has cells (`width`). When such a row fails, all its lines but the first are parsed again. Failing early
+      // limits how many times one line can be parsed.
       if (!isMismatched && offset < maxLine && (this.#breaks === 0 || this.#cuts.length < 2 * width)) continue
       return this.#fail(piece, i, isMismatched ? MISMATCHED : `the row has more than ${maxLine} characters`)
     }
@@ -133,8 +133,8 @@ export class CsvParser {
       from = cut + 1
     }
     this.#reset(this.#breaks + 1)
-    // Check for an unclosed quote inside an unquoted cell. Such a quote is normally just text, as in `12" pipe`. It is
-    // an error only if the row has both an odd number of quotes and the wrong number of cells.
+    // Check for a stray quote inside an unquoted cell. Such a quote is normally just text, as in `12" pipe`. The row is
+    // reported as having an unclosed quote only if it has both an odd number of quotes and the wrong number of cells.
     const isStray = cells.length !== (this.#dialect.width ?? cells.length) && text.split('"').length % 2 === 0
     return { line, text, cells: isStray ? invalidRecord(UNCLOSED) : cells, isEnded: lineEnd !== '' }
   }

@@ -68,7 +68,8 @@ function wholeCharacters(bytes: Buffer, encoding: Encoding | undefined): number 
   const lead = bytes[last] ?? 0
   const isCut = lead >= 0xc0 && last + sequenceLength(lead) > bytes.length
   if (!isCut) return bytes.length
-  // Do not return the first byte alone, because detecting UTF-16 needs the first two.
+  // While the encoding is unknown, do not let the first byte be decoded on its own. Detecting UTF-16 needs the first
+  // two bytes together.
   return encoding === undefined && last === 1 ? 0 : last
 }
 

@@ -7,13 +7,17 @@ import type { TextStream } from './text.ts'
 const SEPARATORS = [',', ';', '\t', '|']
 const DECLARATION = /^\s*"?sep=(.)"?[\s,;]*$/i
 /**
- * Threshold, in cells, for giving up the search for a header. It applies to any row that lacks a required column. If
- * the row names this many required columns, it is reported as an incomplete header. Otherwise, if it has this many
- * non-empty cells, it is too wide for a title, and the header is reported as missing.
+ * Number of cells at which a row no longer passes as a title above the header. The search for the header fails at a row
+ * that lacks a required column, in two cases:
+ * - The row names at least this many required columns. It is reported as an incomplete header.
+ * - Otherwise, the row has at least this many non-empty cells. The header is reported as missing.
  */
 const ENOUGH = 4
 const MAX_TITLES = 20
-/** Maximum number of characters read while looking for the header, in addition to one row. */
+/**
+ * Limit on the number of characters that the search for the header reads ahead. The search may exceed it by the maximum
+ * length of one row.
+ */
 const MAX_LOOKAHEAD = 1024 * 1024
 
 export interface Header {
@@ -128,9 +132,11 @@ async function firstHeader(peek: Peek, declared: string | undefined): Promise<He
 }
 
 /**
- * Counts the title rows that spreadsheets often put above a table. A title row has one non-empty cell. The last title
- * must be set off by trailing empty cells or a blank line. The two rows after it must each have several non-empty
- * cells. Otherwise the count is 0.
+ * Counts the title rows that spreadsheets often put above a table. A title row has one non-empty cell.
+ *
+ * Returns 0 unless both of these conditions hold:
+ * - The last title row ends in empty cells, or is followed by a blank line.
+ * - The next two rows each have several non-empty cells.
  */
 async function countTitles(peek: Peek): Promise<number> {
   const isWide = async (index: number): Promise<boolean> => (await peek(index)).some((reading) => filledIn(reading) > 1)
@@ -140,7 +146,7 @@ async function countTitles(peek: Peek): Promise<number> {
     if (row === undefined || next === undefined) break
     const isSetOff = next.line > row.line + 1 || readings.some(({ cells }) => cells.length > 1)
     if (isSetOff && (await isWide(index + 1)) && (await isWide(index + 2))) return index + 1
-    if (!isSetOff && index > 0) break // this is a one-column table; stop, because reading further could block on a pipe
+    if (!isSetOff && index > 0) break // the file is a table with one column; do not look further ahead, which could block if the input is a pipe
   }
   return 0
 }

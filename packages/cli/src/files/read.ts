@@ -51,8 +51,8 @@ async function hasValuePerLine(file: string, first: string, stream: TextStream):
   const isCut = first.length >= MAX_START
   if (!first.startsWith('[')) return isCut ? !JSON_NAME.test(file) : isJson(first) || !(CONTINUED.test(first) || JSON_NAME.test(file))
   // If the file starts with an array of objects, treat each object as a record. Programs write such arrays under any
-  // file name, and paginated output has several of them. Only a JSON Lines file name (`isNamedSo`) can make the whole
-  // array one record.
+  // file name, and paginated output has several arrays in one file. The exception is a file whose name indicates JSON
+  // Lines (`isNamedSo`): there, a whole array may be one record.
   const hasObjects = /^\[\s*(?:\{|\]|$)/.test(first)
   if (hasObjects && !isNamedSo) return false
   if (isCut) return isNamedSo && !hasObjects

@@ -17,7 +17,10 @@ export interface FileRecord {
 
 /** Options of `readRecords`. */
 export interface RecordRules {
-  /** Columns that a table's header must name, in any letter case. Default: none; the header is then the first row that is not a title. */
+  /**
+   * Columns that a table's header must name, in any letter case. Default: none. Without required columns, the header is
+   * the first row after any title lines above the table.
+   */
   readonly required?: readonly string[]
   /** Maps the header's cells to column names and their positions. Default: every name as it is written. May throw. */
   readonly columns?: (names: readonly string[]) => ReadonlyMap<string, number>

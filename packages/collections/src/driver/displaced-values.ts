@@ -2,13 +2,16 @@ import { inspect } from 'node:util'
 import type { Logger } from '@mosaik/core'
 import type { CollectionOptions, Displaced } from '../types/index.ts'
 
-/** Maximum number of displaced values shown in a warning or a summary. Older ones are only counted. */
+/**
+ * Maximum number of displaced values (values that lost a conflict in a merge) to show in a warning or a summary. Older
+ * ones are included only in the total count.
+ */
 const MAX_SHOWN = 5
 const MAX_TEXT = 100
 const FORMAT = { breakLength: Number.POSITIVE_INFINITY, compact: true, maxArrayLength: 20, maxStringLength: MAX_TEXT }
 
 /**
- * A value that a merge displaced, formatted for display. Each field is cut to 100 characters.
+ * A value that lost a conflict in a merge, formatted for display. Each field is cut to 100 characters.
  *
  * Internal: shared by Mosaik's packages; programs should not need it.
  *
@@ -17,13 +20,16 @@ const FORMAT = { breakLength: Number.POSITIVE_INFINITY, compact: true, maxArrayL
 export interface DisplacedText {
   /** The entry's key. Undefined in a Cell or Once. */
   readonly key: string | undefined
-  /** The value that won the conflict. Undefined if `value` was evicted because a queue exceeded its capacity. */
+  /**
+   * The value that was kept instead of `value` when the two conflicted in a merge. Undefined if there was no conflict,
+   * and `value` was evicted because a queue exceeded its capacity.
+   */
   readonly kept: string | undefined
   readonly value: string
 }
 
 /**
- * The values that merges have displaced on a node since it opened the collection.
+ * A summary of the values that merges have discarded (displaced) on a node since the node opened the collection.
  *
  * Internal: shared by Mosaik's packages; programs should not need it.
  *
@@ -31,13 +37,19 @@ export interface DisplacedText {
  */
 export interface DisplacedSummary {
   readonly count: number
-  /** The last five displaced values, oldest first. Empty for a collection with a secret or tickets. */
+  /**
+   * The last five values that lost a conflict in a merge, oldest first. Empty if the collection has a secret or
+   * requires tickets.
+   */
   readonly latest: readonly DisplacedText[]
 }
 
 /**
- * Logs a warning when a merge displaces values, and keeps the latest ones for a summary. Keys and values are omitted if
- * the collection has a secret or tickets, because other nodes can read both outputs through the inspect service.
+ * Logs a warning when a merge discards (displaces) values, for example in favour of conflicting writes. Also keeps the
+ * latest such values for a summary.
+ *
+ * Other nodes can read the warning and the summary through the inspect service. Both therefore omit keys and values if
+ * the collection is protected by a secret or tickets.
  */
 export class DisplacedLog {
   summary: DisplacedSummary | undefined
@@ -51,13 +63,13 @@ export class DisplacedLog {
     this.#isProtected = secret !== undefined || [requireTicket ?? []].flat().length > 0
   }
 
-  /** Records the values that one merge displaced. */
+  /** Records and logs the values that lost to conflicting writes in one merge. */
   add(displaced: readonly (() => Displaced)[]): void {
     const shown = this.#isProtected ? [] : displaced.slice(-MAX_SHOWN).map((copy) => textsOf(copy()))
     const { count = 0, latest = [] } = this.summary ?? {}
     this.summary = { count: count + displaced.length, latest: [...latest, ...shown].slice(-MAX_SHOWN) }
-    // Put the keys on the warning's second line, so that they stay private. The inspect service shows the first line to
-    // other nodes, even if this node is configured to hide names.
+    // Put the keys on the warning's second line, so that they stay private. The inspect service shows only the first
+    // line to other nodes. It shows that line even if this node is configured to hide names.
     const keys = shown.flatMap(({ key }) => key ?? [])
     this.#logger.warn(
       'collection %s: a merge displaced %d of its values, which lost to conflicting writes; the `reset` event of changes() lists them; set `quorum` to prevent conflicting writes%s',

@@ -62,7 +62,7 @@ export class CollectionReplica<State> {
    * waits until the new version is known.
    */
   #isReplaced = false
-  /** Displaced values that will be reported in the next `reset` change. */
+  /** The values that lost a conflict in a merge. They will be reported in the next `reset` change. */
   #displaced: readonly (() => Displaced)[] = []
   #readers = 0
   #ended: Error | undefined
@@ -124,8 +124,8 @@ export class CollectionReplica<State> {
     for (;;) {
       await this.until(() => compare() !== 'ahead', wait)
       if (compare() === 'reached') return
-      // The replica may have just switched lineage. The event that names the new lineage's parent arrives slightly
-      // later, so wait for it before concluding that the version will never be reached.
+      // The version looks unreachable, but the replica may have just switched to a lineage that continues the old one.
+      // The event that reports this relationship arrives slightly later. Wait for that event before giving up.
       await sleep(this.#init.clock, 0, wait)
       if (compare() === 'never') throw superseded(version, this.version)
     }
@@ -150,7 +150,7 @@ export class CollectionReplica<State> {
   }
 
   #onApplied(write: () => AppliedWrite, { index }: ApplyContext): void {
-    if (index <= this.group.position.value.index) return // Skip a write that was already published. A member replays log entries after it has fetched the metadata for merges.
+    if (index <= this.group.position.value.index) return // Skip a write that was already published. A write can be applied twice, because a member replays log entries after fetching the metadata that it needs for merges.
     this.#publishReset()
     const lineage = this.group.lineage ?? NO_LINEAGE
     this.#changes.publish(() => ({ type: 'write', version: { lineage, index }, ...write() }))

@@ -1,15 +1,15 @@
 import { MosaikError } from '@mosaik/core'
 
 /**
- * For each error, the fixed text with which members refuse a command that causes it. An error is listed only if that
- * text differs from its message.
+ * Maps an error to the fixed text that members put in their reply when they refuse a command because of that error. An
+ * error is listed only if this text differs from the error's message.
  */
 const codes = new WeakMap<object, string>()
 
 /**
- * Creates an `ERR_INVALID_DATUM` error. `refusal` is the text of the reply if members refuse a command because of this
- * error; it defaults to `message`. Replies are replicated, so pass a fixed text from `REFUSALS` whenever such a refusal
- * is possible.
+ * Creates an `ERR_INVALID_DATUM` error. If the error makes members refuse a command, they reply with the text
+ * `refusal`, which defaults to `message`. That reply must be identical on every member. So pass a fixed text from
+ * `REFUSALS` for any error that can cause a refusal.
  */
 export function invalidDatum(message: string, datum: unknown, refusal: string = message): MosaikError {
   const error = new MosaikError('ERR_INVALID_DATUM', message, { datum })

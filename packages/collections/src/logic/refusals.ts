@@ -1,14 +1,16 @@
 /**
- * The texts with which members refuse a command. They read like messages, but must be treated as codes: replies are
- * part of the replicated state, so members of every release must produce the same bytes. Never change them; improve the
- * error messages instead. Malformed bytes are refused with the message of `decodeCanonical`, which is frozen too.
+ * The texts with which members refuse a command. Never change them. They are sent in replies, which are part of the
+ * replicated state, so members of every release must produce the same bytes. For better wording, change the error
+ * messages that callers see instead.
+ *
+ * The same rule applies to the error message of `decodeCanonical`, which is the refusal text for malformed bytes.
  */
 export const REFUSALS = {
   method: 'what was sent has no method of this collection',
   arguments: (count: number): string => `what was sent has not ${count} arguments`,
   /**
-   * The refusal for a value that is not a list of the right length. `length` is undefined if several lengths are
-   * allowed.
+   * Returns the refusal text for a value that is not a list of the expected `length`. `length` is undefined if several
+   * lengths are allowed.
    */
   list: (name: string, length: number | undefined): string =>
     `what was sent as ${name} is no list${length === undefined ? '' : ` of ${length}`}`,

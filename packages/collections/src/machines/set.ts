@@ -19,7 +19,7 @@ export function setMachine<T>(options: MachineOptions, type?: Datum<T>): Collect
     draft: () => treeDraft(state.tree, (tree) => (state.tree = tree)),
     encode: () => NO_BYTES,
     decode: (text, _, misfit) => void receiveElement(element, keyOfText(text), misfit),
-    displaced: undefined, // equal keys are equal elements, so nothing can conflict
+    displaced: undefined, // a merge never displaces a value in a set, because elements with equal keys are equal
   }
   return createMachine<SetState<T>>(options, {
     kind: 'set',

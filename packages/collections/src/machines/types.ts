@@ -47,7 +47,7 @@ export interface MachineObserver {
   replacing?(): void
   /**
    * Called when a snapshot or a merge has replaced the state. `dropped` counts the malformed items that were left out.
-   * A merge also passes the displaced values, as functions that each return a copy.
+   * After a merge, `displaced` lists the values that lost a conflict, as functions that each return a copy.
    */
   replaced(dropped: number, displaced?: readonly (() => Displaced)[]): void
 }
@@ -128,7 +128,10 @@ export interface VecState<T> extends Iterable<T> {
   /** Returns the index of the first element that equals `value` by value, or -1. */
   indexOf(value: T): number
   slice(from?: number, to?: number): T[]
-  /** Returns the current elements as a new array. O(1); the elements are copied on its first use. */
+  /**
+   * Returns the current elements as a new array. The call takes O(1), because the elements are copied only when the
+   * array is first used.
+   */
   snapshot(): readonly T[]
 }
 

@@ -66,9 +66,10 @@ export interface CollectionConditions {
   /**
    * Resolves when this replica includes every write up to `version`.
    *
-   * A version from an earlier lineage counts only if the current lineage forked from that lineage at or after the
-   * version's index. Otherwise the call rejects with `ERR_SUPERSEDED`. It also does so if the version's lineage was
-   * superseded in a merge.
+   * `version` may come from an earlier lineage (an earlier history of the group). It counts as included only if the
+   * current lineage inherited that lineage's log at least up to the version's index. Otherwise the call rejects with
+   * `ERR_SUPERSEDED`. The call also rejects with that error if a merge has absorbed the version's lineage into another
+   * one.
    */
   reaches(version: Version | Committed<unknown> | Write<unknown>, options?: WaitOptions): Promise<void>
 }
@@ -92,12 +93,14 @@ export interface Collection<S, C extends Change = Change> extends AsyncDisposabl
   readonly when: CollectionConditions
   /**
    * Yields every change in order, from this call on. A reader that falls more than 4 096 changes behind gets `lagged`,
-   * followed by the newest ones. Ends with the collection; an abort rejects with `signal.reason`.
+   * followed by the newest changes. The iteration ends when the collection ends. If the signal aborts, the iteration
+   * rejects with `signal.reason`.
    */
   changes(options?: WaitOptions): AsyncIterable<C>
   /**
-   * Closes the handle, and rejects its pending waits with `ERR_CLOSED`. When its last handle closes, the node leaves
-   * the group. The last state stays readable, but the first read of it logs a warning. Idempotent.
+   * Closes the handle, and rejects its pending waits with `ERR_CLOSED`. The node leaves the collection's group once all
+   * of the node's handles to this collection are closed. The final state stays readable, but the first read after
+   * closing logs a warning. Idempotent.
    */
   close(): Promise<void>
 }
@@ -105,18 +108,24 @@ export interface Collection<S, C extends Change = Change> extends AsyncDisposabl
 /** A snapshot or a merge has replaced the whole state. Read it again. */
 export type Reset = { readonly type: 'reset'; readonly version: Version }
 
-/** A copy of a value that was lost in a merge of two lineages, rather than removed or overwritten by a write. */
+/**
+ * A copy of a value that the collection lost when two lineages (diverged histories of its group) were merged. Values
+ * that a write removes or overwrites do not count as displaced.
+ */
 export type Displaced<K = unknown, V = unknown> = {
   /** The entry's key. Undefined in a Cell or Once. */
   readonly key: K
-  /** The value that won the conflict. Undefined if `value` was evicted because a queue exceeded its capacity. */
+  /**
+   * The value that was kept instead of `value` when the two conflicted. Undefined if `value` was evicted because a
+   * queue exceeded its capacity.
+   */
   readonly kept: V | undefined
   readonly value: V
 }
 
 /**
- * A `reset` change that also lists the values that a merge displaced. `displaced` is missing if there are none. The
- * values are copied when the array is first accessed.
+ * A `reset` change that also lists, in `displaced`, the values that were dropped when two lineages merged. `displaced`
+ * is missing if there are none. The values are copied when the array is first accessed.
  */
 export type DisplacingReset<K, V> = Reset & { readonly displaced?: readonly Displaced<K, V>[] }
 

@@ -18,7 +18,7 @@ export interface VecReader<T> extends Collection<readonly T[], VecChange<T>>, It
 }
 
 /**
- * A replicated list that can be written. A write with an invalid index changes nothing, which its result shows.
+ * A replicated list that can be written. A write with an invalid index changes nothing, and its result indicates that.
  * Inserting or removing shifts the indices of later elements, and takes O(log n).
  */
 export interface VecWriter<T, Input = never> extends VecReader<T> {

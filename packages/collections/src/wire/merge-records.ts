@@ -21,13 +21,13 @@ const INTEGER_BYTES = 9
 
 export interface RecordEntry {
   readonly stamp: EntryStamp
-  /** The write that last swapped a Vec's element, if any. */
+  /** The id of the last `swap` write that moved this element of a Vec, if any. */
   readonly swap: WriteId | undefined
   /** The entry's key, encoded as a string by `keyText`. Undefined in a Vec. */
   readonly key: string | undefined
   /**
-   * The value, encoded as in a snapshot item. Undefined if it was omitted because the lineage that absorbs this one
-   * already has the entry.
+   * The entry's value, in the same encoding as in a snapshot. Undefined if the sender omitted it because the lineage
+   * that receives this record in the merge already has the entry.
    */
   readonly value: Uint8Array | undefined
 }
@@ -126,8 +126,8 @@ class RecordReader {
   }
 
   /**
-   * Takes the record's next integer as a length, and advances that far in the record's byte string. Returns the new
-   * byte position.
+   * Skips one key or value in the record's byte string, and returns the position after it. The length to skip is the
+   * next item in the record's list of integers.
    */
   #skipBytes(): number {
     return (this.#bytesRead += this.#integer(this.#bytes.length - this.#bytesRead))

@@ -50,19 +50,19 @@ function entryAt({ stamp, swap }: LeafCursor<unknown>, table: StampTable, key?: 
 }
 
 /**
- * Reads the stamps (write ids) that `stampSource` stored in a snapshot, and returns them one per entry, in order. If it
- * is constructed without items, it returns `NO_STAMP` for every entry.
+ * Reads the stamps (write ids) that `stampSource` stored in a snapshot, and returns them one per entry, in order. If
+ * the constructor gets no snapshot items, the reader returns `NO_STAMP` for every entry.
  */
 export class StampReader {
   readonly table: StampTable = new StampTable()
   /**
-   * Id of the write that last swapped the current Vec element, or `NO_STAMP` if none did. Each call of `next` updates
-   * it.
+   * Id of the last `swap` write that moved the current Vec element, or `NO_STAMP` if the element was never swapped. The
+   * current element is the one that was last passed to `next`.
    */
   swap: PackedStamp = NO_STAMP
   /**
-   * Number of snapshot items with stamps (write ids) that were malformed or missing. The affected entries are
-   * identified by a hash of their content instead.
+   * Number of snapshot items that should hold stamps (write ids), but were malformed or missing. An entry that loses
+   * its stamp this way is identified by a hash of its content instead.
    */
   dropped = 0
   readonly #items: readonly SnapshotItem[] | undefined

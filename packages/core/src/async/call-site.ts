@@ -2,8 +2,9 @@ import { MosaikError } from '../check/error.ts'
 
 const CALLED = '\n  called\n'
 /**
- * Maximum number of stack traces captured in one synchronous stretch of code. Further calls get no trace, because each
- * capture takes several microseconds. After a stretch that had more calls, the next one captures only one trace.
+ * Maximum number of stack traces captured in one synchronous stretch of code. Each capture takes several microseconds,
+ * so calls beyond the limit get no trace. If a stretch makes more calls than this, the limit for the next stretch drops
+ * to one.
  */
 const MAX_CAPTURES_PER_TICK = 8
 
@@ -30,8 +31,9 @@ function endStretch(): void {
  * Records where the application called the function `entry`, so that `located` can add that stack trace to a later
  * error. V8 itself includes the caller in an asynchronous stack trace only if the call is awaited.
  *
- * To keep bursts of calls cheap, at most 8 traces are captured in a row, and only one if the previous calls were a longer
- * burst. Further calls return undefined until the microtask queue next runs.
+ * To keep bursts of calls cheap, only the first 8 calls of a burst capture a trace, and the rest return undefined. A
+ * burst ends when the microtask queue next runs. If the previous burst had more than 8 calls, only the first call
+ * captures a trace.
  *
  * Internal: shared by Mosaik's packages; programs should not need it.
  *

@@ -11,9 +11,10 @@ export interface Codec<T> {
   /**
    * Whether streams may use this codec's bytes without copying them, which is faster. Default false.
    *
-   * The result of `encode` must then never change. `decode` may still modify or return its input. However, that input
-   * may start at any offset of a network buffer, so a typed array such as `Float32Array` cannot view it. The buffer
-   * typically has 64 KiB, includes other traffic, and stays in memory for as long as the input does.
+   * If true, the bytes that `encode` returns must never change afterwards. `decode` may still modify or return its
+   * input, but that input is a view into a network buffer. It may start at any offset, so it may be misaligned for a
+   * typed array such as `Float32Array`. Keeping the input also keeps the whole buffer in memory, which typically has 64
+   * KiB and includes other traffic.
    */
   readonly zeroCopy?: boolean | undefined
 }
@@ -41,8 +42,9 @@ export interface StandardIssue {
 }
 
 /**
- * Describes the type of a payload, as a schema or a codec. With a schema, streams and groups validate each value on
- * both sides. They send the original value as CBOR, and the reader receives the schema's output.
+ * Describes the type of a payload, as a schema or a codec. With a schema, streams and groups validate each value at
+ * both the sender and the receiver. The sender transmits the original value as CBOR, and the receiver gets the schema's
+ * output.
  */
 export type Datum<T> = StandardSchemaV1<unknown, T> | Codec<T>
 

@@ -7,9 +7,9 @@ const MIN_SLAB_BYTES = 256
 const MAX_SLAB_BYTES = 16 * 1024
 
 /**
- * Stores the byte strings of one queue or log compactly, in shared buffers called slabs. Without it, each small view
- * would keep a whole network chunk or block of Node's buffer pool in memory. A slab holds only neighbouring entries of
- * the queue, which are released at about the same time.
+ * Stores the byte strings of one queue or log compactly, in shared buffers called slabs. A small byte string is often a
+ * view into a network chunk or Node's buffer pool, and would otherwise keep that whole buffer in memory. A slab holds
+ * only neighbouring entries of the queue, which are released at about the same time.
  *
  * Internal: shared by Mosaik's packages; programs should not need it.
  *
@@ -21,13 +21,12 @@ export interface SlabAllocator {
   /** Returns a copy, which later changes to `bytes` do not affect. */
   copy(bytes: Uint8Array): Uint8Array
   /**
-   * Like `copy`, for bytes that are never modified. Skips the copy and returns `bytes` itself if that wastes little
-   * memory.
+   * Like `copy`, for bytes that are never modified. Returns `bytes` itself if keeping its underlying buffer alive
+   * wastes little memory. That is true in two cases:
    *
-   * A large byte string is not copied if it fills its whole underlying buffer.
-   *
-   * A small byte string is not copied if its buffer is no larger than a slab and will probably be at least half used.
-   * The estimate is the number of bytes adopted from the previous buffer.
+   * - The byte string is large and fills its whole buffer.
+   * - The byte string is small, and its buffer is no larger than a slab and will probably be at least half used. The
+   *   expected use is the number of bytes that this method kept from the previous buffer.
    */
   adopt(bytes: Uint8Array): Uint8Array
 }
@@ -51,9 +50,9 @@ class Slabs implements SlabAllocator {
   #slab = NO_BYTES
   #used = 0
   /**
-   * These three fields let `adopt` decide whether to copy a small byte string. `#source` is the underlying buffer of
-   * the last one. `#runBytes` counts the bytes adopted from that buffer. `#isDense` is true if its byte strings are
-   * kept without copying.
+   * State from which `adopt` decides whether to copy a small byte string or keep it as it is. `#source` is the buffer
+   * that held the previous byte string. `#runBytes` counts the bytes adopted from that buffer. `#isDense` is true if
+   * byte strings in that buffer are kept without copying.
    */
   #source: ArrayBufferLike = NO_BUFFER
   #runBytes = 0
@@ -79,9 +78,9 @@ class Slabs implements SlabAllocator {
     if (buffer !== this.#source) {
       const { byteLength } = buffer
       if (byteLength > MAX_SLAB_BYTES) return this.copy(bytes)
-      // A view keeps its whole buffer in memory, so skip copying only if at least half of this buffer is likely to be
-      // used. Estimate that from the bytes adopted from the previous buffer. The retained buffers then total at most
-      // twice the adopted bytes.
+      // Decide whether to copy bytes out of this buffer, or keep views into it. A view keeps the whole buffer in
+      // memory, so use views only if they are likely to cover at least half of it. The bytes taken from the previous
+      // buffer serve as the estimate. This rule limits the retained memory to twice the bytes taken.
       this.#isDense = 2 * this.#runBytes >= byteLength
       this.#source = buffer
       this.#runBytes = 0

@@ -85,8 +85,8 @@ export interface DiskFile {
 /** An exclusive lock taken with `Disk.lock`. */
 export interface DiskLock {
   /**
-   * Checks that the lock is still held and that no other program has deleted, moved or replaced the files. Rejects if
-   * the lock was lost, or if a checked file was changed in that way since an earlier call.
+   * Checks that the lock is still held and that no other program has tampered with the files. Rejects if the lock was
+   * lost, or if a checked file has been deleted, moved or replaced since an earlier call.
    *
    * The check covers the lock file, its directory, and the files `paths` in that directory. If `paths` is empty, it
    * covers only the directory.

@@ -11,8 +11,8 @@ const MAX_SECRET_BYTES = 1024
 export interface VerifyingKey {
   readonly alg: JwtAlgorithm
   /**
-   * A hash that identifies the key without revealing a secret. It is part of the validator's `signature`, the hash of
-   * its configuration.
+   * A hash that identifies the key without revealing a secret. It is one of the inputs to the validator's `signature`,
+   * which is a hash of the validator's configuration.
    */
   readonly fingerprint: UniqueId
   /** True if computing the fingerprint requires knowing a secret. */

@@ -34,11 +34,14 @@ export interface JwtValidatorOptions {
   issuers?: readonly string[]
   /** Accepted values of `aud`. If `aud` is an array, one of its elements must match. Default: `aud` is not checked. */
   audiences?: readonly string[]
-  /** Required value of `sub`. Regardless of this option, `sub` must be the holder's peer id. */
+  /**
+   * Required value of the `sub` claim. This is an extra check: `sub` must always be the peer id of the ticket's holder,
+   * with or without this option.
+   */
   subject?: string
   /**
-   * Claims that the token must contain with equal JSON values. Registered claims are allowed, with times in seconds.
-   * Default: none.
+   * Claims that the token must contain, with exactly these JSON values. Standard JWT claims may be listed too; give
+   * their times in seconds. Default: none.
    */
   claims?: Readonly<Record<string, unknown>>
   /** Whether to accept tokens without `exp`. Default: false. */

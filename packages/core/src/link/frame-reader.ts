@@ -18,14 +18,19 @@ const MAX_CLOSE_REST_BYTES = 5 + MAX_CLOSE_NAME_BYTES + MAX_CLOSE_DETAIL_BYTES
 /** Initial buffer size for a frame that spans several chunks. The buffer grows further only as data arrives. */
 const FIRST_ALLOCATION_BYTES = 4096
 /**
- * A chunk is dense if it fills at least one part in this many of its buffer. Node reads TLS records of up to 16 KiB into
- * shared buffers of 64 KiB.
+ * A received chunk counts as dense if it fills at least 1 / `DENSE_SHARE` of its underlying buffer. Only payloads in
+ * dense chunks may be kept without copying. For comparison, Node reads TLS records of up to 16 KiB into shared buffers
+ * of 64 KiB.
  */
 const DENSE_SHARE = 8
 
 /** Receives the frames that a `LinkFrameReader` has parsed. */
 export interface LinkFrameHandler {
-  /** `mayKeep` is true if the payload's memory is never reused, and the payload lies in a dense chunk. */
+  /**
+   * Called with each message. `mayKeep` is true if the handler may keep `payload` without copying it. This requires
+   * that its memory is never reused, and that the received chunk fills enough of its buffer (see `DENSE_SHARE`) to
+   * justify keeping that buffer alive.
+   */
   onMessage(payload: Uint8Array, mayKeep: boolean): void
   onCredit(bytes: number): void
   onClose(reason: CloseReason): void

@@ -10,8 +10,8 @@ const SMALLEST_SLAB_BYTES = 1024
  */
 const FULL_SLAB_BYTES = BATCH_BYTES + 256
 /**
- * Decides what happens to an unfinished batch of frames when its buffer runs out of room. A batch below this many bytes
- * moves to the new buffer and keeps growing. A larger one is finished as it is.
+ * Size in bytes below which an unfinished batch of frames moves to a new buffer when its buffer runs out of room. The
+ * batch then keeps growing there. A batch of this size or more is finished as it is.
  */
 const SMALL_BATCH_BYTES = BATCH_BYTES / 4
 /** If a write buffer (slab) fills up after fewer than this many batches of frames, the next buffer is made larger. */
@@ -82,7 +82,10 @@ export class LinkFrameWriter {
   /** The batch being written occupies the range [`#start`, `#end`) of the current buffer, `#slab`. */
   #start = 0
   #end = 0
-  /** Size in bytes of the next buffer to allocate. `#served` counts the batches finished in the current buffer. */
+  /**
+   * Size of the next buffer to allocate, in bytes. The field after this one, `#served`, counts the batches that have
+   * been finished in the current buffer.
+   */
   #slabBytes = SMALLEST_SLAB_BYTES
   #served = 0
   /** Finished batches, oldest first. */

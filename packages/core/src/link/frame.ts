@@ -40,8 +40,8 @@ export const INITIAL_CREDIT_BYTES: number = 64 * 1024
 /** Maximum flow-control credit that a side may hold, in bytes. A peer that grants more violates the protocol. */
 export const MAX_CREDIT_BYTES: number = 64 * 1024 * 1024
 /**
- * Minimum number of bytes that a credit frame may grant. Smaller grants are a protocol violation, because their
- * overhead exceeds their value.
+ * Minimum number of bytes that a flow-control credit frame may grant. A smaller grant is not worth the overhead of its
+ * frame, and counts as a protocol violation.
  */
 export const MIN_CREDIT_BYTES = 1024
 /**

@@ -13,8 +13,8 @@ interface Taker {
 }
 
 /**
- * The receive queue of a link. It holds messages until `receive` is called, and `receive` calls until a message
- * arrives. The link's flow-control window limits its size.
+ * The receive queue of a link. A message waits here until `receive` is called. If the queue is empty, `receive` waits
+ * for the next message. The link's flow-control window limits the size of the queue.
  */
 export class LinkInbox {
   readonly #messages = createFifo<Uint8Array>()

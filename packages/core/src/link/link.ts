@@ -74,8 +74,10 @@ export interface Link {
    * error's message.
    *
    * With `borrow` (default false), a message is valid only until the handler returns. The link then reuses one buffer,
-   * of at most 1 MiB, for messages that arrive in several chunks. If the handler's second argument, `mayKeep`, is true,
-   * the message stays valid even with `borrow`, and this link's data fills at least an eighth of the message's buffer.
+   * of at most 1 MiB, for messages that arrive in several chunks.
+   *
+   * If the handler's second argument, `mayKeep`, is true, the message stays valid even with `borrow`. Keeping it also
+   * wastes little memory: at least an eighth of its underlying buffer is data of this link.
    */
   onMessage(handler: (message: Uint8Array, mayKeep?: boolean) => void, options?: { readonly borrow?: boolean }): void
   /**

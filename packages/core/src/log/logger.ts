@@ -68,8 +68,8 @@ export function componentLogger(logger: Logger, name: string): Logger {
  * Runs a user's callback and logs the error if it throws or rejects. Use it where no caller could handle that error.
  * `what` names the callback in the log.
  *
- * The error goes to the most recently used logger, because the callers have none to pass. Without any logger, it goes
- * to stderr.
+ * The error goes to the most recently used logger, because the code that calls this function has no logger to pass. If
+ * there is no logger at all, the error goes to stderr.
  */
 export function callUser(what: string, run: () => unknown): void {
   const report = (error: unknown): void => {

@@ -27,7 +27,7 @@ interface Kind {
   readonly component: string | undefined
   text: string
   lastAt: number
-  /** Number of occurrences in each period, keyed by period number. */
+  /** Number of times that this warning was logged in each period of `PERIOD_MS`, keyed by period number. */
   readonly counts: Map<number, number>
 }
 

@@ -14,7 +14,10 @@ import type { Clock } from '../time/clock.ts'
  */
 export type NetworkSecret = string | Uint8Array | false | readonly (string | Uint8Array | false)[]
 
-/** Why two nodes with the same network name do not connect, from this node's point of view. */
+/**
+ * The reason why the secrets of two nodes with the same network name do not let them connect, from this node's point of
+ * view.
+ */
 export type SecretMismatch = 'missing-on-peer' | 'missing-on-this-node' | 'different'
 
 /** The validated `secret` option of an endpoint. Printing this object does not reveal the secrets. */

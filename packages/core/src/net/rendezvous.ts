@@ -9,7 +9,7 @@ export type RendezvousTable =
   | { readonly kind: 'public' }
 
 /**
- * Finds the first peers of a node that knows none. The results are only hints; a peer's identity is verified when
+ * Lets a node that knows no peers find its first ones. The results are only hints; a peer's identity is verified when
  * connecting.
  */
 export interface Rendezvous {

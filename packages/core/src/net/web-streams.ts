@@ -5,7 +5,9 @@ import type { ByteStream } from './endpoint.ts'
 /** The methods of a {@link ByteStream} that `webFaces` needs. */
 export type ByteStreamCalls = Pick<ByteStream, 'attach' | 'send' | 'end' | 'pause' | 'resume' | 'abort'>
 
-/** A byte stream as a pair of Web streams. The byte stream is attached when either property is first accessed. */
+/**
+ * A byte stream as a pair of Web streams. The first access to either property calls the byte stream's `attach` method.
+ */
 export interface WebFaces {
   readonly readable: ReadableStream<Uint8Array>
   readonly writable: WritableStream<Uint8Array>

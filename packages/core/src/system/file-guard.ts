@@ -4,8 +4,8 @@ import { stat } from 'node:fs/promises'
 /** Resolution of file timestamps: a directory can change twice within this time and keep the same timestamp. */
 const TIMESTAMP_MS = 50
 /**
- * `verify` skips checking the files while the directory's timestamp is unchanged, but for at most this many
- * milliseconds. The limit protects against file systems with very coarse timestamps.
+ * Maximum time between two checks of the files by `verify`, ms. Within this time, `verify` skips the check if the
+ * directory's timestamp is unchanged. The limit is needed because a very coarse timestamp can hide a change.
  */
 const RECHECK_MS = 1_000
 

@@ -88,7 +88,7 @@ async function takeRecordLock(path: string): Promise<Disposable | undefined> {
     return {
       [Symbol.dispose]: () => {
         clearInterval(renewal)
-        query.return?.() // End the SQLite query that holds the lock. Referring to it here also protects it from garbage collection until now.
+        query.return?.() // End the SQLite query that holds the lock. This reference also keeps the query from being garbage-collected while the lock is held.
         opened.close()
       },
     }
@@ -111,11 +111,11 @@ const HAS_EXLOCK = ['darwin', 'freebsd', 'netbsd', 'openbsd'].includes(process.p
 const NO_LOCK: AsyncDisposable = { [Symbol.asyncDispose]: async () => {} }
 
 /**
- * Takes the second lock on `path`, which backs up the POSIX record lock. This lock is tied to one descriptor, so
- * closing other descriptors of the file does not release it. Returns undefined if any process or thread already holds
- * it.
+ * Takes a second lock on `path`, as a backup for the POSIX record lock. Closing any descriptor of the file releases a
+ * record lock, whereas the second lock is tied to its own descriptor. Returns undefined if any process or thread
+ * already holds the second lock.
  *
- * Windows needs no such lock, because its record locks are tied to a handle. If the system refuses this kind of lock,
+ * Windows needs no second lock, because its record locks are tied to a handle. If the system refuses this kind of lock,
  * as a sandbox may, only the record lock applies.
  */
 async function takeKernelLock(path: string): Promise<AsyncDisposable | undefined> {

@@ -49,8 +49,9 @@ function line(namespace: string): Line {
 }
 
 /**
- * Returns a log function for warnings or errors, which writes even if `DEBUG` does not select `namespace`. It then
- * omits the time, colour and stack trace, because most warnings describe something that the user can fix.
+ * Returns a log function for warnings or errors, which writes even if `DEBUG` does not select `namespace`. Lines of an
+ * unselected namespace have no time, colour or stack trace, because most warnings describe something that the user can
+ * fix.
  */
 function warningLine(namespace: string): Line {
   const write = debugLine(namespace)

@@ -46,8 +46,8 @@ let first: StopRequest | undefined
  * @category Internal
  */
 export function onStopSignal(task: (willExit: boolean) => Promise<void>): () => void {
-  // `stop` checks whether the program has its own listeners for the signal. It must run first, because listeners added
-  // with `once` remove themselves when they run.
+  // Register `stop` ahead of all other listeners. `stop` checks whether the program has its own listeners for the
+  // signal. If it ran later, it would miss those added with `once`, which remove themselves when they run.
   if (tasks.size === 0 && first === undefined) for (const signal of SIGNALS) process.prependListener(signal, stop)
   tasks.add(task)
   return () => {

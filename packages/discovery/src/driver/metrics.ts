@@ -29,7 +29,10 @@ export interface DiscoveryMetrics {
    */
   readonly lossesTold: Counter
   readonly lossesHeard: Counter
-  /** Suspicions that were ignored because a neighbour exceeded the rate limit. */
+  /**
+   * Number of suspicions (reports of unreachable peers) that were ignored because the neighbour that sent them exceeded
+   * the rate limit.
+   */
   readonly lossesIgnored: Counter
   readonly messagesSent: Counter
   readonly bytesSent: Counter

@@ -62,7 +62,8 @@ export class DiscoveryNode {
     const antiEntropy = new AntiEntropy(node, this.#syncer, neighbours)
     this.connector = new Connector(node, neighbours)
     this.pinger = new RttPinger(node)
-    // The announcer is the first part to join a gossip topic, so it throws if the endpoint already has a discovery.
+    // This line throws if discovery is already running on the endpoint. The announcer detects that, because it is the
+    // first component to join a gossip topic.
     this.#announcer = new Announcer(node)
     this.#failureDetector = new PeerFailureDetector(node, neighbours)
     this.#rendezvousClient = new RendezvousClient(node, this.connector)

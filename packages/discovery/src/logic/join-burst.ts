@@ -11,8 +11,9 @@ const QUIET_MS = 500
 const LONGEST_MS = 15_000
 
 /**
- * Detects that many peers are joining at once. No two catalogs are equal then, so every sync would list a whole catalog
- * and transfer entries that gossip is already delivering.
+ * Detects that many peers are joining at once, so that catalog syncs can be deferred. During such a burst, no two nodes
+ * have the same catalog. Every sync would therefore list a whole catalog, and transfer entries that gossip is already
+ * delivering.
  */
 export class JoinBurst {
   readonly #quietMs: number

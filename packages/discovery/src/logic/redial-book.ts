@@ -29,8 +29,8 @@ export class RedialBook {
   /** Peers that this node was connected to, or that the user named. */
   readonly #known: AddressesByPeer = new Map()
   /**
-   * Peers known only from their entries. They are kept separately, because an attacker can invent any number of
-   * entries.
+   * Peers that this node has only seen in the catalog. They are kept apart from `#known`, so that an attacker cannot
+   * crowd out real peers by inventing catalog entries.
    */
   readonly #heardOf: AddressesByPeer = new Map()
   readonly #pastNeighbours = new Set<PeerId>()
@@ -77,7 +77,9 @@ export class RedialBook {
     this.#pastNeighbours.delete(peer)
   }
 
-  /** Returns every address whose peer is unknown or satisfies `isMissing`. */
+  /**
+   * Returns the addresses to redial: those for which `isMissing(peer)` is true, and those whose peer id is not known.
+   */
   lost(isMissing: (peer: PeerId) => boolean): RedialTargets {
     const isLost = (address: string): boolean => {
       const owner = splitAddress(address).peerId ?? this.#owners.get(address)

@@ -1,10 +1,14 @@
 import type { PeerId } from '@mosaik/core'
 
 /**
- * A node with fewer connections than this dials extra neighbours, besides its successor on the ring of hashed peer ids.
+ * Number of connections that a node considers enough. A node always dials the next peer on the ring of hashed peer ids.
+ * With fewer connections than this, it also dials extra neighbours.
  */
 const ENOUGH = 4
-/** A node with more connections than this drops its extra neighbours. Between `ENOUGH` and `MANY` nothing changes. */
+/**
+ * A node with more connections than this drops the extra neighbours that it dialled when it had too few. With `ENOUGH`
+ * to `MANY` connections, it neither adds nor drops any.
+ */
 const MANY = 5
 const RING = 2 ** 32
 const POSITION_DIGITS = 8
@@ -42,8 +46,8 @@ export function wantedNeighbours(
     distances.push((positionOf(key) - self + RING) % RING)
   }
   /**
-   * Returns the nearest peer at a distance of `least` or more. A scan is cheaper than sorting after each change of the
-   * catalog.
+   * Returns the nearest peer on the ring whose distance from this node is at least `least`. It scans all peers, which
+   * is cheaper than sorting them after each change of the catalog.
    */
   const nearest = (least: number, except?: PeerId): PeerId | undefined => {
     let best = Number.POSITIVE_INFINITY

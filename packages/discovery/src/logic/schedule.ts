@@ -1,15 +1,15 @@
 import type { Prng } from '@mosaik/core'
 
 /**
- * Up to this many peers, every node renews its entry in each announce interval. In larger networks nodes renew less
- * often, which keeps the total rate constant.
+ * Largest number of peers at which every node renews its catalog entry once per announce interval. In larger networks
+ * nodes renew less often, which keeps the network's total rate of renewals constant.
  */
 const PEERS_AT_FULL_RATE = 5
 /** An entry is renewed at least this many times per `purgeAfter`, whatever the size of the network. */
 const RENEWALS_PER_LIFETIME = 2
 /**
- * Number of nodes that renew their entries at the same moment. With more, verifying the signatures would cause a
- * noticeable pause on every node.
+ * Number of nodes that renew their catalog entries at the same moment. Every node verifies the signature of each
+ * renewed entry, so a larger number would cause a noticeable pause on all nodes.
  */
 const RENEWALS_PER_SLOT = 8
 
@@ -19,8 +19,8 @@ export function jittered(ms: number, jitter: number, prng: Prng): number {
 }
 
 /**
- * Returns the age at which this node renews its entry, ms. It is one interval in small networks and longer in large
- * ones, so that the traffic does not grow with the square of the number of nodes.
+ * Returns the age at which this node renews its catalog entry, in ms. The age equals `interval` in small networks. It
+ * is higher in large ones, so that the traffic does not grow with the square of the number of nodes.
  */
 export function renewAfter(interval: number, purgeAfter: number, peers: number): number {
   const stretched = interval * Math.max(1, peers / PEERS_AT_FULL_RATE)
@@ -28,8 +28,8 @@ export function renewAfter(interval: number, purgeAfter: number, peers: number):
 }
 
 /**
- * Returns the wall-clock time, in ms, at which this node should next renew its entry. `updatedAt` is the entry's
- * current date. Only large networks assign such times; in smaller ones the result is undefined.
+ * Returns the wall-clock time, in ms, at which this node should next renew its catalog entry. `updatedAt` is the time
+ * of the entry's last update. Returns undefined in a small network, where renewals have no fixed times.
  *
  * In a large network every entry is renewed twice per `purgeAfter`. Each renewal period is divided into time slots, and
  * up to 8 nodes share a slot. Their renewals travel together and wake an idle process only once. `position`, from 0 to
@@ -54,8 +54,8 @@ export function nextRenewalSlot(
 const IDLE_SYNC_INTERVALS = 8
 
 /**
- * Decides in which announce intervals a periodic catalog sync runs: the first, second, fourth and eighth after a
- * change, and then every eighth.
+ * Schedules the periodic catalog syncs, which become rarer while nothing changes. Time is counted in announce
+ * intervals. A sync runs in the first, second, fourth and eighth interval after a change, and then in every eighth.
  */
 export class SyncBackoff {
   #intervals = 0
@@ -65,7 +65,7 @@ export class SyncBackoff {
     this.#intervals = 0
   }
 
-  /** Counts one announce interval. Returns whether a sync is due. */
+  /** Records that one more interval between announcements has passed. Returns whether a catalog sync is due. */
   tick(): boolean {
     this.#intervals++
     return this.#intervals % IDLE_SYNC_INTERVALS === 0 || (this.#intervals & (this.#intervals - 1)) === 0

@@ -4,8 +4,9 @@
  */
 export const REFUTATION_MS = 2000
 /**
- * Maximum number of suspicions that a node remembers: one per entry of a full catalog. Beyond that, the node first
- * evicts suspicions that refer to an entry version it does not have. Then it evicts the oldest.
+ * Maximum number of suspicions (reports that a peer is unreachable) that a node remembers. It allows one for each entry
+ * of a full catalog. Above the limit, the node first evicts suspicions about a version of a catalog entry that it does
+ * not have. Then it evicts the oldest ones.
  */
 const MAX_SUSPICIONS = 16_384
 /**
@@ -22,8 +23,8 @@ export interface Suspicion {
   /** The suspected peer's hashed id (see `keyOf`). */
   readonly key: string
   /**
-   * Identifies the version of the suspect's entry that the reporting node last saw. It holds the first digits of that
-   * version's id.
+   * The version of the suspected peer's catalog entry that the reporting node last saw, given as the first digits of
+   * that version's id.
    */
   readonly statement: string
   /** When the connection was lost, in ms since the epoch by the reporter's clock. */
@@ -32,21 +33,26 @@ export interface Suspicion {
 
 /** A suspicion as a neighbour sends it. */
 export interface ReportedSuspicion extends Suspicion {
-  /** How long the neighbour has known of the suspicion, ms. */
+  /** Time for which the neighbour has known of this suspicion (a report that a peer is unreachable), ms. */
   readonly age: number
 }
 
 /**
- * The result of adding a suspicion:
+ * The result of adding a suspicion (a report that a peer is unreachable). Each suspicion refers to one version of that
+ * peer's catalog entry.
  *
- * - `news`: it is new and must be forwarded;
- * - `early`: it is kept until the version of the entry that it refers to arrives;
- * - `void`: it is already known, or there is a suspicion against the peer's current entry instead.
+ * - `news`: the suspicion is new and must be forwarded.
+ * - `early`: it refers to a version that has not arrived yet, and is kept until that version arrives.
+ * - `void`: it is ignored. Either it is already known, or a stored suspicion refers to the current version and this one
+ *   does not.
  */
 export type SuspicionOutcome = 'news' | 'early' | 'void'
 
 interface Held extends Suspicion {
-  /** Monotonic time at which the suspicion was received, minus its reported age. */
+  /**
+   * Monotonic time at which the sender learned of the suspicion: the time of receipt, minus the age that the sender
+   * reported.
+   */
   readonly receivedAt: number
   /** Monotonic time at which the suspicion is confirmed, unless the peer refutes it first. */
   readonly dueAt: number
@@ -80,8 +86,9 @@ export class Suspicions {
   }
 
   /**
-   * Handles a new version of a peer's entry. Returns true if a waiting suspicion refers to this version and must now be
-   * forwarded. A suspicion against any other version is refuted and dropped.
+   * Updates the suspicion (a report that a peer is unreachable) when a new version of the peer's entry arrives. A
+   * suspicion can arrive before the version that it refers to. If it refers to this version, returns true, and the
+   * caller must forward it. A suspicion about any other version is dropped as refuted.
    */
   arrived(key: string): boolean {
     const held = this.#held.get(key)
@@ -98,7 +105,10 @@ export class Suspicions {
     this.#held.delete(key)
   }
 
-  /** Removes suspicions that refer to an entry version that has not arrived within `EARLY_MS`. */
+  /**
+   * Removes suspicions (reports that a peer is unreachable) that have waited too long. Each refers to one version of
+   * the peer's entry, and is removed if that version has not arrived within `EARLY_MS`.
+   */
   prune(now: number): void {
     for (const held of this.#held.values()) if (now - held.dueAt > EARLY_MS && !this.#isCurrent(held)) this.#held.delete(held.key)
   }
@@ -110,13 +120,19 @@ export class Suspicions {
     return due
   }
 
-  /** Returns the suspicion against a peer if it is confirmed and still current. */
+  /**
+   * Returns the report that a peer is unreachable (a suspicion), if the peer did not refute it in time. Returns
+   * undefined if the report is not about the peer's latest catalog entry.
+   */
   confirmed(key: string): Suspicion | undefined {
     const held = this.#held.get(key)
     return held?.isConfirmed === true && this.#isCurrent(held) ? held : undefined
   }
 
-  /** Returns the time at which the next suspicion is due to be confirmed, or undefined if none is waiting. */
+  /**
+   * Returns the time at which the next suspicion (a report that a peer is unreachable) will be confirmed, unless the
+   * peer refutes it first. Returns undefined if no suspicion awaits confirmation.
+   */
   nextDue(): number | undefined {
     const waiting = [...this.#held.values()].filter((held) => !held.isConfirmed && this.#isCurrent(held))
     return waiting.length === 0 ? undefined : Math.min(...waiting.map(({ dueAt }) => dueAt))

@@ -4,8 +4,9 @@ import { aboutOf, MAX_KIND, aboutText } from '../logic/catalog/about.ts'
 import type { About, ReadableName } from '../types.ts'
 
 /**
- * A node's label, versions and names (`About`) are sent as a ticket of this class. They cannot be a field of the entry:
- * nodes of release 0.1.0 refuse entries with new fields, but accept any ticket.
+ * The ticket class under which a node publishes its label, versions and names (`About`) in its catalog entry. A ticket
+ * is normally a credential. It is used here because nodes of release 0.1.0 refuse entries with new fields, but accept
+ * any ticket.
  */
 export const ABOUT: UniqueId = uniqueId('mosaik/about')
 
@@ -15,8 +16,9 @@ interface Named {
 }
 
 /**
- * Encodes `{ label, version, mosaik, streams: [name | null, …], groups: [[kind, name] | null, …] }` as a ticket. Names
- * are in the order of the entry's ids.
+ * Encodes a node's display information as a ticket for its catalog entry. The data is
+ * `{ label, version, mosaik, streams: [name | null, …], groups: [[kind, name] | null, …] }`. The two lists follow the
+ * sorted order of the entry's stream ids and group ids.
  */
 export function aboutTicket(about: About, { streams, groups }: Named): Ticket {
   const inOrder = (ids: ReadonlySet<UniqueId>, form: (name: ReadableName) => CanonicalValue): CanonicalValue[] => {

@@ -23,9 +23,11 @@ const HINT_BYTES = 8
 const NO_HINT = '0'.repeat(2 * HINT_BYTES)
 
 /**
- * Encodes an entry's content as `[addresses, tags, streams, groups, [[class, data], …]]`. Each set of ids is one byte
- * string in ascending order, and tickets are sorted by id. If any group has a hint, a sixth item holds the hints of all
- * groups in their order, with 8 zero bytes for a group without one.
+ * Encodes a catalog entry's content as `[addresses, tags, streams, groups, [[class, data], …]]`. The last list holds
+ * the tickets, sorted by id. Each set of ids is one byte string, in ascending order.
+ *
+ * A group may have a hint: 8 bytes derived from its key, which help to detect mismatched configurations. If any group
+ * has one, a sixth item holds the hints in the order of `groups`, with 8 zero bytes for a group without a hint.
  */
 export function encodeDetails(details: Details): EncodedDetails {
   const tickets = [...details.tickets, ...aboutIfItFits(details)].sort(byId)
@@ -134,7 +136,10 @@ function joinIds(ids: Iterable<UniqueId>): Uint8Array {
   return bytes
 }
 
-/** Whether the text is a valid group hint: 16 lower-case hex digits, not all 0. */
+/**
+ * Whether the text is a valid group hint (a value derived from a group's key, used to detect mismatched
+ * configurations). A hint has 16 lower-case hex digits, not all 0.
+ */
 export function isHint(text: string): boolean {
   return /^[0-9a-f]{16}$/.test(text) && text !== NO_HINT
 }

@@ -15,7 +15,7 @@ export const MAX_DETAILS_BYTES: number = 512 * 1024
  * a fetch by every node.
  */
 export const MAX_ANNOUNCED_BYTES = 1024
-/** Maximum size of the signed head of an entry or departure, in bytes. */
+/** Maximum size of the signed part (the head) of a catalog entry or departure notice, in bytes. */
 export const MAX_HEAD_BYTES = 256
 
 /**

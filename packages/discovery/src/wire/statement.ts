@@ -30,7 +30,10 @@ interface ReadHead {
 }
 
 const heads = new MemoCache<ReadHead>(RECENT)
-/** Caches which signed heads have been verified, because checking a signature is the most expensive step. */
+/**
+ * The signed parts (heads) of catalog entries and departure notices whose signature has already been verified. The
+ * result is cached because checking a signature is the most expensive step.
+ */
 const genuine = new WeakSet<Head>()
 /** Cache of decoded entry contents. Only contents of up to `MAX_ANNOUNCED_BYTES` are cached. */
 const allDetails = new MemoCache<EncodedDetails>(RECENT)
@@ -61,8 +64,8 @@ export function signStatement(parts: HeadParts, mark: UniqueId, sign: (bytes: Ui
 /** The signed part of an entry or departure as it appears in a message, not yet decoded or verified. */
 export type WireHead = readonly [bytes: Uint8Array, signature: Uint8Array]
 /**
- * A signed entry or departure as it appears in a message. `details` is the entry's content. It is null for a departure,
- * and if the receiver already has it.
+ * A node's signed catalog entry or departure notice, as it appears in a message. `details` is the entry's content. It
+ * is null for a departure notice, and also when the receiver already has that content.
  */
 export type WireStatement = readonly [bytes: Uint8Array, signature: Uint8Array, details: Uint8Array | null]
 
@@ -70,8 +73,8 @@ export type WireStatement = readonly [bytes: Uint8Array, signature: Uint8Array, 
 export type DecodedHead = { readonly head: Head; readonly foreign: boolean }
 
 /**
- * Decodes the signed part of an entry or departure. It does not check the signature; `verifyHead` does. Throws
- * `ERR_PROTOCOL`.
+ * Decodes the signed part (the head) of a peer's catalog entry or departure notice. It does not check the signature;
+ * `verifyHead` does. Throws `ERR_PROTOCOL`.
  */
 export function decodeHead([bytes, signature]: WireHead, mark: UniqueId): DecodedHead {
   const text = toLatin1(bytes) + toLatin1(signature)
@@ -106,7 +109,7 @@ function readHead(bytes: Uint8Array, signature: Uint8Array): ReadHead {
   return { head, network: idFromBytes(asFixed(network, 'network', ID_BYTES)) }
 }
 
-/** Whether the head carries a valid signature of its peer. */
+/** Whether `head`, the signed part of a peer's entry or departure, carries a valid signature of that peer. */
 export function verifyHead(head: Head): boolean {
   if (genuine.has(head)) return true
   if (!verify(head.peerId, toBytes(head.id), head.signature)) return false
@@ -114,7 +117,10 @@ export function verifyHead(head: Head): boolean {
   return true
 }
 
-/** Decodes an entry's content. Throws `ERR_PROTOCOL` if the bytes do not match the digest in the signed head. */
+/**
+ * Decodes the content of a catalog entry. `head` is the entry's signed part, which holds a digest of the content.
+ * Throws `ERR_PROTOCOL` if `bytes` do not match that digest.
+ */
 export function decodeDetailsOf(head: Head, bytes: Uint8Array): EncodedDetails {
   const name = head.peerId + head.details
   const known = allDetails.get(name)

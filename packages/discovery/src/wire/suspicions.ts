@@ -5,22 +5,30 @@ import { MAX_SUSPICIONS_PER_MESSAGE } from './limits.ts'
 import { asBytes, asList, asTime, fromHex, toHex } from './primitives.ts'
 
 const KEY_BYTES = KEY_DIGITS / 2
-/** Length of the abbreviated id in a suspicion, in bytes. The id identifies one version of the suspect's entry. */
+/**
+ * Length of the shortened version id in a suspicion (a report that a peer may be down), in bytes. The id identifies one
+ * version of that peer's catalog entry.
+ */
 const STATEMENT_BYTES = 8
 const STATEMENT_DIGITS = 2 * STATEMENT_BYTES
 const SUSPICION_BYTES = KEY_BYTES + STATEMENT_BYTES + 8 + 4
 const MAX_AGE = 2 ** 32 - 1
 export const MAX_SUSPICION_MESSAGE_BYTES: number = MAX_SUSPICIONS_PER_MESSAGE * SUSPICION_BYTES + 64
 
-/** Shortens the id of an entry's version to the digits that a suspicion carries. */
+/**
+ * Shortens the version id of a catalog entry to the prefix that is sent in a suspicion (a report that a peer is
+ * unreachable).
+ */
 export function abbreviated(statementId: string): string {
   return statementId.slice(0, STATEMENT_DIGITS)
 }
 
 /**
- * Encodes suspicions as a list whose only item is a byte string. For each suspicion, the string holds the suspect's
- * hashed peer id (16 bytes), the first 8 bytes of the entry version's id, `since` (u64, ms) and `age` (u32, ms).
- * Numbers are big-endian.
+ * Encodes suspicions (reports that a peer is unreachable) as a list whose only item is a byte string. Numbers are
+ * big-endian. For each suspicion, the string holds:
+ * - the suspected peer's hashed id (16 bytes);
+ * - the version id of that peer's catalog entry (first 8 bytes);
+ * - `since` (u64, ms) and `age` (u32, ms).
  */
 export function encodeSuspicions(suspicions: readonly ReportedSuspicion[]): Uint8Array {
   const bytes = new Uint8Array(suspicions.length * SUSPICION_BYTES)

@@ -19,11 +19,14 @@ export type SyncMessage =
   | { readonly type: 'compare'; readonly now: number; readonly root: UniqueId }
   /** The reply to `compare`. `hashes` is null if the root hashes are equal. */
   | { readonly type: 'buckets'; readonly now: number; readonly hashes: Uint8Array | null }
-  /** Summarizes the initiator's entries and departures in the hash buckets that differ. */
+  /**
+   * Summarizes what the initiator's catalog holds in the buckets whose hashes differ: peers' entries, and their
+   * departures (notices that they have left).
+   */
   | { readonly type: 'summary'; readonly differing: readonly number[]; readonly items: readonly SummaryItem[] }
   /**
-   * A page of signed entries and departures. The last page (`more` is false) lists the ones that its sender wants in
-   * return.
+   * A page of signed catalog entries and departure notices. On the last page (`more` is false), `wanted` lists the
+   * entries and notices that the sender asks for in return.
    */
   | {
       readonly type: 'statements'

@@ -9,7 +9,10 @@ import type { Inspected } from '../types.ts'
 
 /** Timeout for reading a disk's usage, in ms. A slower disk, such as an unreachable network mount, is not reported. */
 const DISK_MS = 1000
-/** Maximum number of round-trip times that one report measures, in addition to those already known. */
+/**
+ * Maximum number of peers whose round-trip time is measured for one report. Peers whose time is already known do not
+ * count towards the limit.
+ */
 const MAX_MEASURED = 32
 
 /** Assembles a report from the descriptions that a node's components provide. */

@@ -17,8 +17,8 @@ const LINK_MS = 20_000
 /** Time for which a report is cached, in ms, so that many concurrent readers cost no more than one. */
 const CACHE_MS = 100
 /**
- * Limits the encoding of reports to a tenth of the CPU. A report's time in the cache is extended by its encoding time,
- * multiplied by this factor.
+ * Factor that limits the encoding of reports to a tenth of the CPU time. A report that took `t` ms to encode stays in
+ * the cache for an extra `t` × this factor.
  */
 const CACHE_COST_FACTOR = 9
 

@@ -101,8 +101,8 @@ export class EventHistory {
 
   /**
    * Corrects the history when a peer that appeared to be up turns out to have restarted. `run` is the catalog entry of
-   * its old process. If the outage went unnoticed, this records a `lost` event now. If the new process was mistaken for
-   * the old one, this removes the resulting `returned` event.
+   * the peer's old process. If the old process has a recent `returned` event, it was really the new process that
+   * appeared, so the event is removed. Otherwise the outage went unnoticed, and a `lost` event is recorded now.
    */
   #restarted(run: PeerEntry, now: number): void {
     const { nodes } = this.#topics

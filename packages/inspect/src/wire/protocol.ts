@@ -5,7 +5,10 @@ export const INSPECT_PROTOCOL = '/mosaik/inspect/1.0'
 /** Maximum size of an encoded report. A larger report is truncated to fit. */
 export const MAX_REPORT_BYTES: number = 1024 * 1024
 export const MAX_INSPECT_REQUEST_BYTES = 1024
-/** Maximum number of requests on one link. Two reports are enough to compute rates. */
+/**
+ * Maximum number of report requests on one link. Two are enough, because a caller can compute rates from the difference
+ * between two reports.
+ */
 export const MAX_REQUESTS = 2
 
 /** Close reason: the node requires a ticket that the caller lacks. */

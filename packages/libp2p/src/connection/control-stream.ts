@@ -62,8 +62,8 @@ export interface Ack {
   readonly proof: UniqueId
   readonly incarnation: string
   /**
-   * Sequence number of the acceptor's own latest hello frame. It matters when both nodes dial each other at once: the
-   * receiver of this ack then ignores the acceptor's hellos up to this number.
+   * Sequence number of the latest hello frame that the sender of this ack has itself sent as a dialer. It matters when
+   * both nodes dial each other at once. The receiver of this ack then ignores the sender's hellos up to this number.
    */
   readonly crossing: number
 }

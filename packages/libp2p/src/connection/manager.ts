@@ -85,7 +85,10 @@ export interface ConnectionManagerInit extends HelloExchangeInit {
   readonly onStream: (conn: PeerConnection, protocol: string, stream: Stream) => void
 }
 
-/** Tracks all connections of an endpoint, verifies them with a hello, and keeps one verified connection per peer. */
+/**
+ * Tracks all connections of an endpoint, and keeps one verified connection per peer. A connection is verified by a
+ * handshake in which the two nodes exchange `hello` frames.
+ */
 export class ConnectionManager {
   readonly verified: WatchSource<ReadonlySet<PeerId>> = createWatch<ReadonlySet<PeerId>>(new Set())
   readonly onVerified: Set<(peer: PeerId, connection: Connection) => void> = new Set()
@@ -412,7 +415,10 @@ export class ConnectionManager {
     this.#step(peer, { type: 'hello', key, incarnation, attempt, upgrade })
   }
 
-  /** Refuses a hello: sends the reason, and closes the connection once the peer has had time to read it. */
+  /**
+   * Refuses a peer's `hello`, the first frame of a connection. Sends the reason, and closes the connection once the
+   * peer has had time to read it.
+   */
   #refuseHello(conn: PeerConnection, { reason, label, detail }: HelloRefusal): void {
     this.#init.metrics.refused(label).add()
     this.#init.logger.info('refused a connection from %s: %s', conn.peer, detail)

@@ -38,8 +38,8 @@ export class PeerConnection {
   /** True once the peer has sent its hello. */
   hasHello = false
   /**
-   * The ack frame that accepts the peer's hello. If this node has also sent a hello to that peer, the ack may be held
-   * back until that hello gets a reply.
+   * This node's reply (ack) that accepts the peer's opening frame (hello). If this node has sent its own hello to that
+   * peer, it may hold the ack back until the peer has replied.
    */
   ack: AckFields | undefined
   /** The TLS ports that the peer has offered. Empty if the connection ended before the offer. */
@@ -51,7 +51,7 @@ export class PeerConnection {
   /** True once this node has sent a goodbye frame, which announces a graceful close. */
   hasSentBye = false
   liveness: Liveness
-  /** Time of this node's last reply to a heartbeat of the dialer. */
+  /** Time at which this node last replied to a heartbeat from the peer that dialled this connection. */
   answeredAt: number = Number.NEGATIVE_INFINITY
   /** Cancels the timeout that is currently running for this connection, such as the handshake timeout. */
   cancelDeadline: () => void = () => undefined

@@ -34,9 +34,9 @@ export interface GateInit {
  * libp2p service learns of the connection.
  */
 export function gateConnection(connection: Connection, init: GateInit): void {
-  // With `isOpen`, this node also admits peers without a secret, so it restricts no streams. On an outbound connection
-  // it still delays its own streams until the handshake ends. A peer that requires a secret would refuse them before
-  // then.
+  // With `isOpen`, this node also admits peers without a secret, so it refuses no streams. On an outbound connection,
+  // it still waits for the handshake to end before it opens streams of its own. The peer may require a secret, and
+  // would then refuse streams that are opened earlier.
   if (init.isOpen && connection.direction === 'inbound') return
   gateOutboundStreams(connection, init)
   if (init.isOpen) return
@@ -70,8 +70,8 @@ function gateOutboundStreams(connection: Connection, { connections, isOpen }: Ga
 function restrictProtocols(connection: Connection, { connections }: GateInit): void {
   const isServed = (protocol: string): boolean => {
     if (connections.peerConnectionOf(connection)?.isProven === true) return true
-    // Allow one protocol without a handshake: the query for the peer's own address, as this node sees it. The peer must
-    // already be verified on another connection.
+    // Allow one protocol before the handshake: the one with which a peer asks what address this node sees for it. The
+    // peer must already be verified on another connection.
     if (protocol === OBSERVED_ADDRESS_PROTOCOL) return connections.current(connection.remotePeer.toString() as PeerId) !== undefined
     return HANDSHAKE.includes(protocol)
   }

@@ -219,7 +219,8 @@ export class Dialer {
       // During an upgrade, the peer may already have switched to the new connection and closed the old one. Its ack
       // frame is then about to arrive.
       const isUnwanted = upgrade === undefined && connections.current(found as PeerId)?.connection !== connection
-      // If the caller timed out during a shared TLS handshake, the connection stays open for the next caller to reuse.
+      // Keep the connection open if the caller timed out during a TLS handshake that several dials can share. The next
+      // caller can then reuse the connection.
       const isAwaited = isSharedHandshake(target) && isTimeout(signal.reason)
       if (signal.aborted && isUnwanted && !isAwaited) connections.abandon(connection, error as Error)
       throw error

@@ -96,8 +96,9 @@ export function watchAddresses(node: Libp2pNode, options: ResolvedOptions, clock
 }
 
 /**
- * Returns a function to call on each poll of the network interfaces. The function logs once when listing them starts to
- * fail. The line is a warning if mDNS or a wildcard listen address needs the list, and info otherwise.
+ * Returns a function to call on each poll of the network interfaces. When listing the interfaces starts to fail, that
+ * function logs one message. The level is `warn` if mDNS or a wildcard listen address needs the list, and `info`
+ * otherwise.
  */
 function interfacesReporter({ listen, mdns }: ResolvedOptions, logger: Logger): () => void {
   const level = mdns || listen.some(isUnspecified) ? 'warn' : 'info'

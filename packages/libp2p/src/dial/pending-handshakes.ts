@@ -43,20 +43,20 @@ interface Handshake {
 
 /**
  * Avoids overloading a busy peer with repeated TLS handshakes. Dials to the same TLS address share one handshake until
- * the peer has replied to the hello frame. This applies only on this machine and in private networks.
+ * the peer has replied to the hello frame. This applies only to addresses on this machine or in a private network.
  *
- * On such a path, TCP connects within 250 ms or fails. A slower handshake usually means that the peer is busy, and a
- * second one would only add to its load. So a handshake continues after its callers time out, and the next caller
- * reuses it. Dials to the same host over other transports wait for it.
+ * With such a nearby address, TCP either connects within 250 ms or fails. A handshake that takes longer usually means
+ * that the peer is busy, and a second handshake would only add to its load. So a handshake continues after its callers
+ * time out, and the next caller reuses it. Dials to the same host over other transports wait for that handshake too.
  */
 export class PendingHandshakes {
   readonly #init: PendingHandshakesInit
   /** Pending handshakes, keyed by the full address (with `/p2p/<peer id>`). */
   readonly #pending = new Map<string, Handshake>()
   /**
-   * Addresses whose handshakes are no longer shared, because waiting for them is pointless. An earlier handshake there
-   * was allowed to outlast its callers' timeouts, and still failed. For example, a proxy may accept TCP for a peer that
-   * is reachable only over QUIC.
+   * Addresses at which each dial starts its own handshake, instead of waiting for a pending one. An address is added
+   * when a handshake with it was kept running after its callers timed out, and still failed. This can happen when a
+   * proxy accepts TCP for a peer that is reachable only over QUIC.
    */
   readonly #unresponsive = new Set<string>()
   readonly #unresponsiveExpiry: Expiry<string>
@@ -146,8 +146,9 @@ export class PendingHandshakes {
 }
 
 /**
- * Returns true if dials to this address share one handshake: it is a local or private TLS address with a peer id. An
- * address without a peer id may belong to a load balancer, where a new dial could reach a healthy node.
+ * Returns true if dials to this address share one pending handshake. That applies to local or private TLS addresses
+ * with a peer id. An address without a peer id may belong to a load balancer. There, a separate dial could reach a
+ * healthy node while the first handshake is stuck.
  */
 export const isSharedHandshake = (address: string): boolean => isNearTls(address) && splitAddress(address).peerId !== undefined
 

@@ -11,8 +11,8 @@ export interface PeerScoreLimits {
 }
 
 /**
- * The default limits. `burst` lets one neighbour forward four messages from each of 16 384 nodes that start at once.
- * `rate` has ample room for 1 000 nodes that announce themselves every 15 s: it is more than five times their traffic.
+ * The default limits for each neighbour. `burst` is sized for 16 384 nodes that start at once and send four messages
+ * each. `rate` is more than five times the traffic of 1 000 nodes that announce themselves every 15 s.
  */
 export const PEER_SCORE_LIMITS: PeerScoreLimits = { rate: 400, burst: 4 * 16_384, halfLife: 10_000, peers: 4_096 }
 

@@ -7,19 +7,19 @@ import type { GossipStreams } from './streams.ts'
 export const BUSY_MS = 2_000
 export const QUIET_MS = 10_000
 /**
- * Time for which the router keeps the short heartbeat interval (`BUSY_MS`) after the mesh has changed, ms. A pruned
- * peer may need 15 heartbeats to rejoin the mesh.
+ * Time for which the router keeps the short heartbeat interval (`BUSY_MS`) after the mesh has changed, ms. It covers 15
+ * short heartbeats, which is how long a pruned peer may need to rejoin the mesh.
  */
 const SETTLING_MS = 30_000
 /**
- * Threshold for a busy router, in messages between two heartbeats. Above it, the router keeps the short heartbeat
- * interval (`BUSY_MS`), because only heartbeats empty its message caches.
+ * Number of messages between two heartbeats above which the router counts as busy. A busy router keeps the short
+ * heartbeat interval (`BUSY_MS`), because its message caches are emptied only on a heartbeat.
  */
 const FEW_MESSAGES = 64
 
 /**
- * Chooses the interval of the gossip router's heartbeat, to save CPU on idle nodes. A router with a complete mesh has
- * nothing to do between changes: it grafts peers as they join, and pushes messages at once.
+ * Chooses the interval of the gossip router's heartbeat, to save CPU on idle nodes. When every subscriber is in the
+ * mesh, the router rarely needs a heartbeat. It adds peers to the mesh as they join, and forwards messages at once.
  */
 export class HeartbeatSchedule {
   #changedAt: number

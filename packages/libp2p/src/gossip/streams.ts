@@ -46,7 +46,7 @@ interface Parked {
  * connected, this class reopens it, and the router sends its subscriptions again.
  */
 export class GossipStreams {
-  /** The registrar to give to the router instead of libp2p's. */
+  /** A stand-in for libp2p's registrar, to be passed to the gossip router. */
   readonly registrar: Registrar
   readonly #options: GossipStreamsOptions
   readonly #peers = new Map<string, PeerStreams>()
@@ -60,7 +60,10 @@ export class GossipStreams {
     this.registrar = this.#facade()
   }
 
-  /** Starts accepting inbound gossip streams. Each stream is held until `use` is called for its connection. */
+  /**
+   * Starts accepting inbound gossip streams. A stream is not passed on until `use` has been called for its connection,
+   * which marks that connection as verified.
+   */
   listen(): Promise<void> {
     const limits = { maxInboundStreams: MAX_STREAMS, maxOutboundStreams: MAX_STREAMS, runOnLimitedConnection: true }
     return this.#options.registrar.handle(this.#options.protocol, (stream, connection) => this.#onStream(stream, connection), limits)
@@ -102,8 +105,8 @@ export class GossipStreams {
   }
 
   /**
-   * Reopens the streams of connected peers that the router has dropped. `known` is the set of peers that the router
-   * still has.
+   * Reopens the gossip streams to peers that are still connected, but that the gossip router has dropped. `known` is
+   * the set of peers that the router still has.
    */
   repair(known: ReadonlySet<string>): void {
     for (const [peer, peerStreams] of this.#peers) {
@@ -239,8 +242,9 @@ interface PeerStreams {
   /** The stream on which this node writes. */
   outbound: Stream | undefined
   /**
-   * True once the router has taken the outbound stream and can respond to the peer. Inbound streams are held back until
-   * then. That way the router adds the peer to the mesh as soon as its subscription arrives, instead of a second later.
+   * True once the gossip router has taken the outbound stream and can respond to the peer. Inbound streams are held
+   * back until then, so that the router can add the peer to its mesh as soon as the peer's topic subscription arrives.
+   * Otherwise that would happen a second later.
    */
   ready: boolean
   /** The stream on which the peer writes. */
@@ -305,7 +309,10 @@ function outboundProxy(connection: Connection, stream: Stream, taken: () => void
   return { ...inboundConnection(connection), newStream }
 }
 
-/** Returns a stand-in for a connection on which the router cannot open streams. */
+/**
+ * Wraps a connection for the gossip router. The wrapper describes the connection, but does not let the router open
+ * streams on it.
+ */
 function inboundConnection(connection: Connection): Connection {
   return {
     remotePeer: connection.remotePeer,

@@ -29,8 +29,8 @@ const ASK_INTERVAL = 10_000
 const CHECK_INTERVAL = 30 * 60_000
 const RETRY_INTERVAL = 90_000
 /**
- * Minimum time between two dial-backs that this node performs for the same peer, ms. Within this time, the node dials
- * back at most `MAX_ANSWERED` different peers.
+ * Minimum time between two dial-backs to the same peer, ms. In a dial-back, this node dials a peer to test whether that
+ * peer is reachable. At most `MAX_ANSWERED` different peers are dialled back per interval.
  */
 const ANSWER_INTERVAL = 60_000
 const MAX_ANSWERED = 4_096
@@ -97,7 +97,10 @@ class DialBack {
     if (isPublic(connection)) this.#checkAt(this.#notBefore)
   }
 
-  /** Schedules a reachability check, unless an earlier one is already scheduled. */
+  /**
+   * Schedules a check of whether this node is reachable from the internet. Does nothing if a check is already due at or
+   * before `time`.
+   */
   #checkAt(time: number): void {
     const { clock } = this.#host
     if (time >= this.#due || this.#closed.signal.aborted) return
@@ -152,8 +155,8 @@ class DialBack {
   }
 
   /**
-   * Returns true if this node already advertises a public address with the IP address `host`. Addresses that dial-backs
-   * have discovered (`found`) do not count.
+   * Returns true if this node already advertises a public address with the IP address `host`. The addresses in `found`
+   * are ignored; they were discovered by asking peers to dial this node back.
    */
   #has(host: string, found: Reached): boolean {
     const direct = this.#host.addresses.value.filter((address) => distance(address) === 'public')

@@ -48,7 +48,7 @@ interface Attempt {
   readonly relayed: Connection
   /** The UDP port that this node has opened in its NAT for the peer, by hole punching. */
   ownPort?: PunchedPort | undefined
-  /** Address of the peer's punched port, as this node dials it. */
+  /** The address at which this node dials the UDP port that the peer has opened by hole punching. */
   peerPort?: string
   /** The reason to log if the connection stays relayed. */
   why?: string
@@ -180,7 +180,10 @@ class DirectUpgrades {
     if (this.#plan.isNewReason(peer, why)) this.#logger.info('the connection to %s stays on the relay: %s', peer, why)
   }
 
-  /** Runs one attempt to connect directly, on the side that dialled the relayed connection. */
+  /**
+   * Runs one attempt to replace a relayed connection with a direct one. Called on the node that dialled the relayed
+   * connection.
+   */
   async #ask(attempt: Attempt): Promise<void> {
     const { peer, relayed } = attempt
     const signal = this.#within(EXCHANGE_TIMEOUT)
@@ -248,8 +251,8 @@ class DirectUpgrades {
   }
 
   /**
-   * Dials the peer's addresses and, after a short delay, also its punched port. Returns true if a direct connection
-   * results.
+   * Tries to connect to the peer directly, and returns true on success. Dials the addresses that the peer has offered
+   * and, after a short delay, also its hole-punched port (`door`).
    */
   async #dial(attempt: Attempt, { addresses, door }: UpgradeOffer): Promise<boolean> {
     const { peer } = attempt

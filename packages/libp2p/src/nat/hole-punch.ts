@@ -11,11 +11,14 @@ import type { ServiceHost } from '../host.ts'
 import { publicUdpAddress } from './public-ip-ranges.ts'
 import { observedAddressAt, quicOf } from './observed-address.ts'
 
-/** Maximum number of punched ports that a node has open. Further peers stay on their relay. */
+/**
+ * Maximum number of UDP ports that a node keeps open for NAT hole punching, one per peer. Further peers stay connected
+ * through a relay.
+ */
 const MAX_PUNCH_PORTS = 64
 /**
- * Maximum number of concurrent hole punches. Further punches are queued, and give up if their attempt to connect
- * directly times out first.
+ * Maximum number of concurrent hole punches. Further punches wait in a queue. A queued punch is abandoned if the
+ * connection attempt that needs it times out.
  */
 const LANES = 4
 /** Timeout for asking the relay which public address it sees for a local UDP port, ms. */
@@ -74,8 +77,8 @@ export class HolePuncher {
   }
 
   /**
-   * Punches a hole for a peer whose dials come from the address `from`. Returns undefined if that fails, is not
-   * possible, or is rate-limited.
+   * Punches a hole in this node's NAT, so that `peer` can dial this node directly. `from` is the address from which the
+   * peer's dials come. Returns undefined if punching fails, is not possible, or is rate-limited.
    */
   async punch(peer: PeerId, relayed: Connection, from: string | undefined, signal: AbortSignal): Promise<PunchedPort | undefined> {
     const towards = publicUdpAddress(from ?? '')
@@ -152,8 +155,8 @@ export class HolePuncher {
     const { libp2p, addresses, known } = this.#host
     const id = relayOf(relayed)
     const dialled = libp2p.getConnections().filter((each) => each.remotePeer.toString() === id && each.direction === 'outbound')
-    // Collect further addresses of the relay, which may be in the other IP family (IPv4 or IPv6). They are taken from
-    // both peers' relayed addresses, since each of those begins with an address of its relay.
+    // Collect further addresses of the relay, which may be in the other IP family (IPv4 or IPv6). Every relayed address
+    // begins with an address of its relay, so search the addresses of this node and of the peer.
     const through = [...addresses.value, ...known(relayed.remotePeer.toString() as PeerId)]
     return [
       ...[...dialled, relayed].map(({ remoteAddr }) => remoteAddr.toString()),
@@ -175,8 +178,8 @@ interface PunchRoute {
 const relayOf = ({ remoteAddr }: Connection): string => /\/p2p\/([^/]+)\/p2p-circuit/.exec(remoteAddr.toString())?.[1] ?? ''
 
 /**
- * Lets the relay observe the public port of `socket`. To do so, the socket proxies datagrams between the relay and this
- * process's QUIC client.
+ * Forwards datagrams between this process's QUIC client and the relay, through `socket`. The relay sees them come from
+ * `socket`, so it can report the socket's public port.
  */
 function forward(socket: Socket, relay: UdpAddress, logger: Logger): void {
   let inner: RemoteInfo | undefined

@@ -44,9 +44,11 @@ export function quicOf(libp2p: Libp2p): OwnQuic | undefined {
 /**
  * Asks the peer of a connection for this node's address, as the peer sees it.
  *
- * Over QUIC, the request uses a new connection from the socket that all dials share. The existing connection would
- * still report the old address after an address change, so it is only the fallback. The new connection fails if the
- * peer is at a hole-punched port, or if several nodes share the peer's address.
+ * Over QUIC, the request uses a new connection, opened from the socket that all dials share. The existing connection is
+ * less reliable: after this node's address changes, it still reports the old one.
+ *
+ * If the new connection fails, the request falls back to the existing one. That happens if the peer is at a
+ * hole-punched port, or if several nodes share the peer's address.
  */
 export async function observedAddress(libp2p: Libp2p, connection: Connection, signal: AbortSignal): Promise<string> {
   const udpAddress = publicUdpAddress(connection.remoteAddr.toString())

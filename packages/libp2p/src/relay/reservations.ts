@@ -8,8 +8,8 @@ import type { ServiceHost } from '../host.ts'
 
 const RESERVE_TIMEOUT = 10_000
 /**
- * Interval at which a reservation at a relay is renewed, ms. Relays keep a reservation for at least an hour. This node
- * ignores the expiry time in the relay's response, because their clocks may differ.
+ * Interval at which a reservation at a relay is renewed, ms. Relays keep a reservation for at least an hour. The expiry
+ * time in the relay's response is ignored, because the relay's clock may differ from this node's.
  */
 const RENEW_INTERVAL = 30 * 60_000
 /** Maximum number of addresses that are announced per relay. */

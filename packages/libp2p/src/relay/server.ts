@@ -51,8 +51,8 @@ export async function createRelayServer(host: ServiceHost, limits: typeof LIMITS
     peerStore: components.peerStore,
     registrar: components.registrar,
     addressManager: components.addressManager,
-    // Relay only over the verified connection to the reservation's holder. Any other connection to that peer is about
-    // to close.
+    // Relay traffic to a peer with a reservation only over that peer's verified connection. Any other connection to
+    // that peer is about to close.
     connectionManager: withOverrides(components.connectionManager, { getConnections: (holder) => verified(holder?.toString()) }),
     connectionGater: {
       denyInboundRelayReservation: denied,
@@ -73,8 +73,8 @@ export async function createRelayServer(host: ServiceHost, limits: typeof LIMITS
 }
 
 /**
- * Lifetime of a reservation that the relay reports to its clients, in seconds. In fact a reservation lasts until the
- * client disconnects.
+ * The reservation lifetime that the relay announces to its clients, in seconds. It is not enforced: a reservation lasts
+ * until its client disconnects.
  */
 const STATED_SECONDS = 60 * 60
 

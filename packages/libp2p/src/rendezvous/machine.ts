@@ -15,13 +15,14 @@ const POLL_MS = 250
  */
 const WRITE_AGAIN_MS = 5_000
 /**
- * Interval between discoveries while this node has no connections, ms. Each discovery reports one more peer from the
- * shared directory. One at a time is enough, because the first connected peer tells this node about all other peers.
+ * Interval at which one more peer from the shared directory of discovery files is reported, in ms. It applies while
+ * this node has no connections. One peer at a time is enough, because the first connected peer tells this node about
+ * all others.
  */
 const ISOLATED_MS = 500
 /**
- * Interval between discoveries while this node has connections, ms. Each discovery reports one more peer from the
- * shared directory. This reconnects the two halves of a split network.
+ * Interval at which one more peer from the shared directory is reported as discovered, while this node has connections,
+ * ms. A connected node keeps discovering peers so that the two halves of a split network find each other again.
  */
 const CONNECTED_MS = 10_000
 /** Maximum number of discovery files that are tracked, over all networks. Further files are ignored. */
@@ -186,7 +187,7 @@ class MachinePeers implements PeerSource {
   }
 }
 
-/** Coarsest granularity of file modification times, ms. */
+/** The coarsest resolution with which a file system is expected to record modification times, in ms. */
 const TICK_MS = 1_000
 
 /**

@@ -28,8 +28,8 @@ async function openSources(host: ServiceHost): Promise<readonly PeerSource[]> {
 const noopRendezvous: RendezvousSession = { provide: async () => {}, find: async function* () {}, close: async () => {} }
 
 /**
- * Starts rendezvous on a running node. The enabled discovery sources start now, and a Kademlia DHT starts when it is
- * joined.
+ * Starts finding peers for a running node. The enabled discovery sources (such as mDNS) start now. A Kademlia DHT
+ * starts only later, when the caller joins it.
  */
 export async function createRendezvous(host: ServiceHost): Promise<RendezvousPart> {
   const identifyService = createIdentify(host)

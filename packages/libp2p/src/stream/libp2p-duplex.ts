@@ -11,7 +11,7 @@ export function duplexOf(stream: Stream): Duplex {
 }
 
 const MAX_BATCH_BYTES = 64 * 1024
-/** Size of libp2p's write buffer for a stream at which the writer must wait, bytes. */
+/** Number of bytes in a libp2p stream's write buffer at which the writer must wait. */
 const HIGH_WATER_BYTES = 256 * 1024
 
 /**
@@ -53,7 +53,7 @@ export class Libp2pDuplex implements Duplex {
 
   attach(sink: DuplexSink): void {
     this.#sink = sink
-    this.#onRoom() // A writer that sent data before the reader was attached may be waiting for `onDrain`.
+    this.#onRoom() // If `send` told a writer to wait before this sink was attached, that writer still needs its `onDrain`.
     this.resume()
   }
 

@@ -58,8 +58,9 @@ export class PipeMuxer extends TypedEventEmitter<StreamMuxerEvents<PipedStream>>
       if (this.status === 'open') this.safeDispatchEvent('stream', { detail: this.#wrap(pipe, 'inbound') })
       else pipe.reset(new Error('the connection is closing'))
     }
-    // Delay accepting streams by a microtask, so that the check of the network secret is installed first. libp2p adds
-    // the `stream` listener too early for that, while it is still constructing its connection object.
+    // Delay accepting streams by a microtask, so that no stream is accepted before the check of the network secret is
+    // installed. libp2p adds its `stream` listener while it is still constructing the connection object, and the check
+    // is not in place at that point.
     queueMicrotask(() => this.#source.accept(onPipe))
   }
 

@@ -6,8 +6,10 @@ import { connect } from 'node:net'
 
 /**
  * Removes stale socket files at the Unix addresses in `listen`. Killed processes leave such files behind, and they
- * would prevent listening. A socket in use is left alone, and so is a file that is not a socket. Listening there fails
- * with `ERR_LISTEN`.
+ * would prevent listening.
+ *
+ * A socket in use is not removed, nor is a file that is not a socket. Listening at such a path later fails with
+ * `ERR_LISTEN`.
  */
 export async function removeStaleSockets(listen: readonly string[]): Promise<void> {
   for (const address of listen) {

@@ -52,17 +52,26 @@ export interface BondingOptions {
   /** Description of the group to publish in this node's catalog entry. Default: only the group's id is published. */
   readonly label?: GroupLabel | undefined
   readonly traffic?: TrafficCounter | undefined
-  /** Ticket validators. To become and stay bonded, a peer must hold a valid ticket for each validator. */
+  /**
+   * The validators that check a peer's tickets (credentials). A peer must hold a valid ticket for each validator, both
+   * to connect to this group and to stay connected.
+   */
   readonly validators?: readonly TicketValidator[]
   readonly timing: HeartbeatTiming
-  /** Whether this node is an observer. Observers bond with every member except other observers. Default false. */
+  /**
+   * Whether this node is an observer, a member that never votes or leads. An observer connects to every member except
+   * other observers. Default false.
+   */
   readonly observer?: boolean
   /**
    * Returns the group's hello message, at most 1 KiB. It is sent to a peer once that peer has proved that it knows the
    * group's key. Called once per handshake.
    */
   readonly hello: () => Uint8Array
-  /** Called when a peer has become bonded, with the peer's hello message. */
+  /**
+   * Called when a peer has become bonded: it is connected and has proved that it knows the group's key. `hello` is the
+   * peer's hello message.
+   */
   onUp(peer: PeerId, hello: Uint8Array): void
   /**
    * Called when a peer is no longer bonded. It is called once for each `onUp`, unless this node leaves the group first.
@@ -83,10 +92,16 @@ export interface BondingOptions {
   onReady?(peer: PeerId): void
 }
 
-/** The transport through which one local group exchanges frames with its bonded peers. */
+/**
+ * The transport through which one group on this node exchanges frames with its bonded peers. A peer is bonded once it
+ * is connected and has proved that it knows the group's key.
+ */
 export interface GroupTransport {
   readonly groupId: GroupId
-  /** The group's current bonds, sorted by peer id. After `leave`, waiting on this watch rejects with `ERR_CLOSED`. */
+  /**
+   * The group's current bonds (authenticated links to its peers), sorted by peer id. After `leave`, waiting on this
+   * watch rejects with `ERR_CLOSED`.
+   */
   readonly bonds: Watch<readonly Bond[]>
   /**
    * Sends a frame to a bonded peer. The caller must not change the bytes afterwards. Control frames (the default) are
@@ -98,9 +113,9 @@ export interface GroupTransport {
    */
   send(peer: PeerId, bytes: Uint8Array, options?: { readonly bulk?: boolean }): boolean
   /**
-   * Shows whether a large (bulk) frame from this peer is making progress. Returns the monotonic arrival time of the
-   * latest fragment, not counting a frame's final one. Returns undefined if no such fragment has arrived on the current
-   * bond.
+   * Returns the monotonic time at which the latest fragment of a large (bulk) frame arrived from `peer`. This shows
+   * whether the transfer is making progress. The final fragment of a frame does not count. Returns undefined if no
+   * fragment that counts has arrived on the current link (bond) to the peer.
    */
   lastPieceAt(peer: PeerId): number | undefined
   /** Sets the peers to bond with even if their catalog entries do not list the group. Replaces the previous set. */
@@ -131,9 +146,9 @@ export interface GroupTransport {
 /** The bonds of a node: one stream for each peer, shared by all groups that both nodes have joined. */
 export interface Bonds extends AsyncDisposable {
   /**
-   * Advertises the group, and maintains a bond with every node that also advertises it. Throws `ERR_ALREADY_EXISTS` if
-   * the group is already joined, `ERR_TOO_LARGE` if this node's catalog entry is full, `ERR_INVALID_OPTION` and
-   * `ERR_CLOSED`.
+   * Advertises the group, and maintains a bond (a link between group members) with every node that also advertises it.
+   * Throws `ERR_ALREADY_EXISTS` if the group is already joined, and `ERR_TOO_LARGE` if this node's catalog entry is
+   * full. May also throw `ERR_INVALID_OPTION` or `ERR_CLOSED`.
    */
   join(options: BondingOptions): GroupTransport
   /**

@@ -25,7 +25,10 @@ import type { GroupMember } from './member.ts'
  * `TooManyRequests`.
  */
 const OPEN = { total: 16, perPeer: 4 }
-/** Timeout for fetching a caller's catalog entry, which holds its tickets, ms. */
+/**
+ * Timeout in ms for fetching the catalog entry of a node that makes an administrative request. The entry holds that
+ * node's tickets (credentials).
+ */
 const SYNC_MS = 5_000
 
 /**

@@ -26,15 +26,16 @@ const NO_SESSIONS: readonly undefined[] = []
 export interface ApplyListener {
   opened(session: string): void
   /**
-   * Called when a batch of commands is applied, or is recognized as a duplicate. If the group has forgotten the outcome
-   * of a duplicate, `outcome` is undefined. A batch is skipped if a merge has already added its writes to the state;
-   * `outcome.replies` is then empty.
+   * Called for each batch of commands that is applied, recognized as a duplicate, or skipped.
+   *
+   * - For a duplicate, `outcome` is undefined if the group has forgotten the original outcome.
+   * - A batch is skipped if a merge has already added its writes to the state. `outcome.replies` is then empty.
    */
   applied(session: string, number: number, outcome: BatchOutcome | undefined): void
   expired(session: string): void
   /**
-   * Called after a snapshot has replaced all client sessions. `opened` and `applied` have already been called for the
-   * snapshot's sessions and outcomes.
+   * Called after a snapshot has replaced all client sessions. By then, `opened` has been called for each session in the
+   * snapshot, and `applied` for each batch outcome in it.
    */
   restored(): void
   /**
@@ -123,8 +124,8 @@ export class Applier {
   }
 
   /**
-   * Returns immutable views of the two sections of the current state: client sessions and machine. Every member
-   * produces the same items. Throws `ERR_GROUP_FAILED`.
+   * Returns the current state as two immutable snapshot sources: one for the client sessions and one for the state
+   * machine. For the same state, the sources yield the same items on every member. Throws `ERR_GROUP_FAILED`.
    */
   view(): readonly SnapshotSource[] {
     const { host } = this.#env
@@ -190,7 +191,7 @@ export class Applier {
 
   /**
    * Runs the commands of a batch and returns their replies. A command is skipped if a merge has already added its write
-   * to the state. In that case the returned list is empty.
+   * to the state. If any command is skipped, the whole batch returns an empty list of replies.
    */
   #run(index: Index, term: number, data: CommandsData): readonly unknown[] {
     const { host, groupId, networkId } = this.#env
@@ -221,9 +222,11 @@ const repliesShape = listOf(bytes, MAX_REPLIES)
 type Replies = Pick<MachineHost, 'encodeReply' | 'decodeReply'>
 
 /**
- * Presents client sessions as snapshot items. A session's item maps its name (length u8, UTF-8) to
- * `[lastUsed, lowWater]`. One item per outcome follows, mapping name and command number (u64) to `[index, [reply]]`.
- * Values are canonical CBOR and are encoded lazily, so creating the view is cheap.
+ * Presents client sessions as the key-value items of a snapshot. Each session has these items:
+ * - One for the session. The key is its name (length u8, UTF-8), and the value is `[lastUsed, lowWater]`.
+ * - Then one per stored result. The key is the name and the command number (u64), and the value is `[index, [reply]]`.
+ *
+ * Values are canonical CBOR. They are encoded only when read, so this call is cheap.
  */
 export function sessionSource(stored: readonly StoredSession[], replies: Replies): SnapshotSource {
   const sessions = stored.map((session) => ({ ...session, key: nameKey(session.session) })).sort((a, b) => Buffer.compare(a.key, b.key))

@@ -21,8 +21,8 @@ export class BatchScheduler {
    */
   readonly groups: Clock
   /**
-   * Clock for links. A task passed to its `turn` method runs in the second phase of the batch, in which links send
-   * their frames.
+   * Clock for network links. This scheduler runs tasks in batches. A task passed to this clock's `turn` method runs in
+   * a batch's second phase, in which links send their frames.
    */
   readonly links: Clock
   readonly #clock: Clock
@@ -45,7 +45,10 @@ export class BatchScheduler {
    */
   readonly beforeGroups = (task: Task): void => this.#add(this.#first, task)
 
-  /** Runs a task in this iteration, after all groups have handled their events and the links have sent the frames. */
+  /**
+   * Runs a task later in this event-loop iteration, after all groups have handled their events and their outgoing
+   * frames have been sent.
+   */
   readonly afterSends = (task: Task): void => this.#add(this.#last, task)
 
   #clockWith(turn: (task: Task) => void): Clock {

@@ -29,8 +29,9 @@ export interface MemberEnvironment {
   readonly settings: GroupSettings
   readonly clock: Clock
   /**
-   * Schedules a task that submits new calls. The task runs after the application has made its calls, and before the
-   * groups process their Raft events. It waits for a later event-loop iteration if many such tasks are queued.
+   * Schedules a task that submits the application's new calls to Raft. The task runs after the application has made its
+   * calls, and before the groups process their Raft events. If many such tasks are queued, this one may be deferred to
+   * a later event-loop iteration.
    */
   readonly afterCalls: (task: () => void) => void
   /** Runs a task later in this event-loop iteration, after the links have sent the pending frames. */
@@ -50,8 +51,8 @@ export interface MemberEnvironment {
   readonly host: MachineHost
   readonly metrics: GroupMetrics
   /**
-   * Resolves when this node's previous member of the same group has stopped. It is set only if the node has left the
-   * group and joined it again.
+   * A promise that resolves when this node's earlier membership in the same group has shut down. Undefined unless the
+   * node has left the group and joined it again.
    */
   readonly after: Promise<void> | undefined
   readonly onTransition: (transition: GroupTransition) => void
@@ -70,8 +71,8 @@ export interface Incarnation {
   readonly writer: LogWriter
   readonly membership: GroupTransport
   /**
-   * Peers that still have writes from another lineage to merge into this one. Each bonded peer announces this about
-   * itself.
+   * Peers that still have writes from another lineage to merge into this one. Each connected member of the group
+   * announces whether it has such writes.
    */
   readonly handingOver: ReadonlySet<PeerId>
   /**
@@ -82,8 +83,8 @@ export interface Incarnation {
   /** Schedules an extra tick in `ms`, replacing any extra tick that is already scheduled. */
   tickIn(ms: number): void
   /**
-   * Whether this member can tick rarely, because the group is idle and its bonds are healthy. `heard` maps each bonded
-   * peer to the ms since its last contact.
+   * Whether this member needs only infrequent ticks, because the group is idle and its connections to the other members
+   * are healthy. `heard` maps each connected peer to the ms since its last contact.
    */
   canQuiesce(heard: ReadonlyMap<PeerId, number>): boolean
   /**
@@ -106,7 +107,7 @@ export interface Incarnation {
    * leadership or state.
    */
   close(force: boolean): void
-  /** Ends this incarnation immediately. Its store keeps everything that was written. */
+  /** Stops this incarnation of the member immediately. The log store keeps everything that was written. */
   stop(reason?: CloseReason): Promise<void>
 }
 
@@ -117,20 +118,23 @@ export interface Incarnation {
 export interface DriverContext {
   readonly env: MemberEnvironment
   readonly view: MemberView
-  /** The current incarnation. Undefined until the store is open, and between two incarnations. */
+  /**
+   * The member's current incarnation: its Raft core with the log writer, bonds and timers. Undefined until the store is
+   * open, and while one incarnation is being replaced by the next.
+   */
   readonly incarnation: Incarnation | undefined
   /** The Raft state of the current incarnation, if there is one. */
   readonly state: Readonly<State> | undefined
   /**
-   * How willing this member is to vote and lead. If the group was joined several times with different preferences, the
-   * most willing one applies.
+   * How willing this member is to vote and lead. If this node has joined the group several times with different
+   * preferences, the most willing preference applies.
    */
   readonly preference: Preference
   /** The error with which this member was closed or failed. Undefined while it runs. */
   readonly ended: Error | undefined
   /**
-   * Whether this member holds writes from another lineage that may be missing in its current lineage. New commands and
-   * strong reads wait until those older writes have been added, so as not to overtake them.
+   * Whether this member still has to carry over writes from a lineage (a history of the group) that it has left. New
+   * commands and strong reads wait until those writes are in the current lineage, so that they cannot overtake them.
    */
   readonly isHandingOver: boolean
   /** Describes, for error messages, why this member cannot complete calls now. */
@@ -139,18 +143,24 @@ export interface DriverContext {
   newId(): string
   /** Resumes regular ticks if this member is quiescent. */
   wake(): void
-  /** Reports to the current incarnation what this member could contribute to a merge; see `Incarnation.report`. */
+  /**
+   * Tells the running Raft core what this member could contribute to a merge with another lineage. See
+   * `Incarnation.report`.
+   */
   reportHoldings(): void
   /**
    * Called when this member's former state has been merged into the current lineage. `lineages` lists the lineages that
    * the state came from.
    */
   onMerged(lineages: readonly string[]): void
-  /** Starts an incarnation, from `restored` or with an empty log. */
+  /**
+   * Starts a new incarnation: the identity that this member has for as long as its log survives. It begins with the
+   * `restored` state, or with an empty log if that is undefined.
+   */
   startIncarnation(id: string, restored: RestoredState | undefined): void
   /**
-   * Ends the current incarnation, and resolves when all its committed entries are applied. Pending calls wait for the
-   * next incarnation.
+   * Ends the current incarnation (this member's identity for as long as its log survives). Resolves when all its
+   * committed entries are applied. Pending calls wait for the next incarnation.
    */
   stopIncarnation(reason: CloseReason): Promise<void>
   /**

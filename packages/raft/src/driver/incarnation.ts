@@ -24,8 +24,9 @@ import type { SnapshotManager } from './snapshot/manager.ts'
 
 const helloShape = struct<{ incarnation: string }>({ incarnation: incarnationShape })
 /**
- * Time between ticks of a quiescent (idle) group, in heartbeat intervals. The longer time applies while all bonds are
- * healthy, and the shorter one otherwise. Both are slightly below a whole number because timers may fire early.
+ * Time between ticks of a quiescent (idle) group, in heartbeat intervals. The first value applies while all links to
+ * other members (bonds) are healthy, and the second one otherwise. Both are slightly below a whole number because
+ * timers may fire early.
  */
 const QUIESCENT_TICK_INTERVALS = 15.9
 const IDLE_TICK_INTERVALS = 0.9
@@ -214,8 +215,10 @@ class RunningIncarnation implements Incarnation {
   }
 
   /**
-   * Lets the Raft core bootstrap a lineage before `bootstrapDelay` has passed. The node must be bonded with every
-   * member that it knows of, and must have been in the network for at least `bootstrapDelay`.
+   * Lets the Raft core bootstrap a lineage early, without waiting `bootstrapDelay` after joining the group. Two
+   * conditions must hold:
+   * - The node is connected to every member that it knows of.
+   * - The node has been in the network (not necessarily in the group) for at least `bootstrapDelay`.
    *
    * If `minMembers` is above 1, the user has stated how many members start together. In that case it is enough to have
    * been in the network for `GATHER_MS`.
@@ -224,16 +227,16 @@ class RunningIncarnation implements Incarnation {
     const { lineage, options, bootstrap } = this.core.state
     if (lineage !== undefined || options.preference === 'observer' || now < this.#gatherUntil || this.#context.env.isBootstrapping()) return
     if (!this.membership.isBondedWithAll(options.minMembers > 1 ? GATHER_MS : options.timing.bootstrapDelay)) return
-    // The Raft core still believes that this node is trying to reach a peer. Only a tick updates that flag, so tick now
-    // to clear it.
+    // The Raft core may still believe that this node is trying to reach a peer (`isContactPending`). Only a tick
+    // updates that flag, so tick now to clear it.
     if (bootstrap.isContactPending) this.#passNow()
     this.runner.submit({ type: 'all-met' })
   }
 
   /**
-   * Polls for the next `left` ms to see whether this member may bootstrap a lineage early. Polling starts after each
-   * new bond, because the group may now have `minMembers` members. It needs to last only as long as the minimum wait
-   * (`GATHER_MS`), which began when the first peer appeared.
+   * Checks repeatedly, for the next `left` ms, whether this member may bootstrap a lineage before `bootstrapDelay` is
+   * over. Polling starts whenever a member connects, because the group may now have `minMembers` members. Polling for
+   * `GATHER_MS` is enough: that is the minimum wait before a bootstrap, counted from when the first peer appeared.
    */
   #pollBootstrap(left: number): void {
     const { clock } = this.#context.env
@@ -247,8 +250,9 @@ class RunningIncarnation implements Incarnation {
   }
 
   /**
-   * Schedules an extra tick if the election timeout expires between two regular ticks. Randomized timeouts separate
-   * candidates only if they fire on time.
+   * Schedules an extra tick if the election timeout will expire between two regular ticks. Election timeouts are
+   * randomized so that members do not become candidates at the same moment. That works only if each timeout fires on
+   * time.
    */
   #awaitElection(elapsed: number): void {
     const { lastContactAt, randomizedElectionTimeout, now } = this.core.state
@@ -319,8 +323,8 @@ class RunningIncarnation implements Incarnation {
   }
 
   /**
-   * Called when proposals may have been lost on their way to the leader. This member will propose its pending commands
-   * and merge data again.
+   * Called when proposals may have been lost on their way to the leader. This member will then propose its pending
+   * commands again, along with any state that it is sending for a merge.
    */
   #onForwardLost(): void {
     this.#context.calls.markRetry()

@@ -7,8 +7,8 @@ import { COMMAND_HEADER_BYTES, MAX_COMMAND_BYTES, MAX_COMMANDS } from '../wire/e
 const NO_KEY = new Uint8Array()
 const LISTING_ITEMS = 'listing the items of a snapshot'
 /**
- * Default codec for replies and snapshots. It uses the compatible mode, so that members of all versions produce the
- * same bytes. That mode also reads old logs as they were written.
+ * Default codec for replies and snapshots. Its `compatible` option makes members of all Mosaik versions produce the
+ * same bytes. The option also makes values in old logs decode as they were originally written.
  */
 const KEPT = cbor({ compatible: true })
 /**
@@ -83,8 +83,8 @@ export class MachineHost {
   }
 
   /**
-   * Encodes a batch, and checks that it fits into a frame and a log entry. Throws `ERR_INVALID_DATUM`, or
-   * `ERR_TOO_LARGE` with the commands.
+   * Encodes a batch of commands, and checks that it fits into a frame and a log entry. Throws `ERR_INVALID_DATUM` for
+   * an invalid command. Throws `ERR_TOO_LARGE` if the batch does not fit; that error carries the commands.
    */
   encodeCommands(commands: readonly unknown[]): Uint8Array[] {
     const { length } = commands

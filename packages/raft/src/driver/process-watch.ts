@@ -15,12 +15,15 @@ interface Watched {
 }
 
 /**
- * Caches whether each process has exited, so that each costs only one system call per tick. The key identifies the
- * tick: it is an object that all groups of the node share during that tick.
+ * A cache of which processes have exited, so that checking a process costs only one system call per tick. The outer key
+ * identifies the tick: it is an object that all groups of the node share during that tick.
  */
 const checks = new WeakMap<object, Map<string, boolean>>()
 
-/** Detects voters on this machine whose process has exited. Tracks every bonded member and every voter. */
+/**
+ * Detects voters that ran on this machine and whose process has exited. It keeps a record for every voter, and for
+ * every other member that this node has a bond (connection) with.
+ */
 export class ProcessWatch {
   readonly #processes: LocalProcesses | undefined
   readonly #watched = new Map<PeerId, Watched>()
@@ -33,7 +36,7 @@ export class ProcessWatch {
     if (this.#processes !== undefined) this.#watched.set(member.peerId, { member, local: undefined })
   }
 
-  /** Called when a bonded member has announced the id of its process. */
+  /** Called when a connected member has announced the id of its process. */
   onAnnounced(peerId: PeerId, processId: Uint8Array): void {
     const watched = this.#watched.get(peerId)
     if (watched === undefined || watched.local !== undefined) return

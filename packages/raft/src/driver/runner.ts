@@ -6,8 +6,8 @@ import type { Proposal } from '../logic/messages.ts'
 
 /**
  * Maximum number of entries and bytes to propose in one step of the Raft core. Further proposals go into the next step.
- * A single proposal above the limits gets a step of its own. Both limits are far below those of a frame and of a log
- * write.
+ * A single proposal above the limits gets a step of its own. Both limits are far below what fits into one network frame
+ * or one write to the log.
  */
 const MAX_STEP_ENTRIES = 4_096
 const MAX_STEP_BYTES = 1024 * 1024
@@ -22,24 +22,32 @@ const APPEND_MS = 4
  */
 const MAX_POSTPONED = 256
 /**
- * When a leader is about to apply at least this many entries, it first sends its commit index. Its followers can then
- * apply the entries at the same time. The leader's own pending calls do not count: their callers usually call
- * again, and the next append carries the commit index.
+ * When a leader is about to apply at least this many entries, it first sends its commit index, so that its followers
+ * can apply them in parallel.
+ *
+ * The leader subtracts its own pending calls from the number of entries. Their callers usually make another call, and
+ * the resulting append carries the commit index anyway.
  */
 const LONG_APPLY = 32
 /**
- * A leader delays a heartbeat by this many event-loop iterations if it only announces a new commit index. The
- * application often makes another call in that time, and the resulting append replaces the heartbeat. The count starts
- * again for as long as calls wait for their turn.
+ * Number of event-loop iterations by which a leader delays a heartbeat that only announces a new commit index. The
+ * application often makes another call in that time, and the resulting append replaces the heartbeat. The delay
+ * restarts whenever calls are still waiting to be proposed.
  */
 const NOTIFY_ITERATIONS = 3
 
-/** The part of a core that a runner needs. */
+/**
+ * The part of the Raft core (the pure protocol logic) that a runner needs: it takes one event and returns the effects
+ * to execute.
+ */
 export interface SteppedCore {
   step(event: Event): readonly Effect[]
 }
 
-/** The calls that the application has made on this member. They tell whether a leader will soon send another append. */
+/**
+ * The application's pending calls on this member. A leader uses them to predict whether it will soon send another
+ * append.
+ */
 export interface OwnCalls {
   /** Number of calls whose outcome is not known yet. */
   readonly size: number
@@ -130,9 +138,9 @@ export class Runner {
   }
 
   /**
-   * Discards all proposals that the Raft core has not processed yet. Called when the leader changes; all pending
-   * proposals are then submitted again in order. Otherwise a newer proposal could overtake an older one that the old
-   * leader has lost.
+   * Discards all proposals that the Raft core has not processed yet. Called when the leader changes, before all pending
+   * proposals are submitted again in order. If the unprocessed ones were kept, they could overtake an older proposal
+   * that the old leader has lost.
    */
   withdraw(): void {
     for (const event of this.#stepping) if (event.type === 'propose') this.#withdrawn.add(event)
@@ -182,9 +190,9 @@ export class Runner {
   }
 
   /**
-   * Processes the queued events. At the first `apply` effect, processing pauses until the pending messages have been
-   * sent. This method is then called again with the remaining effects in `deferred`, and that second call does not
-   * pause.
+   * Processes the queued events. When an event produces an `apply` effect, processing pauses so that the pending
+   * messages are sent first. To resume, this method is called again with the remaining effects in `deferred`. That
+   * second call does not pause for `apply` effects.
    */
   #run(deferred?: readonly Effect[]): void {
     if (deferred === undefined) this.#firstAppendAt = undefined
@@ -227,9 +235,9 @@ export class Runner {
   }
 
   /**
-   * Sends messages before applying entries, so that the peers can work while this member's state machine runs. All
-   * messages among `effects` are sent now. The other effects, from the first `apply` on, wait until the links have
-   * written those messages. So do the remaining events in `rest`.
+   * Postpones applying entries until the outgoing messages are written, so that the peers can work while this member's
+   * state machine runs. All messages among `effects` are sent now, and the effects before the first `apply` run now
+   * too. The remaining effects, and the events in `rest`, wait until the messages have been written.
    */
   #deferApply(effects: readonly Effect[], rest: readonly Event[]): void {
     const deferred: Effect[] = []
@@ -285,9 +293,9 @@ function entriesToApply(effects: readonly Effect[]): number {
 }
 
 /**
- * Halves the number of messages for sequential calls. If a heartbeat only announces a new commit index, this class
- * delays it by a few event-loop iterations. The caller usually makes its next call within that time, and the resulting
- * append carries the commit index anyway.
+ * Halves the number of messages when an application makes its calls one after another. If a heartbeat only announces a
+ * new commit index, this class delays it by a few event-loop iterations. The application usually makes its next call
+ * within that time. The append message for that call carries the commit index, so the heartbeat is no longer needed.
  */
 export class CommitNotifier {
   readonly #clock: Clock
@@ -302,8 +310,9 @@ export class CommitNotifier {
   }
 
   /**
-   * Delays the message if it only announces a commit index. Returns true if the message was delayed. Pass in every
-   * outgoing message, because a later append or heartbeat to the same follower replaces the delayed one.
+   * Delays a message whose only purpose is to announce a commit index. Returns true if the message was delayed. Call
+   * this for every outgoing message, so that a later append or heartbeat to the same follower can replace the delayed
+   * one.
    */
   takes(effect: SendEffect): boolean {
     const { to, message } = effect

@@ -9,8 +9,8 @@ import type { LineageMigration } from './lineage/migration.ts'
 /** Default timeout of `close()`, ms. */
 const DEFAULT_TIMEOUT_MS = 5_000
 /**
- * Time reserved at the end of the close timeout for handing over leadership and state, ms. At most half of the timeout
- * is reserved. When the reserved time begins, the member stops waiting for merges.
+ * The final part of the close timeout, in ms, which is reserved for handing over leadership and state. It is capped at
+ * half of the timeout. When this part begins, the member stops waiting for merges.
  */
 const HANDOVER_MS = 2_000
 
@@ -21,8 +21,8 @@ interface ShutdownContext extends DriverContext {
 }
 
 /**
- * Makes a member leave its group within one deadline. The member first finishes its merges, then hands over leadership
- * and state, and gives up its vote.
+ * Makes a member leave its group, with one deadline for all steps. The member first finishes any merges with other
+ * histories of the group. It then hands over leadership and state, and stops being a voter.
  */
 export class GracefulShutdown {
   readonly #context: ShutdownContext
@@ -50,7 +50,10 @@ export class GracefulShutdown {
     return (this.#running ??= this.#leave())
   }
 
-  /** Stops waiting, because the core has departed or the member has stopped. */
+  /**
+   * Ends the shutdown's wait. Called when the Raft core has announced this member's departure, or when the member has
+   * stopped.
+   */
   end(): void {
     this.#isOver = true
     for (const cancel of this.#cancelTimers) cancel()
@@ -91,7 +94,10 @@ export class GracefulShutdown {
     this.#warn(incarnation?.core.state as State | undefined)
   }
 
-  /** Resolves when this member has nothing left to contribute to a merge. Rejects when `signal` aborts. */
+  /**
+   * Resolves when this member has no writes left to hand over to another lineage in a merge. Rejects when `signal`
+   * aborts.
+   */
   async #finishMerges(signal: AbortSignal): Promise<void> {
     const { env, migration } = this.#context
     this.#context.wake()

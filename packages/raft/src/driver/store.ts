@@ -117,7 +117,10 @@ export function unreadable(what: string, cause: unknown): MosaikError {
   return new MosaikError('ERR_STORAGE', message, { cause })
 }
 
-/** The hard state as a store keeps it: the core's hard state, and the id of the incarnation that it belongs to. */
+/**
+ * The Raft hard state (term, vote and so on) as it is stored, together with the id of the member's incarnation. An
+ * incarnation is a member's identity for as long as its log survives.
+ */
 export interface StoredState extends HardState {
   readonly incarnation: string
 }

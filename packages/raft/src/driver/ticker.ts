@@ -1,10 +1,10 @@
 import type { Clock, PeerId } from '@mosaik/core'
 
-/** An idle (quiescent) callback runs only once in this many beats. A beat is one firing of the shared timer. */
+/** Number of beats between two runs of an idle (quiescent) callback. A beat is one firing of the shared timer. */
 const QUIESCENT_BEATS = 32
 /**
- * A peer counts as late if it has been silent for this many beats (firings of the timer). While any peer is late, even
- * idle callbacks run on every beat.
+ * Number of timer firings (beats) for which a peer must be silent to count as late. Idle callbacks normally skip most
+ * beats, but they run on every beat while any peer is late.
  */
 const LATE_BEATS = 5
 /**
@@ -14,11 +14,12 @@ const LATE_BEATS = 5
 const CROWDED = 32
 
 /**
- * A periodic callback. `now` is the monotonic time, and `heard` maps each bonded peer to the ms since its last contact;
- * all callbacks share that map. `isCrowded` is true when many callbacks are active, so that each should do less.
+ * A periodic callback. `now` is the monotonic time. `heard` maps each linked (bonded) peer to the ms since its last
+ * contact; all callbacks share that map. `isCrowded` is true when many callbacks are active, and asks each to do less
+ * work.
  *
- * A callback returns true when it is idle. It then becomes quiescent: it runs only on every 32nd firing of the timer,
- * until `wake` is called or a peer has been silent for too long.
+ * A callback returns true when it is idle. It then runs only on every 32nd firing of the timer, and is called
+ * quiescent. It returns to the full rate when `wake` is called or a peer has been silent for too long.
  */
 export type TickCallback = (now: number, heard: ReadonlyMap<PeerId, number>, isCrowded: boolean) => boolean | void
 
@@ -54,8 +55,8 @@ export class Ticker {
   readonly #init: TickerInit
   readonly #intervals = new Map<number, Interval>()
   /**
-   * Spreads the idle callbacks over the timer's firings, so that they do not all run together. It is a round-robin
-   * counter.
+   * Round-robin counter that assigns each idle callback to one of the timer's firings, so that the idle callbacks do
+   * not all run together.
    */
   #spread = 0
 
@@ -64,8 +65,8 @@ export class Ticker {
   }
 
   /**
-   * Calls `tick` every `ms` until it is cancelled, or less often while it is quiescent. The first call comes within
-   * `ms`, together with the other callbacks of that interval.
+   * Calls `tick` every `ms` until the returned handle is cancelled. A callback that is idle (quiescent) is called less
+   * often. All callbacks with the same `ms` run together, so the first call may come sooner than `ms`.
    */
   every(ms: number, tick: TickCallback): TickHandle {
     let interval = this.#intervals.get(ms)
@@ -111,8 +112,9 @@ export class Ticker {
     const isAnyLate = heard.values().some((ago) => ago >= LATE_BEATS * ms)
     const isCrowded = awake.size >= CROWDED
     for (const entry of awake) {
-      // If this callback becomes idle, it will run on only one firing of the timer in each cycle. Choose that firing
-      // now. Avoid the current one, because the loop below would run the callback a second time.
+      // An idle callback runs only once in every `QUIESCENT_BEATS` firings of the timer. Choose on which firing this
+      // callback will run if it becomes idle now. Avoid the current firing, because the loop below would then run the
+      // callback a second time.
       const next = (beat + 1 + (this.#spread++ % (QUIESCENT_BEATS - 1))) % QUIESCENT_BEATS
       if (this.#call(entry, now, heard, isCrowded) && entry.set === awake) move(entry, quiescent[next])
     }

@@ -1,7 +1,7 @@
 import type { State } from './state.ts'
 import type { Index, Term } from './types.ts'
 
-/** This member's progress in applying the log to the state machine, and the known end of that log. */
+/** How far this member has applied the log to the state machine, and how far the log is known to extend. */
 export interface ApplyPosition {
   readonly term: Term
   /** Whether this member has applied an entry of the current term, and therefore all entries of earlier terms. */

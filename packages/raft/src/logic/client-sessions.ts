@@ -48,8 +48,10 @@ export interface StoredSession {
 
 /**
  * The client session table, which ensures that each command is applied at most once (Raft thesis, 6.3). The table is
- * part of the replicated state: only log entries change it, so it is the same on every member. Batches may arrive out
- * of order, so duplicates are detected by their exact number.
+ * part of the replicated state: only log entries change it, so it is the same on every member.
+ *
+ * Batches of commands may arrive out of order, so remembering a session's highest sequence number is not enough. The
+ * table detects a duplicate by looking up its exact sequence number.
  */
 export class ClientSessions {
   readonly #sessions = new Map<string, ClientSession>()
@@ -105,8 +107,9 @@ export class ClientSessions {
   }
 
   /**
-   * Detects duplicates among the batches that are resubmitted after a merge. Returns true if this batch has already
-   * been applied, either directly from its client or through another resubmission.
+   * Returns true if a batch of commands has already been applied. After two lineages merge, members resubmit the
+   * batches of the absorbed lineage, so a batch can arrive more than once. The earlier copy may have come directly from
+   * the client, or from another resubmission.
    */
   hasHad({ session, number }: Caller): boolean {
     return [session, proxySessionOf(session)].some((name) => {
@@ -116,9 +119,9 @@ export class ClientSessions {
   }
 
   /**
-   * Records that a resubmitted batch has been applied after a merge, so that later copies count as duplicates. The
-   * record uses the session and number that the original client gave the batch. Returns the sessions that were evicted
-   * to make room, if any.
+   * Records that a batch of commands, resubmitted after a merge, has been applied. Later copies of the batch then count
+   * as duplicates. The batch is identified by the session and number that its original client gave it. Returns any
+   * sessions that were evicted to make room for this record.
    */
   count({ session, number, lowWater }: Caller, index: Index): (string | undefined)[] {
     const proxy = proxySessionOf(session)
@@ -156,9 +159,9 @@ export class ClientSessions {
 }
 
 /**
- * Returns the name of a stand-in for a client's session. The stand-in records which of that client's batches have been
- * resubmitted after a merge. The client's own session cannot be used for this: it may have been evicted, and reopening
- * it would let its old commands be applied again.
+ * Returns the name of the proxy session for a client's session. The proxy session records which of the client's command
+ * batches have been resubmitted after two lineages merged. The client's own session cannot record this, because it may
+ * have been evicted. Reopening it would let its old commands be applied again.
  */
 function proxySessionOf(session: string): string {
   return `~${session}`

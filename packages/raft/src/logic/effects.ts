@@ -39,8 +39,8 @@ export type Effect =
    */
   | { readonly type: 'snapshot-settled'; readonly snapshot: SnapshotMeta }
   /**
-   * The store may discard the log entries up to index `upTo`. It must first save the snapshot that the last
-   * `snapshot-settled` effect named.
+   * The store may discard the log entries up to index `upTo`. It must first save the latest snapshot that a majority
+   * has agreed on, which the last `snapshot-settled` effect announced.
    */
   | { readonly type: 'prune'; readonly upTo: Index }
   /** The read may now be served: the state machine has applied at least `index`. */
@@ -57,8 +57,8 @@ export type Effect =
   | { readonly type: 'membership'; readonly configuration: Configuration }
   | { readonly type: 'committed'; readonly index: Index }
   /**
-   * This member's lineage has committed its last entry (`yield`), and the lineage `by` will absorb it. The member keeps
-   * its log and state for now.
+   * This member's lineage has ended: it has committed its final entry, of type `yield`. The lineage `by` will absorb it
+   * in a merge. The member keeps its log and state for now.
    */
   | { readonly type: 'ended'; readonly by: LineageId }
   /**
@@ -70,17 +70,17 @@ export type Effect =
    * Move this member to another lineage, because its own has ended in a merge or lost its majority. `by` describes the
    * other lineage's log.
    *
-   * The driver first fetches that lineage's `snapshot`, without touching the current state. It then archives the
-   * current log and restarts the member from the snapshot as a new incarnation. If the fetch fails, the driver reports
-   * `successor-failed`.
+   * The driver (the layer that does the I/O) first fetches that lineage's `snapshot`, without touching the current
+   * state. It then archives the current log and restarts the member from the snapshot, under a new member id. If the
+   * fetch fails, the driver reports `successor-failed`.
    */
   | { readonly type: 'need-successor'; readonly by: LogOutline; readonly snapshot: SnapshotMeta }
   /**
-   * This member must rejoin the group as a new incarnation. Continuing would require it to discard a vote or entries
-   * that it has already acknowledged.
+   * This member must rejoin the group under a new identity (incarnation). To continue under its current one, it would
+   * have to discard a vote or entries that it has already acknowledged.
    */
   | { readonly type: 'breach'; readonly reason: string }
-  /** This member's log or state differs from the majority's, so it has to rejoin as a new incarnation. */
+  /** This member's log or state differs from the majority's, so it has to rejoin the group under a new member id. */
   | { readonly type: 'diverged'; readonly index: Index; readonly peerId: PeerId }
   /** Deliver the next tick in `ms` milliseconds, ahead of the regular schedule. */
   | { readonly type: 'tick-in'; readonly ms: number }

@@ -13,8 +13,8 @@ import { isVoterPeer, standingOf, type State } from './state.ts'
 import type { Cursor } from './types.ts'
 
 /**
- * Whether this member may start an election. It must be a voter, and its own lineage must have written the
- * configuration. A configuration inherited from the parent lineage does not count.
+ * Whether this member may start an election. It must be a voter in a membership configuration that was written in its
+ * own lineage. A configuration inherited from the parent lineage does not count.
  */
 export function canCampaign(s: State): boolean {
   if (s.lineage === undefined || s.installing !== undefined) return false
@@ -118,8 +118,9 @@ export function onVote(s: State, peer: Peer, m: VoteRequest): void {
     becomeFollower(s, s.term, undefined)
   }
   s.out.send(peer.id.peerId, { type: 'vote-answer', pre: m.pre, campaign: m.campaign, verdict }, 'vote')
-  // If the requester's log is behind this member's, the requester cannot win, so retry this member's own pre-vote now.
-  // The requester may have denied the last attempt because it still trusted the old leader.
+  // Retry this member's own pre-vote now if the requester cannot win because its log is behind. The requester may have
+  // denied this member's previous pre-vote while it still trusted the old leader. Its own request shows that it no
+  // longer does.
   if (m.pre && s.role === 'pre-candidate' && s.fastElectionsLeft === 0 && !isUpToDate(m.last, s.log.last)) preCampaign(s)
 }
 

@@ -12,9 +12,10 @@ export type Event =
    * A timer tick.
    * - `elapsed`: milliseconds since the last tick. At most one heartbeat interval is counted, so that a pause of this
    *   process is not mistaken for the silence of its peers.
-   * - `heard`: for each peer, milliseconds since its bond last showed activity. All groups of a node may share this
-   *   map. Without it, the group never becomes quiescent.
-   * - `isContactPending`: whether a node that may already have a lineage has yet to respond.
+   * - `heard`: for each peer, milliseconds since the link to it last showed activity. All groups of a node may share
+   *   this map. Without the map, an idle group never stops sending its own heartbeats (quiescence).
+   * - `isContactPending`: whether this member is still waiting to hear from a node that may already have started the
+   *   group (and so has a lineage).
    */
   | { readonly type: 'tick'; readonly elapsed: number; readonly heard?: ReadonlyMap<PeerId, number>; readonly isContactPending?: boolean }
   | { readonly type: 'message'; readonly from: PeerId; readonly message: Message }
@@ -30,8 +31,8 @@ export type Event =
   /** The state machine has applied everything up to `index`. */
   | { readonly type: 'applied'; readonly index: Index }
   /**
-   * An authenticated bond with `member` has been established. The core then assumes that no earlier incarnation of that
-   * peer will return.
+   * An authenticated link (bond) to `member` has been established. If that node had another member identity before a
+   * restart, the core now assumes that the earlier identity will not return.
    */
   | { readonly type: 'bond-up'; readonly member: MemberId }
   /**

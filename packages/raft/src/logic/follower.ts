@@ -94,8 +94,8 @@ function haltOnConflict(s: State, index: Index): void {
 export function onHeartbeat(s: State, peer: Peer, m: HeartbeatRequest): void {
   s.isQuiescent = m.idle && s.heard !== undefined && m.commit === s.log.lastIndex && m.commit === s.commit
   if (m.answer) s.out.send(peer.id.peerId, { type: 'heartbeat-answer', round: m.round, idle: s.isQuiescent })
-  // Resend this member's snapshot hash to the leader, in case the first report was lost. Do so only for heartbeats that
-  // carry a log hash. The other heartbeats confirm reads, and are too frequent.
+  // Resend this member's snapshot hash to the leader, in case the first report was lost. Resend it only on heartbeats
+  // that carry a log hash. Heartbeats without one serve to confirm reads, and arrive too often to resend on each.
   if (m.hash !== undefined && s.taken.length > 0) reportSnapshot(s)
   if (s.installing !== undefined) return
   commitTo(s, Math.min(m.commit, s.log.lastIndex))

@@ -45,8 +45,8 @@ export function advanceTransfer(s: State): void {
   if (s.leading === undefined || transfer === undefined) return
   if (s.now >= transfer.until || s.peers.get(transfer.to)?.isLeaving !== false) {
     s.leading.transfer = undefined
-    // The leader could not append entries during the abandoned transfer. Check now whether a majority has agreed on a
-    // snapshot's root hash in the meantime.
+    // A majority may have agreed on a snapshot's root hash during the abandoned transfer, when the leader could not
+    // append an entry to record that. Check for such an agreement now.
     return reportSnapshot(s)
   }
   if (transfer.sent || s.peers.get(transfer.to)?.progress?.match !== s.log.lastIndex) return
@@ -59,16 +59,16 @@ export function onTimeoutNow(s: State): void {
 }
 
 /**
- * Number of election timeouts that a peer must be without a leader before this follower asks to lead. `BRIDGE_INTERVAL`
- * is the minimum pause between two such requests, in the same unit.
+ * A follower asks to become leader if one of its peers has had no leader for `BRIDGE_DELAY` election timeouts. It waits
+ * at least `BRIDGE_INTERVAL` election timeouts between two such requests.
  */
 const BRIDGE_DELAY = 16
 const BRIDGE_INTERVAL = 64
 
 /**
  * Requests leadership for this follower if one of its peers has long been without a leader. That can happen when a
- * firewall separates the peer from the leader, which replicates only to members that it is bonded with. A voter that
- * reaches both should then lead instead.
+ * firewall separates the peer from the leader, because the leader replicates only over direct connections. A voter that
+ * reaches both the peer and the leader should then take over.
  */
 export function tickBridgeTransfer(s: State): void {
   const { merge, options } = s
@@ -87,8 +87,9 @@ export function tickBridgeTransfer(s: State): void {
 const MIN_STALL_MS = 2_000
 
 /**
- * Reports that a write to the store has stalled. The report is not repeated until all pending writes have completed. A
- * leader with a stalled store also transfers leadership, provided that the other voters can commit without it.
+ * Emits `store-stalled` if a write to the store has been pending for too long. It is not emitted again until all
+ * pending writes have completed. A leader with a stalled store also transfers leadership, provided that the other
+ * voters can commit without it.
  */
 export function checkStoreStall(s: State): void {
   const [oldest] = s.writes

@@ -37,7 +37,10 @@ export function hashAfter(hash: number, entry: Entry): number {
   return (h ^ (h >>> 15)) >>> 0
 }
 
-/** Like `hashAfter`, for entry `i` of a run of commands. It avoids allocating an object for that entry. */
+/**
+ * Like `hashAfter`, for entry `i` of an `EntryRun` (consecutive command entries that share one object). It avoids
+ * allocating a separate object for that entry.
+ */
 export function hashAfterCommand(hash: number, { term, data }: EntryRun, i: number): number {
   const { memory, bounds } = data
   const end = bounds[2 * i + 1] as number

@@ -95,7 +95,10 @@ export class Log {
     return (this.#configurations.at(-1) as ConfigurationAt).index
   }
 
-  /** This lineage's ancestry and merge status according to the whole log, including uncommitted entries. */
+  /**
+   * The lineages from which this one descends, and the status of its merges with other lineages. The value reflects the
+   * whole log, including uncommitted entries.
+   */
   get binding(): Binding {
     return this.#bindings.at(-1) as Binding
   }

@@ -6,13 +6,17 @@ import type { Preference } from './options.ts'
 import type { SnapshotMeta } from './snapshot-meta.ts'
 import type { Cursor, Index, LineageId, MemberId, Term } from './types.ts'
 
-/** The fields that every message carries about its sender. The sender's peer id is known from the bond. */
+/**
+ * The fields that every message carries about its sender. The sender's peer id is not among them, because the receiver
+ * knows it from the link (bond) on which the message arrives.
+ */
 export interface Envelope {
   /** The sender's lineage, or undefined if it has none yet. */
   readonly lineage: LineageId | undefined
   readonly term: Term
   /**
-   * The sender's incarnation. The receiver drops the message unless this is the incarnation that established the bond.
+   * The sender's incarnation: an id that changes when the sender restarts without its log. The receiver drops the
+   * message if the id differs from the one with which the sender established their connection (bond).
    */
   readonly incarnation: string
 }
@@ -128,8 +132,8 @@ export interface HeartbeatRequest {
   /** False if the sender has stepped down, so that followers stop waiting for it. */
   readonly leading: boolean
   /**
-   * Whether the leader proposes to stop heartbeats (quiescence), because all followers are up to date. Activity on the
-   * bond then replaces the heartbeats.
+   * Whether the leader proposes to stop Raft heartbeats, because all followers are up to date. In this idle mode
+   * (quiescence), activity on the link between two nodes (their bond) shows that they are alive.
    */
   readonly idle: boolean
 }
@@ -137,7 +141,7 @@ export interface HeartbeatRequest {
 export interface HeartbeatResponse {
   readonly type: 'heartbeat-answer'
   readonly round: number
-  /** Whether the follower agrees to become quiescent. */
+  /** Whether the follower agrees that the idle group may stop sending heartbeats (become quiescent). */
   readonly idle: boolean
 }
 
@@ -162,8 +166,8 @@ export interface ForwardRequest {
 
 export interface Proposal {
   /**
-   * Identifies the proposal in the leader's response. If the proposal is a run of several commands, they have
-   * consecutive ids that start with this one.
+   * The id by which the leader's response refers to this proposal. If `data` holds several commands (`RunData`), this
+   * is the id of the first, and the others have the ids that follow it.
    */
   readonly id: number
   readonly data: ProposedData | RunData
@@ -230,7 +234,7 @@ export interface AbsencesMessage {
 export interface AbsenceReport extends MemberId {
   /** Milliseconds since any member last had contact with the voter, as far as the sender knows. */
   readonly silence: number
-  /** Whether there is proof that this incarnation will not return. */
+  /** Whether there is proof that the voter will not return with its log. Its node may still rejoin as a new member. */
   readonly isForGood: boolean
 }
 
@@ -326,7 +330,10 @@ export interface MergeMessage {
   readonly hops: number
 }
 
-/** A follower's report to its leader that it is bonded with a member of another lineage. */
+/**
+ * A follower's report to its leader that it is connected to a member of another lineage (a separate history of the same
+ * group).
+ */
 export interface SightingMessage {
   readonly type: 'sighting'
   readonly other: LineageId
@@ -348,9 +355,9 @@ export interface StateRequest {
  */
 export interface StateOffer {
   readonly type: 'state-offer'
-  /** The offering lineage's ancestors, oldest first, followed by the lineage itself. */
+  /** The ancestors of the sender's lineage, oldest first, followed by that lineage itself. */
   readonly line: readonly Lineage[]
-  /** The first entry of each term in the offering lineage's log, up to the current term. */
+  /** The position of the first entry of each term in the sender's log, up to the current term. */
   readonly terms: readonly Cursor[]
   readonly snapshot: SnapshotMeta
 }

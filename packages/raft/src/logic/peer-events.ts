@@ -21,7 +21,8 @@ export function onBondUp(s: State, member: MemberId): void {
   const voter = voterOf(s.log.configuration, member.peerId)
   s.peers.set(member.peerId, new Peer(member, s.now, voter !== undefined))
   forgetAbsence(s, member)
-  // A recovery request or its response may have been lost with the previous bond, so the recovery starts over.
+  // Start the recovery over if this member has asked this peer to agree to it. The request or its response may have
+  // been lost when the previous link (bond) to the peer broke.
   if (s.recovery.ask?.asked.includes(member.peerId) === true) s.recovery.ask = undefined
   if (voter !== undefined && voter.incarnation !== member.incarnation) noteAbsences(s)
   sendHello(s, member.peerId)
@@ -46,9 +47,10 @@ export function onBondDown(s: State, peerId: PeerId, isBroken: boolean): void {
 }
 
 /**
- * Handles a member that is gone: it has sent its goodbye (`hasLeft`), or its process has ended. Only an in-memory voter
- * then counts as gone for good. A durable voter may return as the same incarnation, so continuing without it could fork
- * the lineage.
+ * Handles a member that has announced that it is leaving (`hasLeft`), or whose process has ended.
+ *
+ * Only a voter with an in-memory log counts as gone for good. A voter with a durable log may restart as the same
+ * member, so continuing without it could fork the lineage.
  */
 export function onPeerGone(s: State, member: MemberId, hasLeft: boolean): void {
   if (sameMember(s.peers.get(member.peerId)?.id, member)) onBondDown(s, member.peerId, true)
@@ -77,14 +79,17 @@ export function onHello(s: State, peer: Peer, m: Envelope & HelloMessage): void 
 }
 
 /**
- * Raises this node's preference for leadership. An observer becomes a learner, which the leader may promote after the
- * next `hello`. A lower preference is ignored, because it could leave the configuration with voters that never vote.
+ * Makes this node more willing to vote and lead. An observer (a member that never votes) becomes a learner, which the
+ * leader may promote to voter after this node's next `hello` message.
+ *
+ * A less willing `preference` is ignored, because it could leave the configuration with voters that never vote.
  */
 export function prefer(s: State, preference: Preference): void {
   const before = s.options.preference
   if (electionDelayFactor(preference) >= electionDelayFactor(before)) return
   s.options = { ...s.options, preference }
-  // An observer cannot bootstrap, so its bootstrap delay starts only now.
+  // An observer (a member that never votes or leads) cannot bootstrap a group. This node was one until now, so its
+  // bootstrap delay starts here.
   if (before === 'observer') s.bootstrap.startedAt = s.now
   randomizeElectionTimeout(s)
   s.mustSendHello = true

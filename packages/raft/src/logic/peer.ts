@@ -27,8 +27,8 @@ export class Peer {
   /** When the bond was established. */
   readonly since: number
   /**
-   * Whether the peer, in any incarnation, was already a voter when the bond was established. Such a peer may become a
-   * voter without waiting for `newcomerDelay`.
+   * Whether the peer's node was already listed as a voter when this link to it was established, even if under an
+   * identity from before a restart. Such a peer may become a voter without waiting for `newcomerDelay`.
    */
   readonly isReturning: boolean
   /** When the peer last sent a message as a member of this lineage. */
@@ -38,7 +38,10 @@ export class Peer {
   progress: Progress | undefined
   /** The highest ReadIndex round that the peer has confirmed to this leader. */
   readRound = 0
-  /** Whether the peer has agreed to quiescence, in which activity on the bond replaces heartbeats. */
+  /**
+   * Whether the peer has agreed to do without Raft heartbeats while the group is idle (quiescent). Activity on the
+   * connection to the peer then serves as the sign of life.
+   */
   isQuiescent = false
   /** When the peer announced its departure. */
   leavingSince: number | undefined
@@ -78,7 +81,7 @@ export class Peer {
     return this.introduction !== undefined && this.introduction.preference !== 'observer'
   }
 
-  /** Whether the peer is new to the group and has been bonded for less than `delay` ms. */
+  /** Whether the peer is new to the group and has been connected to this member for less than `delay` ms. */
   isNewcomer(now: number, delay: number): boolean {
     return !this.isReturning && now - this.since < delay
   }
@@ -100,12 +103,12 @@ export interface Absence {
   /** When any member last had contact with the voter. */
   since: number
   /**
-   * Whether any member saw the voter disconnect. If none did, the time of the last contact (`since`) is unknown. It is
-   * then set to the time when this member noticed the absence (`notedAt`).
+   * Whether any member saw the voter disconnect. If none did, the real time of the last contact is unknown, and `since`
+   * holds the value of `notedAt` instead.
    */
   isWitnessed: boolean
-  /** Whether there is proof that this incarnation will not return. */
+  /** Whether there is proof that the absent voter will never return as the same incarnation, that is, with its log. */
   isForGood: boolean
-  /** Whether the voter sent its goodbye to this member. */
+  /** Whether the voter has told this member that it is leaving. */
   hasLeft: boolean
 }

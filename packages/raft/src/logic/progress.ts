@@ -63,7 +63,10 @@ export class InFlight {
     this.#bytes += bytes
   }
 
-  /** Frees the appends that end at or before `index`, and adapts the window to their round-trip times. */
+  /**
+   * Stops counting the appends that end at or before `index` as in flight. The send window grows for each one that was
+   * acknowledged quickly, and shrinks for each slow one.
+   */
   acknowledge(index: Index, now: number): void {
     while (this.#count > 0 && (this.#lasts[this.#start] as number) <= index) {
       const took = now - (this.#times[this.#start] as number)
@@ -74,7 +77,7 @@ export class InFlight {
     }
   }
 
-  /** Treats the oldest append as lost, which makes room for another. */
+  /** Treats the oldest unacknowledged append as lost, which makes room for another in the send window. */
   forgetOldest(): void {
     if (this.#count > 0) this.#drop()
   }
@@ -124,7 +127,7 @@ export class Progress {
    * be fetching that snapshot, so the leader keeps the later log entries, up to a limit.
    */
   firstOffered: Index = 0
-  /** The value of `match` at the follower's last heartbeat response. */
+  /** The follower's match index (`match`) at the time of its last heartbeat response. */
   matchAtHeartbeat: Index = -1
   resumedAt: number = -Infinity
   /**
@@ -136,9 +139,9 @@ export class Progress {
   #sentAt = -Infinity
   #matchedAt = -Infinity
   /**
-   * The append that will show when the follower was last caught up, once it is acknowledged. It is the oldest
-   * unacknowledged append that included all entries committed at its send time. `last` is its last index, and `at` is
-   * its send time.
+   * The oldest unacknowledged append that included all entries committed at its send time. Its acknowledgement will
+   * prove that the follower was caught up as of that time. `last` is the append's last index, and `at` is its send
+   * time.
    */
   #current: { readonly last: Index; readonly at: number } | undefined
   readonly #window: WindowLimits
@@ -159,8 +162,8 @@ export class Progress {
   }
 
   /**
-   * Number of bytes that the send window still allows for the next append. An entry that exceeds it is sent in an
-   * append of its own.
+   * Number of bytes that the send window still allows for the next append. An entry larger than this is still sent, but
+   * in an append of its own.
    */
   get room(): number {
     return this.#inFlight.room

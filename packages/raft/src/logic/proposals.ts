@@ -21,16 +21,16 @@ function rejectionReason(s: State): RefusalReason | undefined {
 /** Whether the uncommitted part of the log would stay below its limits if it grew by `entries` and `bytes`. */
 function hasRoom({ log, commit, stored, options }: State, entries: number, bytes: number): boolean {
   const { uncommittedEntries, uncommittedBytes } = options.limits
-  // Also count committed entries that the leader has not yet written to its own disk. The followers can commit an entry
-  // without the leader's disk, so its queue of pending writes would otherwise be unbounded.
+  // Committed entries also count towards the limits until the leader has written them to its own disk. A majority of
+  // followers is enough to commit an entry, so a leader with a slow disk could otherwise queue writes without limit.
   const settled = Math.min(commit, stored)
   return log.lastIndex + entries - settled < uncommittedEntries && log.bytesBetween(settled, log.lastIndex) + bytes < uncommittedBytes
 }
 
 /**
- * Maximum number of client sessions that the leader blocks at a time. It blocks a session after refusing one of its
- * proposals, so that later ones cannot overtake it. Further sessions are not blocked, so their proposals may be
- * reordered.
+ * Maximum number of client sessions that the leader blocks at a time. After refusing a proposal, the leader blocks its
+ * session, so that the session's later proposals cannot overtake the refused one. Once this limit is reached, no
+ * further session is blocked, and the proposals of such a session may be reordered.
  */
 const MAX_REFUSING = 4_096
 
@@ -65,9 +65,11 @@ function admit(s: State, { data, again }: Proposal): Index | RefusalReason {
 }
 
 /**
- * Whether a proposal that results from a merge must be refused for now. A part of a contributed state (`piece`) must
- * wait until all voters have the metadata for merging it (stamps). A resubmitted command must wait while the leader
- * expects the whole state of the absorbed lineage.
+ * Whether a proposal must be refused for now because a merge is not ready for it. A merge brings in the writes of
+ * another lineage (history of the group), in two ways:
+ * - As parts of that lineage's state (`piece`). These must wait until all voters have the write ids (stamps) that
+ *   merging needs.
+ * - As resubmitted commands. These must wait while the leader expects to receive that lineage's whole state.
  */
 function isPremature(s: State, data: Proposal['data']): boolean {
   if (data.kind === 'piece') return !everyVoterHasStamps(s)
@@ -75,8 +77,8 @@ function isPremature(s: State, data: Proposal['data']): boolean {
 }
 
 /**
- * Appends a proposal and returns its index. A repeated `session-open` is not appended; it returns the index of the
- * original.
+ * Appends a proposal to the log and returns its index. If the proposal opens a client session that an earlier entry has
+ * already opened, it appends nothing and returns the index of that entry.
  */
 function appendOnce(s: State, data: Proposal['data']): Index {
   const openings = ((s.leading as Leadership).openings ??= new SessionOpenings(s.log))
@@ -116,9 +118,9 @@ export function onForward(s: State, peer: Peer, proposals: readonly Proposal[]):
 }
 
 /**
- * Refuses proposals that were forwarded in an older term, because appending them could apply them twice. Their sender
- * may have retried them successfully with another leader, and then left the group. If the sender is still waiting, it
- * resends them in order.
+ * Refuses proposals that were forwarded in an older term, because appending them could apply them twice. For example,
+ * their sender may already have committed them through another leader, and then left the group. A sender that is still
+ * waiting for the refused proposals resends them in order.
  */
 export function refuseStale(s: State, peer: Peer, proposals: readonly Proposal[]): void {
   for (const { data } of proposals) refuseSession(s.leading, data.session)
@@ -133,8 +135,9 @@ export function onForwardResponse(s: State, m: ForwardResponse): void {
 
 /**
  * Keeps a client session's proposals in order when one is lost on its way to the leader. The session's later proposals
- * are dropped until the client starts to resend, which it marks with the `again` flag. The leader blocks a session in
- * the same way after refusing one of its proposals.
+ * are dropped until the client starts to resend. The client marks that point with the `again` flag.
+ *
+ * The leader uses the same mechanism after it refuses a proposal.
  */
 export class LostProposals {
   readonly #sessions = new Set<string>()

@@ -40,8 +40,8 @@ export function requeueReads(s: State): void {
 }
 
 /**
- * Drops the read requests of a peer whose bond has ended. A restarted peer reuses its request numbers, so it could
- * mistake a late response for the answer to a new read.
+ * Drops the read requests of a peer whose bond (its connection to this member) has ended. A restarted peer reuses its
+ * request numbers, so it could mistake a late response for the answer to a new read.
  */
 export function forgetReadsOf({ reads }: State, peerId: PeerId): void {
   const isOfOther = (read: RemoteRead): boolean => read.peerId !== peerId
@@ -134,8 +134,11 @@ export function onReadResponse(s: State, m: ReadResponse): void {
 }
 
 /**
- * Retries a read request that has timed out. Also recounts the confirmations of the pending ReadIndex round, because
- * after a change of voters they may already form a majority. No follower would confirm that round again.
+ * Retries a read request that has timed out.
+ *
+ * Also checks again whether a majority has confirmed the pending ReadIndex round. After a change of voters, the
+ * confirmations already received may be enough. Followers do not confirm a round twice, so no message would trigger
+ * this check.
  */
 export function retryReads(s: State): void {
   const { reads } = s

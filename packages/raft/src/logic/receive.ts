@@ -22,8 +22,9 @@ import { onStateOffer, onStateRequest } from './lineage/merge-handoff.ts'
 import { onTimeoutNow, transferLeadership } from './leader-transfer.ts'
 
 /**
- * Maximum amount by which one message may raise the term. The limit keeps a group from reaching the last term, 2⁵³ − 1,
- * after which it could never elect a leader again. No member can have missed nearly this many elections.
+ * Maximum amount by which one message may raise the term. The limit keeps a group from reaching the highest possible
+ * term, 2⁵³ − 1, after which it could never elect a leader again. A legitimate message never exceeds the limit, because
+ * no member can miss this many elections.
  */
 const MAX_TERM_LEAP = 2 ** 24
 

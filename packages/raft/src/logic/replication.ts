@@ -98,7 +98,8 @@ export function onHeartbeatResponse(s: State, peer: Peer, m: HeartbeatResponse):
   confirmRound(s, peer, m.round)
   peer.isQuiescent = m.idle
   if (m.idle && !s.isQuiescent) tryQuiesce(s)
-  // Check for lost appends at most twice per heartbeat interval. Responses to ReadIndex rounds arrive far more often.
+  // Check for lost appends at most twice per heartbeat interval. The limit is needed because this handler also runs for
+  // responses to ReadIndex rounds, which arrive far more often.
   if (s.now - progress.resumedAt < s.options.timing.heartbeatInterval / 2) return
   const isStalled = progress.match === progress.matchAtHeartbeat
   progress.matchAtHeartbeat = progress.match

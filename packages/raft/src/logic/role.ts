@@ -19,11 +19,11 @@ export function setLeader(s: State, leader: PeerId | undefined): void {
   if ((leader === undefined) !== (s.leader === undefined)) s.mustSendHello = true
   s.leader = leader
   if (leader !== undefined) s.fastElectionsLeft = 0
-  // Stop fetching log entries from other members now that there is a leader. The leader may advance this log beyond the
-  // fetched one, and a late response would then truncate committed entries.
+  // There is a leader now, so stop fetching log entries from other members. The leader may extend this member's log
+  // beyond the entries being fetched. A late response to the fetch would then truncate committed entries.
   if (leader !== undefined) s.recovery.fetching = undefined
-  // End quiescence (the idle mode without heartbeats) when the leader is lost. A quiescent group ticks rarely, so the
-  // election timers of all voters would otherwise fire at the same moment.
+  // End quiescence (the idle mode without heartbeats) when the leader is lost. A quiescent group checks its timers only
+  // rarely. If it stayed quiescent, the election timers of all voters would fire at the same moment.
   if (leader === undefined) s.isQuiescent = false
   s.out.emit({ type: 'leader', leader, term: s.term })
 }

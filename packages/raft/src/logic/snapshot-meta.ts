@@ -26,7 +26,10 @@ export interface SnapshotMeta {
   readonly configuration: Configuration
   /** Index of the entry that set `configuration`. */
   readonly configurationIndex: Index
-  /** The lineages absorbed up to `index`, and the one that this lineage has promised to absorb next, if any. */
+  /**
+   * The merges of this lineage, as of `index`. The list has the lineages that it has already absorbed, and the one that
+   * it has promised to absorb next, if any.
+   */
   readonly meets: readonly Meet[]
   /** The ancestors of `lineage`, oldest first. Sent only to members of protocol version 2 and later. */
   readonly ancestors?: readonly Lineage[]

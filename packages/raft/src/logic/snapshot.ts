@@ -21,18 +21,21 @@ const MAX_TAKEN = 4
  */
 const PENDING_FACTOR = 8
 /**
- * Makes snapshots of larger states less frequent: the interval between snapshots is multiplied by 1 + chunks /
- * `CHEAP_CHUNKS`. This keeps snapshots a fixed share of the total work.
+ * Makes snapshots of larger states less frequent. The interval between snapshots is multiplied by
+ * `1 + chunks / CHEAP_CHUNKS`, where `chunks` is the size of the last snapshot. Taking snapshots thus stays a fixed
+ * share of the total work.
  */
 const CHEAP_CHUNKS = 64
 /**
  * Limits the hashing work for snapshots to this many chunks per `snapshotEntries` log entries. A larger state therefore
- * gets less frequent snapshots. With the defaults, the limit is at most one state item per log entry.
+ * gets less frequent snapshots. With the default settings, a member hashes on average at most one item of the state per
+ * log entry.
  */
 const CHUNKS_PER_INTERVAL = 4
 /**
- * Chunks beyond this number count twice towards the interval. Hashing a state that exceeds the processor's caches would
- * otherwise take a sixth of a busy member's time.
+ * Number of chunks above which a state is assumed to exceed the processor's caches. Each further chunk counts twice
+ * when the interval between snapshots is computed, so large states get snapshots less often. Otherwise hashing them
+ * would take a sixth of a busy member's time.
  */
 const CACHED_CHUNKS = 16
 /**
@@ -169,8 +172,9 @@ export function settleSnapshot(s: State, mark: Index, root: string): void {
 }
 
 /**
- * Prunes the log up to the latest agreed snapshot, but keeps a tail of recent entries. If a follower is fetching an
- * older snapshot, the entries after that snapshot are kept too, so that the follower need not fetch another.
+ * Prunes the log up to the latest snapshot whose hash the group has agreed on, but keeps a tail of recent entries. If a
+ * follower is fetching an older snapshot, the entries after that snapshot are kept too, so that the follower need not
+ * fetch another.
  */
 export function pruneLog(s: State): void {
   const { tailEntries, tailBytes } = s.options.limits
@@ -184,8 +188,9 @@ export function pruneLog(s: State): void {
 }
 
 /**
- * Returns the index of the oldest snapshot that a follower is fetching, or `Infinity` if there is none. A snapshot is
- * ignored if keeping all entries after it would make the log too long.
+ * Returns the index of the oldest snapshot that a follower is fetching, or `Infinity` if there is none. The log is not
+ * pruned beyond this index, because the follower will need the entries after it. A snapshot does not count if keeping
+ * those entries would make the log too long.
  */
 function neededByFetchers({ peers, log, commit, options }: State): Index {
   const { tailEntries, tailBytes } = options.limits

@@ -15,7 +15,7 @@ import type { Cursor, Index, MemberId, Term } from './types.ts'
 /** The state that exists only while this member is the leader. */
 export interface Leadership {
   readonly since: number
-  /** Index of the `no-op` or `founding` entry that opened the term. */
+  /** Index of this leader's first entry in its term: a `no-op` entry, or the `founding` entry of a new lineage. */
   readonly start: Index
   /** The leadership transfer in progress: its target, its deadline, and whether `timeout-now` has been sent. */
   transfer: { readonly to: PeerId; readonly until: number; sent: boolean } | undefined
@@ -26,11 +26,17 @@ export interface Leadership {
    * flag).
    */
   readonly refusing: Set<string>
-  /** The client sessions that the log has opened. Built on the first proposal of the term. */
+  /**
+   * The log index at which each client session was opened, so that this leader opens no session twice. Built when the
+   * first proposal of the term is appended.
+   */
   openings?: SessionOpenings
   /** Each voter's latest snapshot report: the snapshot's log index (`mark`) and its root hash (`root`). */
   readonly reports: Map<PeerId, { readonly mark: Index; readonly root: string }>
-  /** Index of the latest snapshot for which this leader has appended a `snapshot-root` entry. */
+  /**
+   * Index of the latest snapshot whose agreed root hash this leader has appended to the log, in a `snapshot-root`
+   * entry.
+   */
   rooted?: Index
   /**
    * When this leader last started a leadership transfer on its own initiative. It does so if its store stalls, or if
@@ -38,8 +44,8 @@ export interface Leadership {
    */
   offeredAt?: number
   /**
-   * Whether this leader has appended the entry that switches on stamps. Stamps record the command behind each write,
-   * and are needed to merge states.
+   * Whether this leader has appended the log entry that makes members start to record stamps. A stamp identifies the
+   * command that made a write. States cannot be merged without stamps.
    */
   hasBegunStamps?: boolean
 }
@@ -52,7 +58,10 @@ export interface PendingWrite {
   readonly at: number
 }
 
-/** The complete state of a core. Only the functions in `logic/` change it, and only during a step. */
+/**
+ * The complete state of one member's Raft core. Only the functions in `logic/` change it, and only during a step (the
+ * handling of one input).
+ */
 export interface State {
   /** The core's options. Only `preference` can change. */
   options: CoreOptions
@@ -74,8 +83,8 @@ export interface State {
   /** Time after `lastContactAt` at which this member campaigns, in ms. */
   randomizedElectionTimeout: number
   /**
-   * Number of fast election attempts that remain. These use a short timeout, and start when the connection to the
-   * leader breaks.
+   * Number of fast election attempts that this member has left. When its connection to the leader breaks, a member
+   * makes a few attempts with a shortened election timeout.
    */
   fastElectionsLeft: number
   /** Highest log index that is durable in this member's store. */
@@ -97,9 +106,12 @@ export interface State {
   mustSendAbsences: boolean
   vacancy: Vacancy | undefined
   readonly reads: ReadState
-  /** The settled snapshot: the latest one whose root hash is committed. The log can be pruned up to its index. */
+  /**
+   * The latest snapshot whose root hash has been committed to the log (the "settled" snapshot). The log can be pruned
+   * up to this snapshot's index.
+   */
   snapshot: SnapshotMeta | undefined
-  /** Local snapshots whose root hash is not committed yet, oldest first. */
+  /** Snapshots that this member has taken, but whose root hash has not been committed to the log yet. Oldest first. */
   readonly taken: SnapshotMeta[]
   /** The latest committed snapshot root hash (`root`), with the log index of its snapshot (`mark`). */
   rooted: { readonly mark: Index; readonly root: string } | undefined
@@ -112,13 +124,13 @@ export interface State {
   recovery: RecoveryState
   merge: MergeState
   /**
-   * This member's ability to carry its writes over to another lineage, by merging its state or resubmitting logged
-   * commands. Undefined until the driver has reported it.
+   * What this member can use to carry its writes over to another lineage: a state that can be merged, or logged
+   * commands that can be resubmitted. Undefined until the driver has reported it.
    */
   holdings: Holdings | undefined
   /**
-   * Set when this lineage has ended in a merge, by committing its last entry (`yield`). It stays set until the member
-   * moves to another lineage.
+   * Set once this lineage has ended by merging into another one, that is, once its final log entry (`yield`) is
+   * committed. The field stays set until this member moves to another lineage.
    */
   ended: EndedLineage | undefined
   /** When this member started to leave the group, or undefined if it is not leaving. */
@@ -129,9 +141,15 @@ export interface State {
   ignored: number
   /** The reason why the core has halted. A halted core ignores all events. */
   halted: string | undefined
-  /** For each peer, the milliseconds since its bond was last active, as of the last tick. */
+  /**
+   * For each peer, the milliseconds since the link to it (the bond) was last active. The values date from the last
+   * tick.
+   */
   heard: ReadonlyMap<PeerId, number> | undefined
-  /** Whether the group is quiescent, so that activity on bonds replaces heartbeats. See `quiescence.ts`. */
+  /**
+   * Whether the group is idle and has stopped sending its own heartbeats. Any traffic on the link between two members
+   * then shows that they are alive. See `quiescence.ts`.
+   */
   isQuiescent: boolean
   /** Whether the content of this member's `hello` message has changed and must be sent again. */
   mustSendHello: boolean
@@ -159,23 +177,28 @@ export function hasQuorumOf({ options, peers }: State, holds: (peer: Peer) => bo
   return count >= options.quorum
 }
 
-/** Whether this exact incarnation of the peer is a voter in the latest configuration. */
+/**
+ * Whether the peer is a voter in the latest configuration. Its incarnation must match too, so a peer that has restarted
+ * without its log does not count as the voter that it was before.
+ */
 export function isVoterPeer(s: State, peer: Peer): boolean {
   return isVoter(s.log.configuration, peer.id)
 }
 
 /**
- * The voter seats to refill after recent removals. Every member tracks these seats, since any member may be the next
- * leader.
+ * A record of the voters that the group has recently lost and should replace. Every member keeps this record, since any
+ * member may be the next leader.
  */
 export interface Vacancy {
-  /** Number of voters that the group should have again. It is odd, and at least three. */
+  /**
+   * Number of voters that the group should have once its removed voters are replaced. It is odd, and at least three.
+   */
   readonly places: number
-  /** Number of voters that should keep their log on disk: as many as did before the removals. */
+  /** Number of voters that should keep their log on disk. It is the number that did so before voters were removed. */
   readonly disks: number
   /**
-   * Milliseconds until these seats stop counting as vacant. Measured in real time, because the core's clock runs slowly
-   * in a quiescent group.
+   * Time left until the group stops trying to replace the removed voters, in ms. It is measured in real time, because
+   * the Raft core's clock runs slowly while the group is idle.
    */
   left: number
 }

@@ -54,8 +54,8 @@ function tickLeader(s: State, leading: Leadership): void {
 }
 
 /**
- * Whether the leader must send heartbeats now. It skips them while all followers acknowledge appends, unless a read or
- * a configuration change needs one.
+ * Whether the leader must send heartbeats now. Heartbeats are skipped while all followers keep acknowledging appends.
+ * They are still sent if a read or a configuration change needs them.
  */
 function isHeartbeatDue(s: State, leading: Leadership): boolean {
   const { heartbeatInterval } = s.options.timing

@@ -21,7 +21,8 @@ export function onPeerVersion(s: State, peerId: PeerId, { version, hasStamps = f
 
 /**
  * Whether every voter supports protocol `version`. Only then may the group use the entry kinds, commands and replies
- * that this version added. A voter without a bond counts as version 1, because it may come back with older software.
+ * that this version added. A voter that is not connected to this member counts as version 1, because it may come back
+ * with older software.
  */
 export function everyVoterKnows(s: State, version: number): boolean {
   const { me } = s.options
@@ -33,9 +34,10 @@ export function everyVoterKnows(s: State, version: number): boolean {
 }
 
 /**
- * Whether every bonded voter supports protocol `version`. Unlike `everyVoterKnows`, this ignores absent voters. That is
- * safe after a merge, because every voter supported the version before the merge. An absent voter cannot return with
- * older software, since that software could not open its store.
+ * Whether every connected voter supports protocol `version`. Unlike `everyVoterKnows`, this ignores absent voters.
+ *
+ * Ignoring them is safe once lineages have merged, because every voter supported the version before the merge. An
+ * absent voter cannot have been downgraded since then: older software could not open its store.
  */
 export function noVoterLacks(s: State, version: number): boolean {
   return s.log.configuration.voters.every((voter) => {

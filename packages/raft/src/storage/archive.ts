@@ -77,8 +77,9 @@ async function remove(disk: Disk, directory: string): Promise<void> {
 }
 
 /**
- * Returns a read-only view of an ended lineage that is archived below `root`. Its segments are read on the first
- * request for entries. The `handedOver` callback records that the lineage has no commands left to resubmit.
+ * Returns a read-only view of an ended lineage's log, which is archived below `root`. The log's files are not read
+ * until entries are first requested. The `handedOver` callback records that none of the log's commands still need to be
+ * resubmitted to the current lineage.
  */
 export function endedLog(disk: Disk, root: string, ended: ArchivedLineage, handedOver: () => Promise<void>): EndedLog {
   const directory = `${root}/${ended.directory}`
@@ -113,8 +114,8 @@ export function endedLog(disk: Disk, root: string, ended: ArchivedLineage, hande
 const HEAD_BYTES = 512
 
 /**
- * Reads the start record of a segment that may begin a new lineage. In such a segment, the first frame holds only that
- * record. Returns undefined if the first frame holds anything else. Throws if the segment has a newer format than this
+ * Reads the start record of a log segment, if the record is alone in the segment's first frame. Only such a segment can
+ * begin a new lineage. Returns undefined for any other segment. Throws if the segment has a newer format than this
  * version can read.
  */
 async function readStart(disk: Disk, directory: string, number: number): Promise<SegmentStart | undefined> {

@@ -262,7 +262,9 @@ const READ_BYTES = 2 ** 20
 class SnapshotReader {
   /** Offset of the next record. */
   offset = 0
-  /** CRC-32 of the length, checksum and kind of the records read so far. */
+  /**
+   * Running CRC-32 over the headers of the records read so far. A header holds the record's length, checksum and kind.
+   */
   checksum = 0
   readonly size: number
   readonly #path: string

@@ -83,7 +83,7 @@ export interface NextHistory {
 
 /** The log of an earlier lineage of this store. It shows the entries as they were when that lineage ended. */
 export interface EndedLog {
-  /** The name that was passed to `succeed`. */
+  /** The name under which the lineage was archived, as passed to `LogStore.succeed`. */
   readonly name: string
   /** Directory of the ended lineage. It is a complete store, which `fileLog` can open. */
   readonly directory: string
@@ -206,12 +206,12 @@ export interface LogStore extends AsyncDisposable {
    * After a crash, the next `open` finds one of two states. Either the old lineage is unchanged, or the new one
    * (`snapshot` and `next.hardState`) is current and the old one is intact in the archive.
    *
-   * The store keeps the last three ended lineages. It keeps up to sixteen if they are not yet marked with
-   * `EndedLog.handedOver`.
+   * The store normally keeps the last three ended lineages. It keeps up to sixteen while their commands may still have
+   * to be resubmitted, that is, until `EndedLog.handedOver` is called for them.
    *
-   * The old lineage accepts writes until `chunks` ends. From then until the promise resolves, writes are rejected with
-   * `ERR_SUPERSEDED`. The call rejects with `ERR_ALREADY_EXISTS` while a snapshot is being saved. If iterating `chunks`
-   * throws, it rejects with that error and changes nothing.
+   * The old lineage accepts writes until the store has read all of `snapshot.chunks`. From then until the promise
+   * resolves, writes are rejected with `ERR_SUPERSEDED`. This method rejects with `ERR_ALREADY_EXISTS` while a snapshot
+   * is being saved. If iterating `snapshot.chunks` throws, the method rejects with that error and changes nothing.
    *
    * Optional: a store without this method, such as one in memory, does not keep ended lineages.
    */

@@ -9,9 +9,11 @@ import { count, flag, listOf, malformed, optional, toCanonical, struct, type Sha
 // root hash, so members of older versions compute the same hash.
 
 /**
- * Section numbers of a snapshot's annex (its merge metadata). They follow the section numbers of the state itself. The
- * `CONTRIBUTION` section is stored locally but never sent to peers. It holds the unmerged states that this member has
- * brought from other lineages.
+ * Section numbers of the merge metadata that is saved with a snapshot (its annex). They continue after the section
+ * numbers of the state itself.
+ *
+ * `CONTRIBUTION` holds the states that this member had in other lineages and that are not merged yet. That section is
+ * stored locally, but never sent to peers.
  */
 const [COVERAGE, STAMPS, STAGED, CONTRIBUTION] = [2, 3, 4, 5]
 const RANGES_PER_RECORD = 1_024
@@ -19,7 +21,7 @@ const MAX_IDS = 1_024
 const KEY_BYTES = 4
 const EMPTY: SnapshotSource = { count: 0, items: () => [] }
 
-/** A state that is encoded as a list of records, so that it can be contributed to another lineage in a merge. */
+/** A state encoded as a list of records. In a merge, a member sends its state to the other lineage in this form. */
 export interface Records {
   /** The set of commands whose writes the state includes, as encoded by `encodeCoverage`. */
   readonly coverage: readonly Uint8Array[]
@@ -35,28 +37,30 @@ export interface Staged extends Records {
 
 /** A state that this member has brought from another lineage, and that its current lineage has not merged yet. */
 export interface Contribution extends Records {
-  /** Id of this contributed state. All members that hold the same state compute the same id. */
+  /** Id of this state. All members that have brought the same state from another lineage compute the same id. */
   readonly id: string
-  /** Names of the ended lineages whose writes the state contains. */
+  /** Names of the lineages that have ended and whose writes are included in this state. */
   readonly lineages: readonly string[]
   /**
-   * Id of the log entry that last changed this state. Absent if the state combines the writes of several former
-   * lineages.
+   * Id of the log entry that last changed the state that this member has brought from another lineage. Absent if that
+   * state combines the writes of several former lineages.
    */
   readonly lastWrite?: BatchName
 }
 
 /**
- * The merge metadata of a snapshot. It includes the stamps, which record the command behind each write. The type
- * parameter `Stamps` depends on the direction. For writing a snapshot, it is a view of the state machine's stamps; for
- * receiving one, it is a list of items.
+ * The extra data that is saved with a snapshot so that its state can later be merged with another lineage's state. It
+ * includes the stamps, which identify the command that made each write.
+ *
+ * `Stamps` is the type that holds the stamps: a view of the state machine's stamps when a snapshot is written, and a
+ * list of items when one is received.
  */
 export interface Annex<Stamps> {
   readonly coverage: readonly StampRange[]
   /** The stamps, which record the command behind each write. Undefined if the state machine does not merge states. */
   readonly stamps: Stamps | undefined
   readonly staged: readonly Staged[]
-  /** Ids of the states from other lineages that were merged most recently, oldest first. */
+  /** Ids of the most recent states that were received from other lineages and merged into this state, oldest first. */
   readonly merged: readonly string[]
 }
 
@@ -107,8 +111,8 @@ function coverageRecord(ranges: readonly StampRange[], number: number): Uint8Arr
 }
 
 /**
- * Returns a snapshot's merge metadata (its annex) as sections that a `Chunker` can split. The section numbers that
- * belong to the state itself are left empty.
+ * Returns a snapshot's merge metadata (its annex) as a list of sections that a `Chunker` can split. The first two
+ * sections are left empty, because their positions are reserved for the snapshot's state.
  */
 export function annexSections(annex: AnnexView | undefined, contributions: readonly Contribution[] = []): readonly SnapshotSource[] {
   const own = contributions.length === 0 ? EMPTY : contributionSource(contributions)
@@ -132,9 +136,9 @@ function numbered(length: number, valueAt: (number: number) => Uint8Array): Snap
 }
 
 /**
- * Returns the snapshot section that stores contributions. A contribution is an unmerged state that this member has
- * brought from another lineage. Each key begins with the number of its contribution. The section does not need to know
- * its length, because it is always read in order from the start.
+ * Returns the snapshot section that stores contributions. A contribution is a state that this member has brought from
+ * another lineage and that is not merged yet. Each key begins with the number of its contribution. `count` is NaN: no
+ * item count is needed, because the section is always read in order from the start.
  */
 function contributionSource(contributions: readonly Contribution[]): SnapshotSource {
   return {
@@ -183,7 +187,10 @@ export class AnnexReceiver {
     }
   }
 
-  /** Returns the rebuilt merge metadata, or undefined if `add` has received none of it. */
+  /**
+   * Returns the snapshot's merge metadata, rebuilt from the items that were passed to `add`. Returns undefined if `add`
+   * has received no such metadata.
+   */
   annex(): ReceivedAnnex | undefined {
     if (this.#head === undefined) return undefined
     const { hasStamps, merged } = this.#head

@@ -12,8 +12,8 @@ const MAX_RECORD_BYTES = 2 ** 32 - 1
 /** Flag in a chunk's first byte: the chunk holds part of an item that is too large for one chunk. */
 const PIECE = 0x80
 /**
- * Size limit in bytes for encoding a chunk with the fast path, the snapshot source's `packItems` method. The fast path
- * is skipped if the chunk's first item is larger, because that item would be encoded three times.
+ * Maximum size in bytes of a chunk's first item for the chunk to be encoded by the fast path (the snapshot source's
+ * `packItems` method). The fast path encodes the first item three times, which is too costly for a larger item.
  */
 const MAX_PACKED_BYTES = 2_048
 

@@ -61,8 +61,9 @@ const senders = new DecodeCache((from): Sender => {
   return { lineage: id === NO_LINEAGE ? undefined : id, incarnation: Buffer.from(from.bytes(INCARNATION_BYTES)).toString('hex') }
 })
 /**
- * Caches the encoded sender fields of the frame header (lineage and incarnation) for this process's members. The key is
- * the incarnation. The cache is cleared when it is full.
+ * Cache of the encoded header fields that identify a frame's sender: its lineage id and its incarnation id. A member
+ * gets a new incarnation id whenever it starts a new log. The cache serves the members in this process, is keyed by
+ * incarnation id, and is cleared when it is full.
  */
 const encodedSenders = new Map<string, { readonly lineage: Sender['lineage']; readonly bytes: Uint8Array }>()
 const MAX_ENCODED_SENDERS = 4_096
@@ -182,8 +183,8 @@ function copyRun(to: FieldWriter, term: Term, { memory, bounds }: RunData): void
 }
 
 /**
- * Returns the number of entries that `list` has on the wire, and their total size in bytes. Each command of a run
- * counts as one entry. The size includes `prefixBytes` for each entry.
+ * Returns the number of entries that `list` has on the wire, and their total size in bytes. An item of `list` may hold
+ * several consecutive commands, and each of them counts as one entry. The size includes `prefixBytes` for each entry.
  */
 function measure(list: readonly (Span | Proposal)[], prefixBytes: number): { readonly length: number; readonly size: number } {
   let [length, size] = [0, 0]

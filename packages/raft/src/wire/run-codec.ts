@@ -32,8 +32,9 @@ export interface ListLayout {
   /** Size of the prefix in bytes. Its last four bytes are the entry's length. */
   readonly prefixBytes: number
   /**
-   * Whether an entry may continue a run of consecutive commands, as the run's element `n`. `at` is the frame offset of
-   * that entry's prefix. `first` is the same offset for the run's first entry.
+   * Returns whether an entry may become element `n` of a run, a series of consecutive commands of one client session.
+   * Each entry in `frame` is preceded by a prefix. `at` is the offset of this entry's prefix, and `first` is the offset
+   * of the prefix of the run's first entry.
    */
   readonly continues: (frame: DataView, first: number, at: number, n: number) => boolean
 }
@@ -116,16 +117,16 @@ export class SealedCommands {
 }
 
 /**
- * Encodes this member's batches of commands back to back, in the layout of an append message. The leader can then copy
- * many consecutive commands into a frame at once. The buffers grow with the load, and each is shared only by batches
- * that are adjacent in the log.
+ * Encodes this member's batches of commands back to back into buffers, in the layout of an append message. The leader
+ * can then copy many consecutive commands into a frame at once. Batches share a buffer only if they are adjacent in the
+ * log. The buffers grow with the load.
  */
 export class CommandSealer {
   #bytes = new Uint8Array(0)
   #memory = new DataView(this.#bytes.buffer)
   #used = 0
   #session = ''
-  /** The encoded start of each entry: its kind and the session name. */
+  /** The bytes with which each encoded log entry starts: the entry kind and the session name. */
   #name = new Uint8Array(0)
 
   /** Encodes a batch. The payloads are copied, so the result does not keep their buffers alive. */

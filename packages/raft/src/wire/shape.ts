@@ -91,8 +91,10 @@ type Fields<T> = { readonly [K in keyof T]-?: Shape<T[K]> }
 
 /**
  * Returns a validator for a CBOR map with these fields. Unknown fields are ignored, so that later versions can add
- * optional information. Anything that affects the replicated state must instead be a new kind of entry or a new section
- * of the state.
+ * optional information.
+ *
+ * Such an added field must not affect the replicated state, because older versions would ignore it. Add a new kind of
+ * log entry or a new section of the state instead.
  */
 export function struct<T extends object>(fields: Fields<T>): Shape<T> {
   const names = Object.keys(fields) as (keyof T & string)[]

@@ -20,7 +20,10 @@ export const MAX_CHUNKS = 65_536
 export interface PartName {
   readonly index: Index
   readonly part: number
-  /** Set only if the part belongs to a snapshot's merge metadata (its annex): the root hash of that snapshot. */
+  /**
+   * The snapshot's root hash, if this part belongs to the snapshot's annex (the extra data that merges need). Otherwise
+   * absent.
+   */
   readonly annexOf?: string
 }
 

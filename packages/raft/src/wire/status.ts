@@ -14,9 +14,9 @@ export interface AnnouncedStatus extends Required<PeerStatus> {
   /** Id of the member's process, if its operating system provides one. */
   readonly process: Uint8Array | undefined
   /**
-   * Whether the member's lineage may still lack some of the group's writes. Only readiness checks use this flag. It is
-   * set if the member holds unmerged writes from another lineage. It is also set if the member bootstrapped its lineage
-   * before connecting to all members.
+   * Whether the member's lineage may still lack some of the group's writes. This is true in two cases: the member holds
+   * writes from another lineage that are not merged yet, or it started its lineage before it had connected to all
+   * members. Only readiness checks use this flag.
    */
   readonly isHandingOver: boolean
 }

@@ -9,9 +9,9 @@ import { type MemberCall, type MemberRun, type MembersSim, elapse } from './worl
 import { Nemesis, type StaleLeader } from './world/nemesis.ts'
 
 /**
- * Time allowed for bonds to be restored after the faults end, in ms. A bond is redialled at most 15 s (10 s × 1.5)
- * after the last attempt. A peer may also have refused one group on a bond. That group is offered again when catalog
- * entries change.
+ * Time allowed for the links between members (bonds) to be restored after the faults end, in ms. It covers two delays.
+ * A lost link is redialled at most 15 s (10 s × 1.5) after the last attempt. And if a peer has refused one group on a
+ * link, that group is offered again only when catalog entries change.
  */
 const BONDS_MS = 30_000
 const ELECTION_MS = 400

@@ -11,8 +11,8 @@ const REPLAY: SourceEdit = {
 }
 
 /**
- * A source edit that disables the check of whether the state already includes a command. A merge then chooses the
- * commands to resubmit from the lineages' ancestry alone.
+ * A source edit that disables the check of whether the state already includes a command. To choose which commands to
+ * resubmit, a merge can then only compare how the two lineages (histories of the group) descend from earlier ones.
  */
 const NO_COVERAGE: SourceEdit = {
   file: 'raft/src/driver/lineage/state-merger.ts',

@@ -35,16 +35,16 @@ export interface Process {
 /** A writer that has been online for this long has been promoted to voter, if the group needs one. */
 const PROMOTED_MS = 12_000
 /**
- * Time within which another writer replaces a killed voter, in ms. It applies only if that writer has been online for
- * `CAUGHT_UP_MS`.
+ * Time within which a killed voter is replaced by another writer, in ms. This can be expected only if the replacement
+ * has been online for at least `CAUGHT_UP_MS`.
  */
 const REFILLED_MS = 5_000
 const CAUGHT_UP_MS = 1_000
 /** Time after which a killed voter has been removed from the voters, even if no learner replaces it, in ms. */
 const REMOVED_MS = 30_000
 /**
- * When a voter leaves, the group keeps its seat open for a successor for a minute. The simulator relies on that only
- * for this shorter time, in ms.
+ * Time for which the simulator expects a group to keep a departed voter's seat open for a replacement, in ms. The group
+ * itself keeps the seat open for longer: one minute.
  */
 const VACANCY_MS = 50_000
 
@@ -219,8 +219,8 @@ export class OperationsCluster {
   }
 
   /**
-   * Whether the group must now be able to survive the loss of any one writer. That is so once enough writers have been
-   * online long enough to become voters.
+   * Whether the group is now expected to keep its majority if any one writer is lost. This is expected once enough
+   * writers have been online long enough to become voters.
    */
   #isMajorityDue(): boolean {
     const { now, availability, plan } = this.#run
@@ -258,8 +258,9 @@ export class OperationsCluster {
   }
 
   /**
-   * Tells the availability check to accept a new lineage, if closing this process may require one. None is needed if
-   * another writer can take over and the remaining voters can commit.
+   * Called when a process closes. If the group may have to start a new lineage as a result, tells the availability
+   * check not to treat that as a failure. No new lineage is needed if another writer can take over and the remaining
+   * voters can commit.
    *
    * `i` is the number of the collection. `returns` is true if the process's disk will be opened again.
    */

@@ -22,8 +22,8 @@ const LARGE_BYTES = [17_000, 17_000, 70_000]
 /** The simulated application, which writes through the running processes. */
 export class Load {
   /**
-   * Whether writes to a Once collection are held back. A Once accepts only one write, so that write is saved until the
-   * scenario has split the group into two lineages.
+   * Whether writes to a Once collection are postponed. A Once accepts only one write, so that write waits until the
+   * scenario has split the group into two lineages (diverged Raft logs).
    */
   holdsOnce: boolean
   readonly #run: OperationsRun
@@ -42,7 +42,7 @@ export class Load {
     this.holdsOnce = run.plan.operations.some(({ type }) => type === 'partition')
   }
 
-  /** Fills the collections beyond what their logs retain. */
+  /** Fills the collections with more writes than their Raft logs retain. */
   async preload(): Promise<void> {
     const { writes, valueBytes } = this.#run.plan.system.preload
     const [writer, batch] = [this.#cluster.writers[0], valueBytes === 0 ? PRELOAD_BATCH : 2]

@@ -8,8 +8,8 @@ import type { ObservedReplica } from './replica.ts'
 import type { OperationsRun } from './run.ts'
 
 /**
- * Maximum time for the system to stabilize once faults have ended, in ms. It is twice the sum of a redial, a recovery
- * timeout and a merge.
+ * Maximum time for the system to stabilize once faults have ended, in ms. It allows twice the time needed to redial a
+ * peer, wait out the recovery timeout and complete a merge.
  */
 const SETTLE_MS = 120_000
 /**
@@ -80,8 +80,9 @@ export class Operator {
     const probe = async (): Promise<void> => {
       isProbing = true
       const answers = await Promise.all(cluster.writers.map((writer) => this.#load.add(writer, SHORT_TIMEOUT_MS)))
-      // The test writes above skip a Once collection while the scenario is saving its only write for later. Wait
-      // instead, long enough for its group to notice any fault.
+      // A Once collection can be written only once. While the scenario saves that write for later (`holdsOnce`), the
+      // test writes above skip the collection. In place of a test write, wait long enough for its group to notice any
+      // fault.
       if (this.#load.holdsOnce && run.oracles.some(({ kind }) => kind === 'once')) await run.pass(SHORT_TIMEOUT_MS)
       isSettled = answers.every(Boolean) && isUnited()
       isProbing = false
@@ -164,8 +165,9 @@ export class Operator {
     const surplus = this.#draw.some(cluster.writers, Math.max(0, cluster.writers.length - to))
     for (const victims of together ? [surplus] : surplus.map((victim) => [victim])) {
       if (victims.length > 0) await this.#end(victims, ending, false)
-      // Keep machines for reuse only if no fault is active. A disk removed during a fault may hold a separate lineage,
-      // and its later return would look like an unexplained fork.
+      // Keep the removed machines for reuse, but only if no fault is active. During a fault, a machine's disk may hold
+      // a separate lineage (history of the group). If that machine returned later, the checks would see a second
+      // lineage with no fault to explain it.
       if (this.#run.plan.system.keepsIdentity && this.#run.availability.isCalm) this.#parked.push(...victims.map(({ machine }) => machine))
     }
   }
@@ -262,7 +264,8 @@ export class Operator {
     if (withBurst) await this.#load.burst()
     await this.#run.pass(0)
     const ended = this.#cluster.end(victims, ending, returns)
-    // These writes measure how long the restart blocks writing, even in a system that is otherwise idle.
+    // Usually start a few writes while the processes are ending. They measure how long a restart blocks writes, even in
+    // a system that is otherwise idle.
     if (this.#draw.chance(0.7)) this.#load.write(2)
     await ended
     this.#load.write(1)

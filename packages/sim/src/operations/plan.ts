@@ -17,7 +17,7 @@ export type Deployment =
   | { readonly type: 'jobs'; readonly runs: number; readonly observer: boolean; readonly gapMs: number }
   | { readonly type: 'restart'; readonly ending: Ending; readonly times: number; readonly gapMs: number }
 
-/** How a process is ended while the lineages merge, if at all. */
+/** The way in which the simulation ends a process while lineages are merging. Undefined if no process is ended. */
 export type Interruption = Ending | undefined
 
 export type Operation =
@@ -52,8 +52,8 @@ export interface SystemPlan {
   /** The `quorum` option. If it is set, the number of running writers always stays below twice its value. */
   readonly quorum: number | undefined
   /**
-   * The `retention` option. If it is undefined, the default applies, and the initial writes (`preload`) exceed that
-   * default.
+   * The group's `retention` option, which limits how much of the log is kept. If undefined, the default limit applies,
+   * and the initial writes (`preload`) are large enough to exceed it.
    */
   readonly retention: { readonly entries: number; readonly bytes: number; readonly resubmitBytes: number } | undefined
   readonly preload: { readonly writes: number; readonly valueBytes: number }

@@ -31,16 +31,17 @@ export class ObservedReplica {
   /** Virtual time at which the replica first came online. */
   onlineAt = Infinity
   /**
-   * Whether a merge is moving the replica. It is set when the replica enters a lineage other than a child of its
-   * previous one. It is cleared when the replica is online again.
+   * Whether the replica is switching to another lineage because of a merge. It becomes true when the replica enters a
+   * lineage that is not a child (a direct continuation) of its previous one. It becomes false when the replica is
+   * online again.
    */
   isMerging = false
   readonly #run: OperationsRun
   /** The pending calls. The value is true if the replica had been online at some time before the call was made. */
   readonly #pending = new Map<RecordedCall, boolean>()
   /**
-   * The replica's states at recent versions. They are kept because a `reset` change may be read after later writes have
-   * been applied.
+   * The replica's recent states, keyed by version. A `reset` change may be read only after later writes have been
+   * applied, so the state at the reset's version must still be available.
    */
   readonly #states = new Map<string, unknown>()
   readonly #answers: CallResults
@@ -66,8 +67,8 @@ export class ObservedReplica {
   }
 
   /**
-   * Makes a call, and resolves when it has ended: to true if the call returned a result. Never rejects. `given` is
-   * either the call's conditions or just its timeout in ms.
+   * Performs a write on this replica, and waits until the call has ended. Resolves to true if the call returned a
+   * result, and never rejects. `given` is either the call's timeout and abort signal, or just its timeout in ms.
    */
   async call(write: DrawnWrite, given?: CallConditions | number): Promise<boolean> {
     const limits = typeof given === 'object' ? given : { timeout: given ?? REPLICA_CALL_MS, signal: undefined }
@@ -99,14 +100,18 @@ export class ObservedReplica {
       const isAborted = limits.signal?.aborted === true && error === limits.signal.reason
       if (!isUnsent && !isAborted && !UNKNOWN_OUTCOMES.some((code) => MosaikError.is(error, code))) this.#onError(error)
       if (!this.#isKilled) this.#end(call, isUnsent ? 'unsent' : 'unknown')
-      // A call that was aborted, or had an unusually short timeout, may still take effect.
+      // A call that was aborted, or had an unusually short timeout, may still take effect after it has returned. Record
+      // it as lasting at least the normal timeout.
       if (isAborted || (given === limits && limits.timeout < REPLICA_CALL_MS))
         call.endedAt = Math.max(call.endedAt, call.at + REPLICA_CALL_MS)
       return false
     }
   }
 
-  /** Checks a running replica. This is called from a timer, so all pending changes have already been read. */
+  /**
+   * Checks a running replica. A timer calls this method, so the replica has already processed every change that its
+   * handle has reported.
+   */
   observe(): void {
     const { handle, oracle } = this
     if (this.#hasLagged) this.#replace(handle.version, handle.snapshot(), [])
@@ -121,7 +126,10 @@ export class ObservedReplica {
     oracle.checkOnline(this.copy, handle.version, this.content, this.name)
   }
 
-  /** Returns the handle's entries as a string, and checks that replaying `changes()` gives the same. */
+  /**
+   * Returns the handle's entries as a string. Also checks that replaying the events of `changes()` results in the same
+   * entries.
+   */
   shown(): string {
     const text = (content: Content): string => {
       const entries = content.entries()
@@ -173,8 +181,8 @@ export class ObservedReplica {
       const { type: _type, result, version, method, ...named } = change
       const write = { method: method as string, args: Object.values(named) }
       this.#answers.reported({ write, version, result })
-      // Use the reported result of a compare-and-exchange. The local copy stores large values without their padding, so
-      // it cannot repeat the comparison.
+      // For a compare-and-exchange, rely on the result that the collection reported. The simulator cannot repeat the
+      // comparison, because its own copy of the content stores large values without their padding.
       const isMismatch = result === false && write.method.startsWith('compareExchange')
       const effect = isMismatch ? { added: [], removed: [], touched: [] } : this.content.apply(write.method, write.args)
       this.oracle.applied(this.copy, write, version, effect, this.#isCurrent && this.handle.isOnline)

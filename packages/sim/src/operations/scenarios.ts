@@ -69,8 +69,8 @@ export function planOf(scenario: Scenario, { seed, system }: OperationsPlan): Op
 }
 
 /**
- * A rolling deployment that kills each writer a few seconds after its replacement is online. The kills come much faster
- * than a dead voter would time out.
+ * Scenario: a rolling deployment that kills each writer a few seconds after its replacement is online. The time between
+ * two kills is much shorter than the timeout for a dead voter.
  */
 async function killedRollout(stage: ScenarioContext): Promise<void> {
   const { run, cluster, load } = stage
@@ -86,8 +86,8 @@ async function killedRollout(stage: ScenarioContext): Promise<void> {
 }
 
 /**
- * Scenario: kills the leader right after a rolling deployment. A majority must remain. The new processes are too young
- * for a normal promotion to voter, but they have taken over the seats of the old voters.
+ * Scenario: kills the leader right after a rolling deployment. The group must keep its majority. The new processes have
+ * not run long enough for a normal promotion to voter, but they already vote as replacements for the old voters.
  */
 async function killAfterRollout({ run, cluster, operator }: ScenarioContext): Promise<void> {
   await run.pass(PROMOTED_MS)
@@ -97,7 +97,8 @@ async function killAfterRollout({ run, cluster, operator }: ScenarioContext): Pr
 
 async function hangingDisk(stage: ScenarioContext): Promise<void> {
   const { run, cluster, load, operator } = stage
-  // A disk waits on the clock of its own endpoint, so pausing that endpoint makes it hang.
+  // Give each simulated disk the clock of a separate endpoint. Disk operations wait on that clock, so pausing the
+  // endpoint makes the disk hang.
   const drives = await Promise.all([1, 2, 3].map(() => run.world.endpoint('drives')))
   for (const { clock } of drives) await cluster.start({ ...cluster.createMachine('writer', true, 0), diskClock: clock })
   await operator.settle()
@@ -183,8 +184,8 @@ async function sleepThroughTwoLineages(stage: ScenarioContext): Promise<void> {
 }
 
 /**
- * Runs short-lived writing jobs one after another, while one reader stays up. The reader knows that each earlier job
- * has left, so the next job must be able to write within the default timeout.
+ * Runs short-lived writing jobs one after another, while one reader stays up. Each job must be able to write within the
+ * default timeout. It need not wait for the earlier jobs, because the reader knows that they have left.
  */
 async function jobsBesideReader(stage: ScenarioContext): Promise<void> {
   await start(stage, 'reader')
@@ -192,16 +193,16 @@ async function jobsBesideReader(stage: ScenarioContext): Promise<void> {
 }
 
 /**
- * Scenario: a lineage has more ancestors than it can record. To get there, short-lived jobs each start a child lineage.
- * Only the readers have the whole log.
+ * Scenario: a lineage (one history of a group) gets more ancestors than it can record. Short-lived jobs run one after
+ * another, and each starts a new lineage that continues the previous one. Only the readers have the whole log.
  */
 async function longAncestry(stage: ScenarioContext): Promise<void> {
   const { cluster, operator } = stage
   await start(stage, 'reader')
   await start(stage, 'reader')
   await runJobs(stage, 18, LONG_TIMEOUT_MS)
-  // The second writer is only a learner, so only its side of the partition starts a child lineage. The two sides then
-  // record different ancestors.
+  // Add two writers. The second is only a learner, so it loses all voters in the partition below, and only its side
+  // starts a child lineage. The two sides then have different lists of ancestors.
   for (let n = 0; n < 2; n++) {
     await start(stage)
     await operator.settle()
@@ -211,8 +212,9 @@ async function longAncestry(stage: ScenarioContext): Promise<void> {
 }
 
 /**
- * Scenario: merges two lineages. Each has one member with the whole log, and one that joined late and has only the end
- * of the log. The late joiner has the faster link to the other lineage.
+ * Scenario: two lineages merge. Each has one member with the whole log, and one that joined late and has only the end
+ * of the log. The link between the two members with whole logs is slow, so the late joiners reach the other lineage
+ * sooner.
  */
 async function lateJoinersInFork(stage: ScenarioContext): Promise<void> {
   const { run, cluster, operator } = stage
@@ -231,8 +233,9 @@ async function lateJoinersInFork(stage: ScenarioContext): Promise<void> {
 }
 
 /**
- * During a partition, each side fails to take a lock that the other side releases. The refused calls must not take
- * effect after the merge either.
+ * Scenario: each of two members holds a lock. During a partition, each tries and fails to take the other's lock, and
+ * then releases its own. The failed attempts must not take effect when the two sides merge, although both locks are
+ * free by then.
  */
 async function refusedLock(stage: ScenarioContext): Promise<void> {
   const { cluster, load, operator } = stage
@@ -252,8 +255,9 @@ async function refusedLock(stage: ScenarioContext): Promise<void> {
 }
 
 /**
- * Scenario: a member is closed in the middle of a merge. It is the only member of the absorbed lineage, and is closed
- * as soon as it follows the new leader. It then still has several chunks of its state to send.
+ * Scenario: a member is closed in the middle of a merge of two lineages. It is the only member of the lineage that is
+ * absorbed. It is closed as soon as it follows the other lineage's leader, while it still has several chunks of its
+ * state to send.
  */
 async function closeDuringMerge(stage: ScenarioContext): Promise<void> {
   const { run, cluster, operator } = stage

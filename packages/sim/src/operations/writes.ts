@@ -15,8 +15,8 @@ export interface DrawnWrite {
 }
 
 /**
- * Keys that all writers use, so that writes in different lineages conflict. All other keys are numbered after the first
- * value stored under them.
+ * Keys that all writers use, so that writes in different lineages conflict. Every other key equals the first value that
+ * was stored under it.
  */
 const SHARED_KEYS = [-1, -2, -3, -4]
 

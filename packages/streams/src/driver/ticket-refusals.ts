@@ -11,7 +11,8 @@ import type { StreamMetrics } from './metrics.ts'
 const MAX_NAMES = 64
 
 /**
- * The ticket refusals already reported for one peer. They are forgotten when the content of its catalog entry changes.
+ * The ticket refusals already reported for one peer. They are forgotten when the content of the peer's catalog entry
+ * changes.
  */
 interface Reported {
   readonly entry: PeerEntry

@@ -47,7 +47,7 @@ export function sendingStream(producer: Pick<Producer<unknown>, 'send' | 'close'
 /** The part of a consumer that `receivingStream` reads from. */
 export interface DatumSource {
   tryReceive(): Received<unknown>
-  /** Resolves when there may be a datum. Rejects with `ERR_CLOSED`, or the signal's reason. */
+  /** Resolves when an item may be available to `tryReceive`. Rejects with `ERR_CLOSED`, or with the signal's reason. */
   ready(signal: AbortSignal): Promise<void>
 }
 

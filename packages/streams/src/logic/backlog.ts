@@ -19,9 +19,10 @@ export class Backlog {
   #sentBytes = 0
 
   /**
-   * If `keeps` is true, sent items are retained until they are acknowledged. If `getsAll` is true, items are never
-   * copied. Pass true if the subscription has no filter and the producer has already moved each item into a pooled
-   * buffer.
+   * If `keeps` is true, sent items are retained until they are acknowledged.
+   *
+   * If `getsAll` is true, items are never copied. Set it when the subscription has no filter and the producer has
+   * already moved each item into a pooled buffer.
    */
   constructor(keeps: boolean, getsAll: boolean = false) {
     this.#slabs = getsAll ? undefined : createSlabAllocator()

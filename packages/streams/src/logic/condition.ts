@@ -8,7 +8,10 @@ export interface Condition {
   readonly where: ((peer: PeerView) => boolean) | undefined
 }
 
-/** The properties of a subscription that are needed to decide whether its peer counts towards a condition. */
+/**
+ * The properties of a subscription that decide whether its peer counts towards a `Condition`, which requires a minimum
+ * number of matching peers.
+ */
 export interface Countable {
   readonly connected: boolean
   readonly peer: PeerView

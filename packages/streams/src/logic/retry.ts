@@ -8,16 +8,16 @@ export class RetrySchedule {
   #current: Iterator<number> | undefined
   #since = 0
 
-  /** `delays` creates a new sequence of delays. `giveUpAfter` is in ms. */
+  /** `delays` creates a new sequence of delays between attempts. `giveUpAfter` is how long to keep retrying, in ms. */
   constructor(delays: () => Iterator<number>, giveUpAfter: number) {
     this.#delays = delays
     this.#giveUpAfter = giveUpAfter
   }
 
   /**
-   * Records a failed attempt or an ended connection, and returns the delay before the next attempt. `connectedAt` is
-   * the time at which that connection was made, if there was one. Returns undefined to give up, but only if `mayGiveUp`
-   * is true.
+   * Records that a connection attempt has failed or a connection has ended. Returns the delay before the next attempt,
+   * or undefined to give up. `connectedAt` is the time at which the ended connection was made; it is undefined for a
+   * failed attempt. Pass false for `mayGiveUp` to keep retrying beyond `giveUpAfter`.
    */
   failed(now: number, connectedAt: number | undefined, mayGiveUp = true): number | undefined {
     if (connectedAt !== undefined && now - connectedAt >= STABLE_CONNECTION_MS) this.reset()

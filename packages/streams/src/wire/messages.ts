@@ -8,7 +8,10 @@ export interface Subscribe {
   /** Proof that the sender knows the network id, bound to both peer ids. */
   readonly proof: UniqueId
   readonly stream: StreamId
-  /** The `updatedAt` time of the consumer node's catalog entry. With it, the producer can detect an outdated copy. */
+  /**
+   * The `updatedAt` time of the consumer node's catalog entry. It tells the producer whether its own copy of that entry
+   * is outdated.
+   */
   readonly version: number
   /** The initial flow-control credit: how many items and bytes the producer may send. */
   readonly credit: Credit
@@ -146,10 +149,11 @@ function readCredit(view: DataView, at: number): Credit {
 
 /*
  * After the Start message, each message from the producer is the bare payload of one item, with no header. An empty
- * message is an escape, and means that the next message is a control message, which is one of:
+ * message is an escape: it means that the next message is a control message. There are two kinds:
  *
- * - a notice with the number of dropped items; the number 0 instead represents an item with an empty payload
- * - the id for resuming the subscription, sent once in reply to `CAN_RESUME` by a producer with `lagging: 'wait'`
+ * - A notice with the number of dropped items. As a special case, the number 0 stands for one item with an empty
+ *   payload.
+ * - The id for resuming the subscription. A producer with `lagging: 'wait'` sends it once, in reply to `CAN_RESUME`.
  */
 export const ESCAPE: Uint8Array = new Uint8Array(0)
 const NOTICE_BYTES = 8

@@ -13,14 +13,14 @@ const HOUR = 3_600_000
 // oxlint-disable-next-line no-restricted-globals
 const Timestamp = Date
 
-/** Id of the snapshot at the last full hour, like `20260301T030000Z`. */
+/** Returns the id of the snapshot of Ubuntu's package archive at the last full hour, like `20260301T030000Z`. */
 export function latestSnapshot(now: number): string {
   return idOf(now - (now % HOUR))
 }
 
 /**
- * Validates a snapshot id. Throws `ERR_INVALID_OPTION` unless it names a time in the past, because a future snapshot
- * can still change.
+ * Validates the id of a snapshot of Ubuntu's package archive. The id is a UTC time. Throws `ERR_INVALID_OPTION` unless
+ * that time is in the past, because the packages for a future time can still change.
  */
 export function checkSnapshot(value: string | undefined, now: number): string | undefined {
   const id = check.text('snapshot', value, { default: undefined })

@@ -10,7 +10,7 @@ const DYNAMIC_ENTRY_BYTES = 16
 export interface Linkage {
   /** Absolute path of the dynamic loader. Undefined for static programs and for libraries. */
   readonly interpreter: string | undefined
-  /** File names of the libraries, without a directory. */
+  /** File names of the shared libraries that the program needs, without a directory. */
   readonly needed: readonly string[]
 }
 

@@ -8,7 +8,10 @@ import { copyOfCollateral, copyOfEvidence, isUnchanged } from '../wire/copies.ts
 import { readDiskCache, writeDiskCache } from './disk-cache.ts'
 
 interface Entry {
-  /** The store's private copy of the collateral, which is never handed to callers. */
+  /**
+   * The store's private copy of the collateral (vendor certificates and revocation lists). It is never handed to
+   * callers.
+   */
   readonly collateral: Collateral
   /**
    * The copy of the collateral that is returned to callers. All callers get the same object, because verification
@@ -16,7 +19,10 @@ interface Entry {
    */
   shared: Collateral
   readonly ends: number
-  /** Time from which `find` and `fetch` start a refresh. */
+  /**
+   * Time after which a call to `find` or `fetch` starts to refresh this collateral (the vendor's certificates and
+   * lists).
+   */
   refreshAt: number
 }
 

@@ -5,7 +5,10 @@ import { type Bundle, readBundle } from '../wire/collateral.ts'
 
 const FILE = 'collateral.bundle'
 
-/** Reads the collateral cached in this directory, creating the directory if needed. Logs and ignores a corrupt file. */
+/**
+ * Reads the collateral (vendor certificates and revocation lists) that is cached in `directory`. Creates the directory
+ * if needed. Logs and ignores a corrupt file.
+ */
 export async function readDiskCache(directory: string, logger: Logger): Promise<Bundle> {
   const path = join(directory, FILE)
   try {

@@ -23,8 +23,8 @@ export interface IssuedTicket {
   readonly claims: TeeClaims
   readonly evidence: Evidence
   /**
-   * Time at which the collateral in the ticket expires. It is 0 if fetching the collateral failed, and infinite if the
-   * ticket is not meant to contain any.
+   * Time at which the ticket's collateral (the vendor's certificates and lists that verify it) expires. The time is 0
+   * if fetching the collateral failed, and infinite if the ticket is not meant to contain collateral.
    */
   readonly collateralEnds: number
 }
@@ -36,8 +36,9 @@ export interface IssuedTicket {
 const FIRST_RETRY = 1 / 256
 const LONGEST_RETRY = 1 / 16
 /**
- * Caps on the delay between attempts to fetch collateral, in ms: one for the first retry, and one for all later
- * retries. Retries must stay frequent, because peers may refuse this node's ticket while it has no collateral.
+ * Caps on the delay between attempts to fetch the vendor's certificates and revocation lists (collateral), in ms: one
+ * for the first retry, and one for all later retries. Retries must stay frequent, because peers may refuse this node's
+ * attestation ticket while it lacks that data.
  */
 const FIRST_FETCH_RETRY_MS = 10_000
 const LONGEST_FETCH_RETRY_MS = 300_000
@@ -100,8 +101,9 @@ export async function keepRenewed(
 }
 
 /**
- * Waits until half of the ticket's lifetime has passed. Meanwhile, if the ticket's collateral is missing or expires
- * before the ticket, keeps asking the store for newer collateral.
+ * Waits until half of the ticket's lifetime has passed. The ticket's collateral (the vendor's certificates and lists
+ * that verify it) may be missing, or may expire before the ticket does. In that case, this function keeps asking the
+ * store for newer collateral while it waits.
  */
 async function awaitRenewal(
   settings: TicketSettings,

@@ -65,8 +65,8 @@ export async function tsmProvider(options: TsmOptions = {}): Promise<QuoteProvid
 }
 
 /**
- * Runs `work` in a fresh configfs entry. Each report gets its own entry, since other processes may request reports at
- * the same time.
+ * Runs `work` with a new directory (entry) in configfs, through which Linux provides attestation reports. Each report
+ * gets its own directory, since other processes may request reports at the same time.
  */
 async function withEntry<T>(directory: string, files: TsmFiles, work: (entry: string) => Promise<T>): Promise<T> {
   const entry = `${directory}/mosaik-${hex(systemPrng.bytes(8))}`

@@ -78,7 +78,10 @@ export const SNP_REGISTERS: RegisterSizes<SnpMeasurements> = {
   idKeyDigest: [48],
   authorKeyDigest: [48],
 }
-/** Possible sizes of a realm's measurements, which use SHA-256, SHA-384 or SHA-512. */
+/**
+ * Possible sizes in bytes of the measurements of an Arm CCA realm (a confidential VM). They are SHA-256, SHA-384 or
+ * SHA-512 hashes.
+ */
 const HASH_BYTES = [32, 48, 64]
 const CCA_REGISTERS: RegisterSizes<CcaMeasurements> = {
   rim: HASH_BYTES,

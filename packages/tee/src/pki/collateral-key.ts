@@ -9,13 +9,19 @@ import { sgxMachineOf } from './extensions.ts'
 import { readRevocationList } from './revocation.ts'
 import { newestTdxCollateral } from './tdx-collateral.ts'
 
-/** Identifies the TDX collateral for a machine: the machine type, and which of Intel's two CAs certifies it. */
+/**
+ * An Intel TDX machine's type, and which of Intel's two CAs certifies it. They determine which of Intel's documents
+ * (collateral) are needed to verify the machine's quotes.
+ */
 export interface TdxMachineType {
   readonly fmspc: string
   readonly ca: 'platform' | 'processor'
 }
 
-/** Identifies the SNP collateral for a machine: the chip and its firmware versions. */
+/**
+ * An AMD SEV-SNP chip and its firmware versions. They determine which certificates and revocation lists are needed to
+ * verify the machine's reports.
+ */
 export interface SnpChipType {
   readonly product: SnpProduct
   readonly signer: 'vcek' | 'vlek'
@@ -51,7 +57,10 @@ export function snpChipType(report: Uint8Array): SnpChipType {
   return { product, signer, chipId: hex(product === 'Turin' ? chipId.subarray(0, 8) : chipId), tcb }
 }
 
-/** Returns the cache key for the collateral that verifies this evidence. */
+/**
+ * Returns the cache key for the collateral (the vendor's certificates and revocation lists) that is needed to verify
+ * this attestation evidence.
+ */
 export function collateralKey({ platform, report }: Evidence): string {
   if (platform === 'tdx') {
     const { fmspc, ca } = tdxMachineType(report)
@@ -91,7 +100,7 @@ export function newerOf(known: Collateral, fetched: Collateral): Collateral {
   return Object.assign({}, known, ...after.filter((_, i) => (gains[i] ?? 0) > 0).map(({ fields }) => fields)) as TdxCollateral
 }
 
-/** Splits collateral into the documents that Intel issues separately. */
+/** Splits collateral (Intel's data for verifying an attestation) into the documents that Intel issues separately. */
 function partsOf(collateral: TdxCollateral): readonly { readonly issued: number; readonly fields: Partial<TdxCollateral> }[] {
   const { tcbInfo, tcbInfoChain, qeIdentity, qeIdentityChain, pckCrl, pckCrlChain, rootCrl } = collateral
   const read = newestTdxCollateral([collateral])

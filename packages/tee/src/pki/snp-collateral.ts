@@ -21,11 +21,11 @@ const REPORT_KEY = /^SEV-V[CL]EK$/
 const remembered = new WeakMap<Uint8Array, { readonly copy: Uint8Array; readonly list: RevocationList }>()
 
 /**
- * Parses the given collateral, and returns all its certificates with the newest revocation list. `withReport` holds the
- * certificates that came with the report.
+ * Parses the data from AMD that is needed to verify a report (the collateral). Returns all its certificates and the
+ * newest revocation list. `withReport` holds further certificates, which came with the report.
  *
  * Some collateral may be for another chip, so there may be several report-signing keys. The `signs` callback then
- * selects the right one.
+ * selects the key that signed the report.
  *
  * Refuses if there is no report-signing key (`no-collateral`), or if a certificate or list cannot be parsed
  * (`bad-collateral`, `bad-crl`).

@@ -36,8 +36,8 @@ export interface MockTeeOptions {
    */
   readonly vendor?: Uint8Array
   /**
-   * The current time, in ms since the epoch. Collateral is valid for 30 days, starting one day earlier. Default: the
-   * system time.
+   * The mock's current time, in ms since the epoch. Default: the system time. The mock's collateral (the vendor's data
+   * for verifying reports) is valid for 30 days, starting one day before this time.
    */
   readonly now?: number
 }
@@ -74,9 +74,9 @@ export function createMockTee(options: MockTeeOptions = {}): MockTee {
     vendor: machine.vendor,
     revoke: () => {
       machine.revoke()
-      // Verifiers use the newest revocation list, so the new list must be newer than the list in any existing ticket.
-      // Move the issue time halfway towards `now`. This also supersedes the lists of mocks that were created after this
-      // one.
+      // Give the new revocation list a later issue time than the list in any existing ticket, because verifiers use the
+      // newest list. The issue time starts a day before `now`, and each revocation moves it halfway towards `now`. The
+      // step is large so that the list also supersedes those of mocks created after this one.
       issued = Math.round((issued + now) / 2)
       collateral = undefined
     },

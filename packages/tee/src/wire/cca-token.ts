@@ -40,8 +40,8 @@ export interface CcaRealm {
    */
   readonly key: Uint8Array
   /**
-   * The algorithm with which the realm's key is hashed. The hash must equal the `challenge` claim that the platform has
-   * signed.
+   * The algorithm for hashing `key`, the public key of the realm (the protected virtual machine). The hash must equal
+   * the `challenge` claim in the signed platform token.
    */
   readonly keyHash: 'sha256' | 'sha384' | 'sha512'
 }

@@ -50,7 +50,10 @@ export function writeBundle(bundle: Bundle): Uint8Array {
   return canonical([FORMAT, Object.fromEntries(Array.from(bundle, ([key, collateral]) => [key, collateralValue(collateral)]))])
 }
 
-/** Decodes a bundle. Throws `ERR_INVALID_OPTION` if it is invalid. */
+/**
+ * Decodes a file written by `writeBundle`, which holds the vendor's certificates and revocation lists for each machine
+ * type. Throws `ERR_INVALID_OPTION` if the file is invalid.
+ */
 export function readBundle(bytes: Uint8Array): Bundle {
   try {
     const [format, entries] = decodeCanonical(bytes) as [unknown, Record<string, never>]

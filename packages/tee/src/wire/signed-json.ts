@@ -102,7 +102,9 @@ export function readTcbInfo(body: string): SignedJson<TcbInfo> {
   }))
 }
 
-/** Parses an enclave identity. Throws an `Error` that names the first invalid field. */
+/**
+ * Parses Intel's signed JSON document that identifies an enclave. Throws an `Error` that names the first invalid field.
+ */
 export function readEnclaveIdentity(body: string): SignedJson<EnclaveIdentity> {
   return readSigned(body, 'enclaveIdentity', (identity) => ({
     ...datedOf(identity),

@@ -154,11 +154,11 @@ async function restoreOne(
 }
 
 /**
- * Returns whether the application's replicas rejected some of the restored entries. This node's own replica has no
- * codecs, so it accepts every write and serves as the reference.
+ * Returns whether the application's replicas rejected some of the restored entries. The caller has read a copy of one
+ * of those replicas, and found that it differs from the backup.
  *
- * The caller passes a copy of an application's replica that differs from the backup. If this node's replica equals the
- * backup at the same version, the application must have rejected writes.
+ * This node's own replica serves as the reference, because it has no codecs and so accepts every write. If it equals
+ * the backup at the version of that copy, the application must have rejected writes.
  */
 async function isRefused(
   handle: Collection<unknown>,

@@ -8,8 +8,8 @@ import { type Candidate, type CollectionFilter, collectionTitle, refreshGroups, 
 export interface SaveOptions extends CollectionFilter, Omit<CopyOptions, 'onProgress'> {
   readonly onProgress: (title: string, done: number, total: number) => void
   /**
-   * Called after each collection has been copied. `staleFrom` is set only if no majority confirmed the copy. It names
-   * the replica that supplied the copy.
+   * Called after each collection has been copied. If no majority confirmed that the copy is up to date, `staleFrom`
+   * names the replica that supplied it. Otherwise `staleFrom` is undefined.
    */
   readonly onCopied: (saved: SavedCollection, staleFrom: string | undefined) => void
 }

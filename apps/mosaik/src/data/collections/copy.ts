@@ -17,7 +17,10 @@ const TRIES = 3
 export interface CopyOptions {
   /** The secrets to try in turn, if the collection is defined with a secret. */
   readonly secrets: readonly string[]
-  /** Whether to copy from the most advanced replica if no majority confirms a version. */
+  /**
+   * Whether to accept a copy that may be out of date. If no majority of the replicas confirms a version, the copy then
+   * comes from the most advanced replica.
+   */
   readonly stale: boolean
   readonly signal: AbortSignal
   readonly onProgress?: (received: number, count: number) => void
@@ -25,7 +28,10 @@ export interface CopyOptions {
 
 /** The contents of a collection at one version. */
 export interface CollectionCopy extends GroupStateCopy {
-  /** Name of the replica that the copy came from. Set only if no majority has confirmed the version. */
+  /**
+   * Name of the replica that the copy came from. Set only if the copy may be stale, because no majority has confirmed
+   * the copied version.
+   */
   readonly staleFrom?: string
   /** The secret that opened the collection, if it has one. */
   readonly secret: string | undefined

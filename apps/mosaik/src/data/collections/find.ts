@@ -41,8 +41,8 @@ export function findCollection(wanted: CollectionQuery, collections: readonly Co
 }
 
 /**
- * Builds a collection's definition from the nodes' reports. If the name is unknown, the collection's id takes its
- * place. The version is then left out, because the id already includes it.
+ * Builds a collection's definition from what the nodes report about it. If `name` is undefined, the collection's id is
+ * used as the name. In that case the `version` option is left out, because the id already includes the version.
  */
 export function definitionFor(
   { id, kind, definition }: CollectionState,

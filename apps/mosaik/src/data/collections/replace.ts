@@ -112,8 +112,9 @@ function* inBatches(items: Iterable<StoredItem>, change: keyof Differences): Gen
 }
 
 /**
- * Writes the items as one batch. If the batch is rejected as invalid, splits it in half and retries. A batch adds two
- * levels of nesting, so a very deeply nested value is accepted only on its own.
+ * Writes the items as one batch. If the batch is rejected as invalid, splits it in half and retries each half.
+ * Splitting helps with a very deeply nested value: a batch adds two levels of nesting, so the value may fit the depth
+ * limit only when sent alone.
  */
 async function sendOrSplit(items: readonly StoredItem[], send: (items: readonly StoredItem[]) => Promise<unknown>): Promise<void> {
   try {

@@ -22,9 +22,9 @@ export function checkHeader(names: readonly string[]): void {
 }
 
 /**
- * Converts the rows of a CSV table to collection entries. The header alone determines the entries' shape, and each
- * column has one type. Throws a `LineError`. The entries are returned as the iterable `found`, and iterating over it
- * can throw that error too.
+ * Converts the rows of a CSV table to collection entries, and returns them as the iterable `found`. The header alone
+ * determines the entries' shape, and each column has one type. Both this function and iterating over `found` can throw
+ * a `LineError`.
  */
 export function fromTable(
   table: CsvTable,

@@ -9,9 +9,11 @@ import { prefixedBytes, bytesOfLatin1, latin1, utf8Latin1, utf8OfLatin1 } from '
 // A "key text" is a collection key encoded as a string, so that the trees can compare and order keys. Each character
 // holds one byte (latin1).
 //
-// In a snapshot, every key starts with a letter that gives its type. In memory, ordinary string keys omit that letter,
-// because adding it would cost as much as the lookup. All other keys start with a zero byte (`MARK`) and then the
-// letter, so they sort before the ordinary strings. That includes strings that are empty or start with a zero byte.
+// In a snapshot, every key starts with a letter that gives its type. In memory, a key has one of two forms:
+// - An ordinary string key has no prefix, because adding one would cost as much as the lookup. A string is ordinary
+//   unless it is empty or starts with a zero byte.
+// - Any other key starts with a zero byte (`MARK`) and then the type letter, so it sorts before the ordinary strings.
+//
 // Keys sort in the same order in memory and in a snapshot.
 const TEXT = 't'
 const NUMBER = 'n'

@@ -24,8 +24,8 @@ export function prefixedBytes(first: number, text: string): Uint8Array {
 }
 
 /**
- * Encodes text as UTF-8, with one character per byte. ASCII is returned unchanged. Throws `ERR_INVALID_DATUM` for lone
- * surrogates.
+ * Encodes text as UTF-8, and returns the bytes as a string with one character per byte. ASCII is returned unchanged.
+ * Throws `ERR_INVALID_DATUM` for lone surrogates.
  */
 export function utf8Latin1(text: string): string {
   if (isAscii(text)) return text

@@ -32,33 +32,34 @@ export interface StampColumns {
 
 export const NO_STAMP: PackedStamp = 0
 /**
- * The session id in the stamp of an entry when it is unknown which write stored that entry. Such a *content stamp*
- * identifies the entry by a hash of its key and value instead.
+ * Placeholder session id for an entry that was stored by an unknown write. An entry's stamp is normally the id of the
+ * write that stored it. A stamp with this session id is a *content stamp*: it identifies the entry by a hash of its key
+ * and value instead.
  */
 export const CONTENT_SESSION = '='
 
 /**
- * Number of bits that a packed stamp shares between two fields: the low bits of the write's sequence number, and the
- * element's position within the write.
+ * Number of bits that two fields share in a packed stamp (a write's id, encoded as one number). The fields are the low
+ * bits of the write's sequence number, and the element's position within the write.
  */
 const LOW_BITS = 28
 const BLOCK_RANGE = 2 ** (LOW_BITS + 1)
 /** Maximum value of `EntryStamp.offset`, an element's position within its command. No command can hold more values. */
 export const MAX_OFFSET: number = 2 ** LOW_BITS - 1
 /**
- * Number of unused blocks that a `StampTable` may always hold before it needs compaction. A block is a range of
- * sequence numbers of one client session.
+ * Number of unused blocks that a `StampTable` may hold without needing compaction, however small the collection is. A
+ * block is a range of sequence numbers of one client session.
  */
 const SPARE_BLOCKS = 1_024
 /**
- * Lets large collections compact their `StampTable` less often, since compaction scans all entries. The table may hold
- * one extra unused `Block` for every this many entries.
+ * Number of collection entries that allow a `StampTable` one extra unused `Block` before it needs compaction.
+ * Compaction scans all entries, so this allowance lets large collections compact less often.
  */
 const ENTRIES_PER_SPARE_BLOCK = 256
 
 /**
- * A range of consecutive sequence numbers of one client session. Blocks keep packed stamps small: a stamp stores only
- * its block's id and the low bits of its sequence number.
+ * A range of consecutive sequence numbers of one client session. Blocks let a stamp (a write's id: its session and
+ * sequence number) fit into one number. That number holds only the block's id and the low bits of the sequence number.
  */
 interface Block {
   readonly id: number
@@ -74,11 +75,14 @@ export function packContent(number: number): PackedStamp {
 }
 
 /**
- * Packs stamps (the ids of the writes that stored the entries) into JavaScript numbers, so that each takes only 8
- * bytes. Equal stamps are packed into equal numbers.
+ * Packs stamps into JavaScript numbers, so that each takes only 8 bytes. A stamp identifies the write that stored a
+ * collection entry. Equal stamps are packed into equal numbers.
  *
- * A stamp that is a hash of the entry's content is packed as a negative number. Any other stamp has 24 bits for the id
- * of a `Block`, 28 bits for the low part of the sequence number and the offset, and one bit for `isPlain`.
+ * If that write is unknown, the stamp is a hash of the entry's content, and is packed as a negative number. Any other
+ * stamp is packed as:
+ * - 24 bits for the id of a `Block` (a range of sequence numbers of one client session);
+ * - 28 bits shared by the low part of the write's sequence number and the entry's offset within the write;
+ * - one bit for `isPlain`.
  *
  * A table only grows, so snapshots and merges can share it without copying. `compact` returns a new, smaller table.
  */
@@ -116,8 +120,8 @@ export class StampTable {
   }
 
   /**
-   * Returns a new table that keeps only the blocks that the given tree leaves still refer to. The leaves' packed stamps
-   * remain valid in the new table.
+   * Returns a new table without the unused blocks (ranges of a client session's sequence numbers). A block is kept if a
+   * write id (stamp) in `leaves` refers to it. The packed stamps in `leaves` remain valid in the new table.
    */
   compact(leaves: Iterable<StampColumns>): StampTable {
     const isUsed = new Uint8Array(this.#blocks.length)

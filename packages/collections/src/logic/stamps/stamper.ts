@@ -3,30 +3,36 @@ import type { KeyTree } from '../structures/key-tree.ts'
 import { NO_STAMP, type PackedStamp, type StampColumns, StampTable } from './stamp-table.ts'
 
 /**
- * Maximum number of content stamps that one command records as seen; further ones are skipped. A content stamp is a
- * hash that identifies an entry whose write is unknown. It is recorded when the entry is removed. Each one takes a
- * whole range in the `Coverage` (the set of seen writes), which holds at most this many ranges.
+ * Maximum number of content stamps that one command adds to the `Coverage` (the set of writes that this state has
+ * seen). Further ones are skipped.
+ *
+ * A content stamp is a hash that identifies an entry when the write that stored it is unknown. It is added to the set
+ * when the entry is removed. The set is stored as at most this many ranges, and each content stamp takes up a whole
+ * range.
  */
 const MAX_CONTENT_STAMPS = 65_536
 
 /**
- * Records the metadata that later merges need, while a command is applied. Each entry that the command writes gets a
- * *stamp*, the id of that write. The stamps of removed entries are added to the *coverage*, the set of writes that this
- * state has seen. Entries written outside a `begin`/`end` pair get `NO_STAMP`.
+ * Records, while a command is applied, the metadata that later merges need.
+ *
+ * Each entry that the command writes gets a *stamp*, the id of that write. When the command removes an entry, that
+ * entry's stamp is added to the *coverage*, the set of writes that this state has seen. Entries written outside a
+ * `begin`/`end` pair get `NO_STAMP`.
  */
 export class Stamper {
   /** The table that packs and unpacks the write ids (stamps) stored in the current state. */
   table: StampTable = new StampTable()
   /**
-   * The set of writes that this state has seen. The current command is added to it. Undefined if that command has no
-   * write id, or was refused.
+   * The set of writes that the collection's state has seen. The command that is being applied gets added to this set.
+   * Undefined if that command has no write id, or was refused.
    */
   #coverage: Coverage | undefined
   #session = ''
   #number = 0
   /**
-   * The client session of the write most recently recorded as seen. It is kept to avoid recording the same write twice
-   * in a row. Undefined until the current command itself has been recorded.
+   * The client session of the write that was last added to `#coverage`, the set of writes that this state has seen. It
+   * is remembered to avoid adding the same write twice in a row. Undefined until the current command's own write has
+   * been added.
    */
   #coveredSession: string | undefined
   #coveredNumber = 0
@@ -46,8 +52,9 @@ export class Stamper {
   }
 
   /**
-   * Marks the current command as refused, so that it is not recorded as a write that this state has seen. If another
-   * lineage has accepted the same write, a later merge will then keep that write. Always returns false.
+   * Marks the current command as refused, so that it is not recorded among the writes that this state has seen. Another
+   * lineage may have accepted the same write. If it were recorded as seen, a later merge would treat its entry as
+   * removed and drop it. Always returns false.
    */
   refuse(): false {
     this.#coverage = undefined
@@ -60,7 +67,8 @@ export class Stamper {
 
   /**
    * Stops later merges from restoring an entry that was removed or overwritten. `packed` is the id of the write that
-   * stored the entry; that write is recorded as seen.
+   * stored the entry. That id is added to the set of writes that this state already includes, so a merge does not treat
+   * the entry as new.
    */
   drop(packed: PackedStamp): void {
     if (this.#coverage === undefined || packed === NO_STAMP) return

@@ -8,7 +8,8 @@ const SHOWN = Symbol.for('nodejs.util.inspect.custom')
  */
 export function lazyArray<T>(fill: (array: T[]) => void): T[] {
   const array: T[] = []
-  // `console.log` bypasses the proxy, and would show the array before it is filled.
+  // Give the array a custom inspect method that fills it first. `console.log` bypasses the proxy, and would otherwise
+  // show an empty array.
   Object.defineProperty(array, SHOWN, { configurable: true, value: () => filled().slice() })
   let isFilled = false
   const filled = (): T[] => {

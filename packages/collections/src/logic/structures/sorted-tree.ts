@@ -82,7 +82,7 @@ export class SortedTree<V> {
     let root = this.#editable(this.#root)
     this.#take(root, key)
     while (root.children?.length === 1) root = root.children[0] as TreeNode<V>
-    this.#root = root.keys.length === 0 ? new TreeNode(this.#owner, [], []) : root // replace an empty root with a new node, because it still caches the common prefix length of its former keys
+    this.#root = root.keys.length === 0 ? new TreeNode(this.#owner, [], []) : root // use a new node if the tree is now empty, because the old root still caches the common prefix length of its former keys
     this.#size--
     return previous
   }

@@ -80,8 +80,9 @@ export class TreeNode<V> {
   }
 
   /**
-   * Prepares the node for inserting `key`. The node caches the length of its keys' common prefix, and this reduces that
-   * length if `key` does not share the whole prefix. The first `common` characters are known to match.
+   * Prepares the node for inserting `key`. The node caches the length of its keys' common prefix. If `key` does not
+   * share that whole prefix, the cached length is reduced. The first `common` characters of `key` are already known to
+   * match.
    */
   widen(key: string, common: number): void {
     if (common >= this.skip) return
@@ -156,8 +157,9 @@ export class TreeNode<V> {
   }
 
   /**
-   * Returns the position near the middle at which neighbouring keys differ earliest. Splitting there gives both halves
-   * a long common prefix, so that their heads tell their keys apart. In a queue it separates the priorities.
+   * Returns the position at which to split this node: the one near the middle where neighbouring keys share the
+   * shortest prefix. The keys in each half then share a long prefix, so the few characters cached after it (`heads`)
+   * can tell them apart. In a priority queue, such a split falls between two priorities.
    */
   #splitPoint(): number {
     const { heads } = this
@@ -213,9 +215,9 @@ export class TreeNode<V> {
   }
 
   /**
-   * Speeds up searches after a split, by skipping the longer prefix that the remaining keys may share. This requires
-   * repacking the comparison integer of every key (`heads`). It is therefore done only if the prefix grows by at least
-   * two characters.
+   * Speeds up searches after this node has been split. Comparisons skip the prefix that all keys share, and the
+   * remaining keys may share a longer one. Skipping more means recomputing `heads`, the integers by which the keys are
+   * compared. This is therefore done only if the prefix grows by at least two characters.
    */
   #narrow(): void {
     const common = this.#common()
@@ -238,8 +240,11 @@ export class TreeNode<V> {
 }
 
 /**
- * Returns an upper bound of the keys in `left` that is below all keys in its sibling `right`. For a leaf, the bound also
- * covers later keys that start like its last key. They would otherwise go to `right`, and shorten its common prefix.
+ * Returns a separator between two sibling nodes: a string that is at least every key in `left`, and below every key in
+ * `right`.
+ *
+ * For a leaf, the separator is raised so that future keys that start like the last key of `left` also go to `left`. In
+ * `right`, they would shorten the prefix that all its keys share.
  */
 function separatorOf<V>(left: TreeNode<V>, right: TreeNode<V>): string {
   const last = left.keys.at(-1) as string

@@ -105,8 +105,9 @@ export function hasBytes(value: unknown, test: (bytes: unknown) => boolean = () 
 }
 
 /**
- * Whether decoded data contains a Date or a byte array. These matter because a JSON round trip changes their type. A
- * schema may then reject the JSON copy, although `isCopyOf` treats it as equal to the original.
+ * Whether decoded data contains a Date or a byte array. Such values change their type when the data is converted to
+ * JSON and back. A schema may therefore reject the converted copy, even though `isCopyOf` treats it as equal to the
+ * original.
  */
 export function hasDatesOrBytes(data: unknown): boolean {
   if (typeof data !== 'object' || data === null) return false

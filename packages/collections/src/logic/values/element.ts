@@ -40,9 +40,9 @@ export interface Element<T> {
 }
 
 /**
- * Creates the `Element` for `datum`, which must be a schema, a codec or undefined; otherwise throws
- * `ERR_INVALID_OPTION`. Set `isIdentity` for keys and priorities, because their stored data identifies or orders the
- * entries.
+ * Creates the `Element` that converts a collection's keys, values or priorities to and from their stored form. `datum`
+ * must be a schema, a codec or undefined; anything else throws `ERR_INVALID_OPTION`. Set `isIdentity` for keys and
+ * priorities, because their stored form identifies or orders the entries.
  */
 export function elementOf<T>(datum: Datum<T> | undefined, part: Part = 'value', isIdentity: boolean = false): Element<T> {
   if (datum === undefined) return unchecked as Element<T>
@@ -116,8 +116,8 @@ function ofCodec<T>(codec: Codec<T>): Element<T> {
 }
 
 /**
- * Decodes data with the user's codec and encodes it again. Whatever the codec throws is replaced by an error with a
- * fixed message, because that message becomes part of a replicated reply.
+ * Decodes data with the user's codec and encodes it again. If the codec throws, this function throws an error with a
+ * fixed message instead. The message becomes part of a replicated reply, so it must be the same on every member.
  */
 function readWith<T>(codec: Codec<T>, data: Uint8Array): { readonly value: T; readonly again: Uint8Array } {
   try {
@@ -193,7 +193,10 @@ export function decodeElement<T>(element: Element<T>, bytes: Uint8Array, report:
   return receiveElement(element, decodeCanonical(bytes), report)
 }
 
-/** Creates the `Element` for keys, or for a Set's elements. In addition to the usual checks, it refuses NaN. */
+/**
+ * Creates the `Element` (the object that checks and converts values) for a collection's keys or a Set's elements. In
+ * addition to the usual checks, it refuses NaN.
+ */
 export function keyElementOf<K>(datum: Datum<K> | undefined, part: Part = 'key'): Element<K> {
   const element = elementOf(datum, part, true)
   const ordered = (data: CanonicalValue): CanonicalValue => {

@@ -11,8 +11,9 @@ import type { Element } from './element.ts'
 type Keys = () => { has(text: string): boolean }
 
 /**
- * Returns the converter for the key argument of a write that may add the key. A key that is already stored is used as
- * it is, even if the schema would reject it or add a default.
+ * Returns the converter that turns a key argument into its stored form, for a write that may add the key. If the
+ * collection already contains the key, the converter leaves it unchanged, even if the schema would reject it or add a
+ * default.
  */
 export function keyToPut<K>(element: Element<K>, keys: Keys): Element<K> {
   const { schema } = element
@@ -26,8 +27,8 @@ export function keyToPut<K>(element: Element<K>, keys: Keys): Element<K> {
 }
 
 /**
- * Returns the converter for the key argument of a write that changes or removes an entry. It finds the same entry as
- * `get`.
+ * Returns the converter that turns a key argument into its stored form, for a write that changes or removes an entry.
+ * The write then finds the same entry as `get` would for that key.
  */
 export function keyToFind<K>(element: Element<K>, keys: Keys): Element<K> {
   if (element.schema === undefined) return element
@@ -36,8 +37,8 @@ export function keyToFind<K>(element: Element<K>, keys: Keys): Element<K> {
 }
 
 /**
- * Returns the converter for a key or priority that is only compared and never stored. It accepts values that the schema
- * rejects, because the caller may have read such a value from the collection.
+ * Returns the converter for a key or priority that is only compared and never stored. The converter also accepts values
+ * that the schema rejects. The collection may already hold such a value, and the caller may have read it from there.
  */
 export function comparand<T>(element: Element<T>): Element<T> {
   const { schema } = element
@@ -49,8 +50,8 @@ export function comparand<T>(element: Element<T>): Element<T> {
 }
 
 /**
- * Returns the converter for the key argument of `compareExchange`. If the caller expects no value, the write may add
- * the key, so a new key must pass the schema.
+ * Returns the converter for the key argument of `compareExchange`. If the caller expects the key to be absent, the
+ * write may insert it. In that case, a key that is not stored yet must pass the schema.
  */
 export function keyToExchange<K>(element: Element<K>, keys: Keys): Argument<K> {
   const found = one('key', keyToFind(element, keys))
@@ -60,8 +61,8 @@ export function keyToExchange<K>(element: Element<K>, keys: Keys): Argument<K> {
 
 /**
  * Returns the converter for the `expected` argument of a compare-and-exchange. The callback `current` must return the
- * value that this replica holds now. In a collection with keys, the callback can call `text()` to get the encoded key
- * of the write.
+ * value that this replica holds now. In a collection with keys, `current` can call its argument `text` to get the
+ * encoded key that is being written.
  */
 export function expectedValue<T>(element: Element<T>, current: (text: () => string) => T | undefined): Argument<T> {
   const { schema } = element

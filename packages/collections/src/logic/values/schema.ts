@@ -17,9 +17,9 @@ export class Schema {
    */
   readonly #views = new WeakMap<object, unknown>()
   /**
-   * Suppresses false reports of schema mismatches. Some schemas reject their own output as input, and this becomes true
-   * once this member has stored such an output. From then on, rejected data is not reported, since this member may have
-   * written it.
+   * Whether this member has stored a value that the schema itself rejects. This can happen because some schemas do not
+   * accept their own output as input. Once it is true, data that the schema rejects is no longer reported as a
+   * mismatch, since this member may have written that data.
    */
   #storesRejected = false
   #hasRejectedStored = false
@@ -69,9 +69,11 @@ export class Schema {
   }
 
   /**
-   * Returns the data to store for a value, which is normally the schema's output. Some schemas convert types and then
-   * reject their own output as input. In that case the converted fields are stored as the caller gave them, so that the
-   * schema can still check the value and add defaults later. Throws `ERR_INVALID_DATUM`.
+   * Returns the data to store for a value, which is normally the schema's output. Throws `ERR_INVALID_DATUM`.
+   *
+   * Some schemas convert a field's type, and would then reject their own output as input. Such fields are stored
+   * unconverted, as the caller gave them. The schema can then still check the stored value and add defaults to it
+   * later.
    */
   store(value: unknown): unknown {
     return this.#stored(value, this.#output(value))
@@ -89,8 +91,8 @@ export class Schema {
   }
 
   /**
-   * Returns a stored key as readers see it. Adding a default would make it a different key, so the only change is that
-   * bytes may become Buffers.
+   * Returns a stored key as readers see it. The only possible change is that bytes become Buffers. The schema's
+   * defaults are not applied, because adding a field would produce a different key.
    */
   keyView(data: unknown): unknown {
     return hasBytes(data) && hasBytes(this.parse(copyOf(data)), Buffer.isBuffer) ? withBuffers(data) : data
@@ -102,25 +104,32 @@ export class Schema {
     return isCopyOf(view, given) || (view !== data && isCopyOf(data, given))
   }
 
-  /** Returns a predicate that does the same as `matches` for a fixed `given`, optimized for searching many values. */
+  /**
+   * Returns a predicate that is equivalent to `(data) => this.matches(data, given)`, but faster when searching many
+   * values.
+   */
   matcher(given: unknown): (data: unknown) => boolean {
     if (typeof given === 'object' || (typeof given === 'string' && isDateJson(given))) return (data) => this.matches(data, given)
     // Fast path for a scalar `given`: if the stored data has the same type, compare the two without running the schema.
-    // This is safe because a read either leaves a stored scalar unchanged or converts it to another type. A converted
-    // value could match `given` only if it is a Date, and the line above handles that case.
+    // Running it could not change the result. On a read, the schema either leaves a stored scalar unchanged or converts
+    // it to another type. The only other type that can match a scalar is a Date, which matches a date string, and the
+    // line above handles date strings.
     return (data) => (typeof data === typeof given ? isSameData(data, given) : this.matches(data, given))
   }
 
   /**
-   * Prepares a compare-and-exchange: converts the caller's expected value, `given`, to the data that members compare
-   * with their stored value. `current` is the value on this replica. Throws `ERR_INVALID_DATUM` if `given` neither fits
-   * the schema nor can have come from a read, because no retry would succeed.
+   * Prepares a compare-and-exchange. Converts the caller's expected value, `given`, to the data that members compare
+   * with their stored value. `current` is the value on this replica.
+   *
+   * Throws `ERR_INVALID_DATUM` if `given` does not fit the schema and no read could have returned it. Such a value can
+   * never match, so retrying would be pointless.
    */
   expected(given: unknown, current: unknown): unknown {
     if (current !== undefined && this.matches(current, given)) return current
     const output = this.#mayRejectReads ? this.parse(given) : this.#output(given)
-    // `given` may come from an outdated read, so do not throw. Send it unchanged and let the comparison fail. Applying
-    // the schema's transform could turn it into a false match.
+    // Send `given` unchanged if the schema rejects it, or if the schema changes values on every parse. It may come from
+    // an outdated read, so the comparison should fail rather than throw. A transformed `given` could match the stored
+    // value by accident.
     if (output === undefined || !this.isSettled(output)) return given
     return current !== undefined && this.matches(current, output) ? current : this.#stored(given, output)
   }
@@ -152,9 +161,10 @@ export class Schema {
     const view = merged === data ? data : asData(merged)
     const again = view === data ? output : this.parse(copyOf(view))
     this.#mayRejectReads ||= again === undefined || hasDatesOrBytes(data) || (view !== data && hasDatesOrBytes(view))
-    // `view` is the data with the schema's defaults and conversions. Fall back to the stored data if `view` cannot be
-    // encoded. Also fall back if the schema would change `view` again, as with a transform that wraps its input in an
-    // object.
+    // `view` is the stored data with the schema's defaults and conversions applied. Return the stored data instead in
+    // two cases:
+    // - `view` cannot be encoded.
+    // - Applying the schema a second time would change `view`, as with a transform that wraps its input in an object.
     if (view === undefined || (view !== data && completed(view, again) !== view)) return data
     return hasBytes(view) && hasBytes(output, Buffer.isBuffer) ? withBuffers(view) : view
   }

@@ -19,7 +19,10 @@ export interface KeyedKind<V> {
   readonly encode: (value: V) => Uint8Array
   /** Decodes an incoming entry's value. Throws if the key or value is malformed. */
   decode(text: string, bytes: Uint8Array, misfit: ReportMisfit): V
-  /** Builds a reader's copy of a displaced value. Undefined for a Set, which has no values to displace. */
+  /**
+   * Builds the record that tells readers about a displaced value: one that lost a conflict in a merge. Undefined for a
+   * Set, which has only keys.
+   */
   readonly displaced: ((text: string, kept: V | undefined, value: V) => Displaced) | undefined
 }
 
@@ -78,8 +81,9 @@ function isSameWrite(a: WriteId, b: WriteId): boolean {
 }
 
 /**
- * Merges an incoming lineage's entries ("theirs") into the continuing lineage's ("ours"). It walks both in key order,
- * and edits a draft wherever the result differs from ours.
+ * Merges the entries of two copies of a collection. "Ours" is the copy in the lineage that continues, and "theirs"
+ * comes from the lineage that is absorbed. The merge walks both in key order, and edits a draft of the new state
+ * wherever the result differs from ours.
  */
 class KeyedMerge<V> {
   readonly #kind: KeyedKind<V>

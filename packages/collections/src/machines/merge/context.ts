@@ -17,7 +17,7 @@ const STEP_BYTES = 256 * 1024
 /** The part of a merge that differs between a Vec (`vec.ts`) and the collections with keys (`by-key.ts`). */
 export interface Mergeable<V> {
   view(): EntryView<V>
-  /** Encodes a value as in its snapshot item. */
+  /** Encodes a value to the same bytes that represent it in a snapshot. */
   encode(value: V): Uint8Array
   restamp(): Steps<void>
   /** Returns, for each given entry, whether the current state holds the same value from the same write. */
@@ -51,13 +51,15 @@ export class StepBudget {
 }
 
 /**
- * Holds the inputs of one merge. Also collects the displaced values and schema mismatches, which are reported when the
- * merge is committed.
+ * Holds the inputs of one merge. Also collects the values that lose a conflict (the displaced values) and the schema
+ * mismatches. Both are reported when the merge is committed.
  */
 export class MergeContext {
   readonly budget: StepBudget = new StepBudget()
   readonly table: StampTable
-  /** The displaced values, as functions that each return a copy. */
+  /**
+   * The values that lost a conflict in this merge. Each element is a function that returns a copy of one such value.
+   */
   readonly displaced: (() => Displaced)[] = []
   readonly #coverages: MergeCoverages
   readonly #misfits = new Map<Part, { readonly reason: string; count: number }>()
@@ -73,7 +75,10 @@ export class MergeContext {
     this.#coverages = coverages
   }
 
-  /** Decodes one record (a batch of incoming entries). A malformed record is counted, and gives an empty list. */
+  /**
+   * Decodes one record (a batch of incoming entries). If the record is malformed, counts it as dropped and returns an
+   * empty list.
+   */
   read(record: Uint8Array): readonly RecordEntry[] {
     const entries = readMergeRecord(record)
     if (entries === undefined) this.leaveOut()
@@ -105,16 +110,17 @@ export class MergeContext {
   }
 
   /**
-   * Whether to keep a local entry that the incoming lineage lacks. `stamp` identifies the write that stored the entry.
-   * The entry is dropped only if the incoming lineage has seen that write, and so must have removed the entry later.
+   * Whether a merge keeps a local entry that the other lineage's state lacks. `stamp` identifies the write that stored
+   * the entry. The entry is dropped only if the other lineage has seen that write, because that lineage must then have
+   * removed the entry later.
    */
   keepsLone(stamp: WriteId): boolean {
     return this.#isIncomplete || this.isNewToThem(stamp)
   }
 
   /**
-   * Stops later merges from restoring an entry that this merge discards. It does so by recording the entry's write as
-   * seen by the merged state.
+   * Stops later merges from restoring an entry that this merge discards. The write that stored the entry is recorded as
+   * already seen. A later merge then treats the missing entry as removed, not as new.
    */
   drop({ session, number }: WriteId): void {
     this.#coverages.merged.add(session, number)

@@ -109,12 +109,15 @@ class VecMerge<T> {
   readonly #ours: Sequence<T>
   readonly #indexByKey = new NumberMap()
   /**
-   * The status of each local element, by index: `LONE` (only local), `SHARED` or `SWAPPED` (moved by the other
-   * lineage).
+   * The status of each element of the local Vec, by index:
+   * - `LONE`: only the local Vec has it;
+   * - `SHARED`: the other lineage's Vec has it too;
+   * - `SWAPPED`: the other lineage has moved it.
    */
   readonly #marks: Uint8Array
   /**
-   * The incoming elements to insert, in their incoming order: new ones, and those that the other lineage has swapped.
+   * The elements of the other lineage's Vec that must be inserted into the local Vec, in the other lineage's order.
+   * These are its new elements, and those that it has moved with a swap.
    */
   readonly #placed = new SequenceBuilder<T>()
   /**
@@ -124,8 +127,8 @@ class VecMerge<T> {
   readonly #runs: Run[] = []
   #inRuns = 0
   /**
-   * The position in the local Vec at which the next incoming elements are inserted. It is just after the furthest
-   * element found in both lineages so far.
+   * The position in the local Vec at which the next elements from the other lineage's Vec are inserted. Of the elements
+   * found in both Vecs so far, it is just after the one that comes last in the local Vec.
    */
   #reached = 0
 

@@ -25,8 +25,8 @@ export interface MountOptions {
 }
 
 /**
- * A fault to inject into a future disk call; `call` says which one, counted from now. The call either fails with an
- * error after partly taking effect, or is interrupted by a power cut.
+ * A fault to inject into a future disk call. `call` is the number of that call, counted from now. The call either fails
+ * with an error after partly taking effect, or is interrupted by a power cut.
  */
 export type DiskFault = { readonly call: number; readonly error: 'ENOSPC' | 'EIO' } | { readonly call: number; readonly cut: true }
 

@@ -14,7 +14,10 @@ const MAX_SEEN = 10_000
 const SECOND_OFFSET = 0x9747b28c
 /** Maximum number of topics tracked per connected peer. Further topics are ignored. */
 const MAX_TOPICS = 1000
-/** Maximum number of gossip bytes in flight to one peer. Messages above the limit are dropped and counted. */
+/**
+ * Maximum number of gossip bytes in flight to one peer. Messages above the limit are dropped, and counted in the metric
+ * `mosaik.gossip.dropped`.
+ */
 const MAX_IN_FLIGHT_BYTES = 4 * 1024 * 1024
 
 interface Subscription {

@@ -70,7 +70,7 @@ export class SimRendezvous implements Rendezvous {
     for (const session of this.#sessions.values()) void session.close()
   }
 
-  /** Queries the local network for peers, now and then every 10 s. */
+  /** Queries the local network for peers immediately, and repeats the query every 10 s. */
   #query(): void {
     if (this.#listeners.size === 0 || !this.#hub.isLocal) return
     for (const other of this.#hub.neighboursOf(this.#me)) {

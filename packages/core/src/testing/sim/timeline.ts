@@ -6,8 +6,8 @@ import { EventQueue, type EventOwner, type SimEvent } from './event-queue.ts'
 const nextTurn: (task: () => void) => unknown = setImmediate
 
 /**
- * Number of simulation steps per event-loop iteration. Node drains microtasks between immediates, so running several
- * per iteration is safe and saves system calls.
+ * Number of simulation steps per event-loop iteration. Running several saves system calls. It is safe because Node
+ * drains the microtask queue after each `setImmediate` callback, even within one iteration.
  */
 const STEPS_PER_ITERATION = 32
 /**

@@ -35,7 +35,10 @@ export class Announcer {
   readonly #node: DiscoveryContext
   readonly #topic: GossipTopic
   #known: ReadonlySet<PeerId> = new Set()
-  /** Monotonic time of the latest announcement of this node's entry. It lies in the future while one is scheduled. */
+  /**
+   * Monotonic time at which this node's entry was last announced. If an announcement is scheduled, this is the future
+   * time at which it will be sent.
+   */
   #ownAt = Number.NEGATIVE_INFINITY
   readonly #position: number
   #cancelRenewal = (): void => {}
@@ -126,8 +129,8 @@ export class Announcer {
     const before = this.#known
     this.#known = neighbours
     this.#node.metrics.neighbours.set(neighbours.size)
-    // Announcements made without neighbours reached nobody. Gossip would drop the same message as a duplicate, so
-    // announce a new version of the entry.
+    // While this node had no neighbours, its announcements reached nobody. Repeating the last one would not help,
+    // because gossip drops duplicates. So announce a new version of this node's catalog entry.
     if (before.size === 0 && neighbours.size > 0) {
       this.#announcedDetails = undefined
       this.#renew()
@@ -159,10 +162,12 @@ export class Announcer {
     const { updatedAt } = state.own.version
     const now = endpoint.clock.now()
     const slot = nextRenewalSlot(updatedAt, interval, purgeAfter, livePeers, this.#position)
-    // In a small network, this node has no assigned renewal time (`slot`). It then renews one interval before the entry
-    // is due, because the next periodic check would be too late.
+    // Compute the time until this node must renew its catalog entry. In a small network, the node has no assigned
+    // renewal time (`slot`), and only checks once per interval. It therefore renews up to one interval early, because
+    // the next check would come after the entry is due.
     const wait = (slot ?? updatedAt + renewAfter(interval, purgeAfter, livePeers) - interval) - now
-    // An entry dated in the future means that the clock was set back, so it is renewed as well.
+    // Renew the entry if it is due. Also renew it if its timestamp is in the future, which means that the clock was set
+    // back.
     if (wait <= 0 || now < updatedAt) this.#renew()
     else if (slot !== undefined && wait <= 2 * interval) this.#cancelRenewal = endpoint.clock.after(wait, () => this.#renewInTime())
   }

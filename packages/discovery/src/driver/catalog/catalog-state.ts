@@ -26,9 +26,9 @@ import type { DiscoveryMetrics } from '../metrics.ts'
 const RTT_LIFETIMES = 4
 
 /**
- * Owns the stored entries and departures of peers, this node's entry, and the round-trip times. Every change to them
- * passes through this class. It emits an event for each change at once, and publishes one new catalog snapshot per
- * event-loop iteration.
+ * Holds the catalog's data: the peers' entries, their departures (signed notices that they have left), this node's
+ * entry, and the round-trip times. Every change to that data passes through this class. It emits an event for each
+ * change at once, and publishes one new catalog snapshot per event-loop iteration.
  */
 export class CatalogState {
   readonly store: Store
@@ -170,7 +170,10 @@ export class CatalogState {
     return this.store.entryOf(peerId) !== undefined && (rtt === undefined || rtt <= (maxRtt as number))
   }
 
-  /** Removes expired entries now. A timer also does that, but timers do not follow a step of the wall clock. */
+  /**
+   * Removes expired entries now. A timer normally does that, but it fires too late if the wall clock has jumped
+   * forward.
+   */
   expire(): void {
     if (this.store.isPurgeDue(this.#endpoint.clock.now())) this.#purge()
   }

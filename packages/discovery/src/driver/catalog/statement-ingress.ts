@@ -6,8 +6,8 @@ import type { DiscoveryMetrics, StatementRefusal } from '../metrics.ts'
 import type { CatalogState } from './catalog-state.ts'
 
 /**
- * Another process may sign entries with this node's key. This is the minimum time between two attempts to supersede
- * such an entry, in ms. Without it, two nodes that share a key would supersede each other's entries in a tight loop.
+ * Minimum time between two attempts to replace a catalog entry that another process has signed with this node's key, in
+ * ms. Without this pause, two nodes that share a key would replace each other's entries in a tight loop.
  */
 const RECLAIM_MS = 1000
 const MAX_WARNED = 1024
@@ -37,7 +37,10 @@ export interface IngressResult {
  * syncs and `Discovery.feed`.
  */
 export class StatementIngress {
-  /** Called whenever a peer's entry or departure is stored. `isNews` is false if only the entry's date has changed. */
+  /**
+   * Called whenever this node stores a peer's catalog entry, or its announcement that it has left. `isNews` is false if
+   * only the entry's date has changed.
+   */
   onAccepted: (head: Head, isNews: boolean) => void = () => {}
   readonly #endpoint: Endpoint
   readonly #state: CatalogState
@@ -48,8 +51,8 @@ export class StatementIngress {
   readonly #warned = new Set<PeerId>()
   #reclaimedAt = Number.NEGATIVE_INFINITY
   /**
-   * Date of the newest entry that another process has signed with this node's key. That process may be this node before
-   * a restart. Undefined once this node's own entry is newer.
+   * Timestamp of the newest catalog entry that another process has signed with this node's key. The signer may be an
+   * earlier run of this node. Undefined once this node's own entry is newer than that entry.
    */
   #contested: number | undefined
 
@@ -87,12 +90,13 @@ export class StatementIngress {
   }
 
   /**
-   * Tries again to give this node's entry a later date than a conflicting entry. A conflicting entry is one that
-   * another process has signed with this node's key.
+   * Tries again to supersede a catalog entry that another process has signed with this node's key. It does so by giving
+   * this node's own entry a later date.
    */
   reclaim(): void {
     const { clock } = this.#endpoint
-    // Give up if the other process's entry is dated too far ahead, because peers would refuse a still later date.
+    // Stop trying to outdate the other process's entry if it is dated too far ahead. This node's entry would need an
+    // even later date, which peers would refuse.
     if (isFuture({ updatedAt: this.#contested ?? 0 }, clock.now(), this.#rules)) this.#contested = undefined
     if (this.#contested === undefined || clock.monotonic() - this.#reclaimedAt < RECLAIM_MS) return
     this.#reclaimedAt = clock.monotonic()
@@ -117,8 +121,8 @@ export class StatementIngress {
       case 'full':
         return this.#refuse('full')
       case 'stale':
-        // Warn of a wrong clock only for entries. Departures are kept and forwarded for longer, so an old departure is
-        // normal.
+        // Warn of a wrong clock only if the outdated message is a catalog entry, not a notice that a node has left.
+        // Such notices are kept and forwarded for longer, so an old one is normal.
         if (head.details !== undefined) this.#reportUntimely(head)
         return this.#refuse(verdict)
       case 'future':

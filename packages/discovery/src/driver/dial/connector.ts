@@ -20,7 +20,9 @@ import { isPeerSetName, DnsNameDialer } from './dns-name-dialer.ts'
 
 /** Maximum number of addresses dialled from one DHT or local-network lookup result. The rest are ignored. */
 const MAX_HINTS = 8
-/** An isolated node redials after 1 s at the earliest, then less often, but at least every 10 s. */
+/**
+ * Delays between the redials of an isolated node, in ms. Including jitter, they grow from at least 1 s to at most 10 s.
+ */
 const REDIAL_BACKOFF = { initial: 1500, factor: 1.5, max: 7500, jitter: 0.33 }
 /**
  * An isolated node redials in rounds. Each round tries this many addresses of previously connected peers, as many other
@@ -40,8 +42,8 @@ const AVOID_MS = 5000
 const MAX_AVOID_MS = 60_000
 const MAX_AVOIDED = 256
 /**
- * Maximum number of DNS names that are resolved periodically. Any further name is dialled like the address of a single
- * peer.
+ * Maximum number of DNS names that are resolved periodically. Names beyond this limit are still dialled, but as
+ * ordinary peer addresses, without the periodic lookups.
  */
 const MAX_NAMES = 128
 /**
@@ -59,8 +61,9 @@ const FAILURES = { burst: 16, everyMs: 1000 }
 const GROWTH = { quietMs: 2000, longestMs: 60_000, connections: 2 }
 
 /**
- * Keeps this node connected. It dials the addresses that the user gives, and the node's neighbours on the ring of
- * hashed peer ids. While the node is isolated, it also redials the peers that it has lost.
+ * Keeps this node connected. It dials the addresses that the user gives, and this node's neighbours: the peers next to
+ * it when all hashed peer ids are arranged in a ring. While the node is isolated, it also redials the peers that it has
+ * lost.
  */
 export class Connector {
   /** Called after a successful dial. Resolves when the catalog sync with that peer has finished or failed. */
@@ -89,7 +92,7 @@ export class Connector {
   #lastWanted:
     | { readonly membershipVersion: number; readonly connected: ReadonlySet<PeerId>; readonly wanted: readonly PeerId[] }
     | undefined
-  /** Cancels the timer that chooses neighbours again. */
+  /** Cancels the timer that triggers the next selection of neighbours. */
   #retry: () => void = () => {}
 
   constructor(node: DiscoveryContext, neighbours: () => ReadonlySet<PeerId>) {
@@ -126,7 +129,9 @@ export class Connector {
     }
   }
 
-  /** Dials an address now, and remembers it for the redial rounds of an isolated node. */
+  /**
+   * Dials an address now. The address is also remembered, so that this node can dial it again if it becomes isolated.
+   */
   dial(address: string): void {
     if (this.#isOwn(address)) return
     if (this.#isName(address) && this.#names.size < MAX_NAMES) return this.#followName(address)

@@ -16,7 +16,9 @@ const MAX_DIALS = 16
  * wait is limited because DNS may list nodes that have stopped.
  */
 const STRAGGLER_MS = 2000
-/** If DNS lookups keep timing out, bootstrapping stops waiting for them this long after the start, in ms. */
+/**
+ * Maximum time that bootstrapping waits for DNS lookups that keep timing out, in ms from the start of bootstrapping.
+ */
 const RESOLVER_RETRY_MS = 5000
 /**
  * Grace period before a failing DNS name is reported as unreachable, in ms. The nodes behind the name may still be
@@ -35,7 +37,7 @@ export interface DnsNameDialerHooks {
   isMissing(peer: PeerId): boolean
   /** Called after a successful dial. Resolves when the catalog sync with the peer has finished or failed. */
   onReached(peer: PeerId): Promise<void>
-  /** Called when no address of the name leads to a peer, and the failure is unlikely to be temporary. */
+  /** Called when no peer can be reached at any address of the DNS name, and the failure is unlikely to be temporary. */
   onUnreachable(error: unknown): void
 }
 
@@ -47,14 +49,14 @@ export class DnsNameDialer {
   readonly #dialling = new Set<string>()
   /** Addresses from the first DNS lookup that are still being dialled for the first time. */
   readonly #firstDials = new Set<string>()
-  /** The peer that last answered at each address of the latest lookup. */
+  /** For each address from the latest DNS lookup, the peer that last answered there. */
   readonly #owners = new Map<string, PeerId>()
   /** Number of catalog syncs in progress. */
   #syncs = 0
   #hasAnswered = false
   /**
-   * Monotonic time at which lookups or dials began to fail. It is reset when a lookup succeeds but finds no other
-   * node's address.
+   * Monotonic time at which DNS lookups, or dials of the addresses they return, began to fail. It is cleared when a
+   * lookup succeeds but lists no other node, since there is then nothing to dial.
    */
   #failingSince: number | undefined
   #isRefreshing = false

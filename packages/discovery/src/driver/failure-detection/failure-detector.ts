@@ -33,17 +33,20 @@ const UNDIALABLE = { burst: 8, everyMs: 30_000 }
  */
 const NEWCOMER_MS = 10_000
 /**
- * This node refutes a suspicion against itself by renewing its entry. This is the minimum time between two such
- * renewals, in ms.
+ * Minimum time between two refutations by this node, in ms. When a peer reports this node as unreachable, this node
+ * refutes the report by renewing its catalog entry.
  */
 const REFUTE_PAUSE_MS = 300
-/** Time after a refutation during which copies of the refuted suspicion may still arrive, ms. */
+/**
+ * Time for which copies of a suspicion (a report that a node is down) may still arrive after the node has refuted it,
+ * ms.
+ */
 const ECHO_MS = 2000
 
 /**
- * Detects peers that have crashed or are cut off. A node that loses a connection and cannot restore it gossips a
- * suspicion, which also reaches the suspect if it is alive. The suspect refutes it by signing a newer entry. If it does
- * not do so in time, every node marks it as unreachable.
+ * Detects peers that have crashed or are cut off. A node that loses its connection to a peer and cannot restore it
+ * gossips a suspicion against that peer. If the peer is alive, it receives the suspicion too, and refutes it by signing
+ * a newer catalog entry. Unless that happens in time, every node marks the peer as unreachable.
  */
 export class PeerFailureDetector {
   readonly #node: DiscoveryContext
@@ -72,7 +75,10 @@ export class PeerFailureDetector {
     this.#gossip.onReceived = (suspicions) => this.#receive(suspicions)
   }
 
-  /** Starts accepting suspicions from peers, and watching for broken connections. */
+  /**
+   * Starts failure detection: accepts peers' reports of unreachable nodes (suspicions), and watches for broken
+   * connections.
+   */
   start(serve: (protocol: string, accept: Parameters<DiscoveryContext['endpoint']['handle']>[1]) => void): void {
     const { endpoint, scope } = this.#node
     serve(LOSS_PROTOCOL, (stream) => this.#gossip.accept(stream))
@@ -86,8 +92,8 @@ export class PeerFailureDetector {
   }
 
   /**
-   * Marks a new neighbour as reachable and sends it the current suspicions, which may include one against the neighbour
-   * itself.
+   * Marks a new gossip neighbour as reachable, and tells it which peers are currently suspected of being unreachable.
+   * That list may include the neighbour itself.
    */
   neighbourAdded(peer: PeerId): void {
     this.sendSuspicionsTo(peer)
@@ -95,8 +101,8 @@ export class PeerFailureDetector {
   }
 
   /**
-   * Sends a peer the current suspicions. If this node is connected to a suspect, that suspicion is left out, unless the
-   * suspect is the recipient.
+   * Sends `peer` the current suspicions (reports that a node is unreachable). Suspicions against nodes that this node
+   * is connected to are left out. A suspicion against `peer` itself is always sent, so that `peer` can refute it.
    */
   sendSuspicionsTo(peer: PeerId): void {
     const all = this.#suspicions.report(this.#now()).map(({ key }) => key)
@@ -120,9 +126,9 @@ export class PeerFailureDetector {
   }
 
   /**
-   * Updates the suspicion against a peer after its new entry or departure has been stored. A suspicion against an older
-   * version of the entry is now refuted. A suspicion against this very version has been waiting for it, and now takes
-   * effect.
+   * Updates the suspicion against a peer (the report that it is unreachable) after its new entry or departure has been
+   * stored. A suspicion about an older version of the entry is now refuted. A suspicion about this very version may
+   * have arrived before the version itself, and now takes effect.
    */
   arrived({ peerId }: Head): void {
     const key = this.#node.state.store.get(peerId)?.key ?? keyOf(peerId)
@@ -142,8 +148,8 @@ export class PeerFailureDetector {
   }
 
   /**
-   * Suspects a peer that this node could not dial. Its own neighbours may have failed together with it, leaving nobody
-   * else to report it.
+   * Reports a peer that this node could not dial as possibly failed. Normally the peer's neighbours would report it,
+   * but they may have failed together with it.
    */
   undialable(peer: PeerId): void {
     const { endpoint, state } = this.#node
@@ -190,11 +196,12 @@ export class PeerFailureDetector {
     const held = state.store.get(peer)
     if (held?.entry === undefined) return
     const statement = this.#latest(key)
-    // A node of release 0.1.0 cannot refute a suspicion, so this node marks it locally and does not gossip.
+    // A peer that runs release 0.1.0 cannot refute a report that it is unreachable. So do not gossip such a report, and
+    // mark the peer as unreachable only on this node.
     if (statement === undefined) return void state.markUnreachable(peer, since)
     log.debug('lost the connection to %s and could not reconnect', peer)
-    // Many nodes may have lost this peer. To avoid duplicates, gossip the suspicion only if no other node's report has
-    // arrived yet.
+    // Many nodes may have lost their connection to this peer. To avoid duplicates, gossip that the peer is unreachable
+    // only if no other node's report has arrived yet.
     if (this.#suspicions.add({ key, statement: abbreviated(statement), since }, this.#now()) === 'news') this.#gossip.broadcast([key])
     else if (this.#suspicions.confirmed(key) !== undefined) this.#mark(key, since)
     this.#arm()
@@ -219,8 +226,9 @@ export class PeerFailureDetector {
    */
   #refute(statement: string): void {
     const { endpoint, state, log, scope } = this.#node
-    // This node's entry may already be newer than the suspected version. Renew it anyway, because it may have reached
-    // no peer, for example if this process was paused. Skip that only if this node has just refuted a suspicion.
+    // This node's entry may already be newer than the version under suspicion. Renew it anyway, because the newer
+    // version may have reached no peer, for example if this process was paused. Skip the renewal only if the entry is
+    // newer and this node has just refuted a suspicion.
     const isAnswered = !state.statement().head.id.startsWith(statement) && this.#now() - this.#refutedAt < ECHO_MS
     if (this.#isRefuting || isAnswered) return
     this.#isRefuting = true
@@ -260,7 +268,10 @@ export class PeerFailureDetector {
     if (!this.#isCutOff) log.info('%s has been unreachable for %d s', entry.peerId, Math.round((now - at) / 1000))
   }
 
-  /** Marks all peers as unreachable if this node stays without neighbours, since it cannot receive suspicions then. */
+  /**
+   * Marks all peers as unreachable if this node stays without gossip neighbours. Reports of unreachable peers arrive by
+   * gossip, so an isolated node would never receive them.
+   */
   #detectIsolation(): void {
     if (this.#joinedAt === undefined || this.#cancelAlone !== undefined) return
     const { clock } = this.#node.endpoint
@@ -278,8 +289,8 @@ export class PeerFailureDetector {
   }
 
   /**
-   * Returns the id of the latest signed version of a peer's entry. Returns undefined for nodes of release 0.1.0, which
-   * cannot refute a suspicion.
+   * Returns the id of the latest signed version of a peer's catalog entry. Returns undefined if the peer runs release
+   * 0.1.0, because that release cannot refute a suspicion (a report that the peer is unreachable).
    */
   #latest(key: string): string | undefined {
     const statement = this.#node.state.store.byKey(key)?.statement

@@ -23,8 +23,9 @@ const INBOUND = { total: 128, perPeer: 4 }
 const GATHER_MS = 10
 const SEND_TIMEOUT_MS = 5000
 /**
- * Rate limit on suspicions from one neighbour: one full message at once, then 20 per second. Each suspicion can make a
- * node renew its entry, which is gossiped to all nodes.
+ * Rate limit on the suspicions (reports that a peer may be down) from one neighbour: a burst of one full message, then
+ * 20 suspicions per second. The limit is needed because each suspicion can make the suspected node gossip a new catalog
+ * entry to all nodes.
  */
 const RATE_LIMIT = { burst: MAX_SUSPICIONS_PER_MESSAGE, everyMs: 50 }
 
@@ -90,7 +91,10 @@ export class SuspicionGossip {
     this.#allowances.delete(peer)
   }
 
-  /** Drops the state of disconnected peers that were never neighbours. `forget` is not called for such peers. */
+  /**
+   * Drops the state of all disconnected peers. This is needed for peers that were never neighbours, because nothing
+   * else calls `forget` for them.
+   */
   prune(): void {
     const connected = this.#node.endpoint.connections.value
     for (const peer of [...this.#unsupported, ...this.#allowances.keys()]) if (!connected.has(peer)) this.forget(peer)
@@ -115,7 +119,8 @@ export class SuspicionGossip {
 
   #receiveGossip(data: Uint8Array, from: PeerId): GossipVerdict {
     try {
-      // Forward the message only if it has a new suspicion. This node has already forwarded the known ones.
+      // Forward the message only if it has a suspicion (a report of an unreachable peer) that is new to this node. This
+      // node has already forwarded the known ones.
       return this.#receive(data, from).length > 0 ? 'accept' : 'ignore'
     } catch (error) {
       this.#node.log.debug(

@@ -10,7 +10,10 @@ import type { Syncer } from './syncer.ts'
  * cause many syncs.
  */
 const MAX_NEIGHBOUR_SYNCS = 8
-/** Delay before syncing with a new neighbour, ms. The node that dialled has often started a sync by then. */
+/**
+ * Delay before syncing catalogs with a new neighbour, ms. The node that dialled often starts a sync of its own within
+ * this time, which makes the delayed sync unnecessary.
+ */
 const NEIGHBOUR_DELAY_MS = 100
 /**
  * When a catalog sync brings something new, this node passes it on by syncing with this many other neighbours. It first
@@ -20,8 +23,8 @@ const SPREAD = 2
 const SPREAD_MS = 100
 const MAX_RECENT = 1024
 /**
- * Time for which a finished catalog sync is remembered, in ms. This keeps `syncWithNewNeighbour` from repeating the
- * sync. That method looks back no further than twice `NEIGHBOUR_DELAY_MS`.
+ * Time for which this node remembers that it has synced its catalog with a peer, in ms. `syncWithNewNeighbour` uses the
+ * record to skip a peer that was just synced. It needs only records from the last 2 × `NEIGHBOUR_DELAY_MS`.
  */
 const RECENT_MS = 1000
 /**
@@ -134,8 +137,8 @@ export class AntiEntropy {
   }
 
   /**
-   * Records a finished catalog sync with `peer`. `news` is the number of new entries and departures that this node
-   * received, not counting the entry of `peer` itself.
+   * Records a finished catalog sync with `peer`. `news` is the number of new catalog entries and departure
+   * announcements that this node received, not counting the entry of `peer` itself.
    */
   compared(peer: PeerId, news: number): void {
     this.#compared.delete(peer)
@@ -164,8 +167,9 @@ export class AntiEntropy {
   }
 
   /**
-   * Runs the deferred syncs once peers have stopped joining in large numbers. At least one sync runs, because gossip
-   * loses messages while its connections are being set up.
+   * Waits until peers have stopped joining in large numbers, and then runs the catalog syncs that were deferred
+   * meanwhile. If none was deferred, it still syncs with one peer, because gossip loses messages while its connections
+   * are being set up.
    */
   async #syncAfterBurst(deferred: Set<PeerId>, signal: AbortSignal): Promise<void> {
     const { connections } = this.#node.endpoint

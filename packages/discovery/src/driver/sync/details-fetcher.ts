@@ -10,7 +10,9 @@ const CONCURRENCY = 8
 /** Delay before fetching the content of an announced entry, in ms, so that one request covers several announcements. */
 const GATHER_MS = 10
 
-/** Fetches the content (details) of entries that were announced with only their signed head. */
+/**
+ * Fetches the content (details) of catalog entries whose announcement carried only the small signed part (the head).
+ */
 export class DetailsFetcher {
   readonly #node: DiscoveryContext
   readonly #syncer: Syncer
@@ -23,10 +25,14 @@ export class DetailsFetcher {
     node.scope.add(() => this.#timer?.cancel())
   }
 
-  /** Queues a fetch of an entry's content. The entry's signed head has already been verified. */
+  /**
+   * Queues a fetch of the full content of a peer's catalog entry. `head` is the small signed part of that entry, and
+   * has already been verified.
+   */
   want(head: Head, from: PeerId): void {
     const { endpoint, metrics } = this.#node
-    // Fetch only from connected peers, so that an announcement cannot make all nodes dial an address of its choice.
+    // Ask the peer that passed on the announcement. Also ask the entry's owner, but only if it is already connected.
+    // Otherwise anyone could announce an address and make all nodes dial it.
     const sources = endpoint.connections.value.has(head.peerId) ? [from, head.peerId] : [from]
     const now = endpoint.clock.monotonic()
     if (this.#queue.add(head, sources, now)) this.#wakeAt(now + GATHER_MS)

@@ -13,7 +13,9 @@ const MAX_STATEMENTS = MAX_CATALOG_PEERS + MAX_TOMBSTONES + 1
 export interface SyncHooks {
   /** Called when the signed head of an entry has been verified, but arrived without the entry's content. */
   readonly onUnfetched: (head: Head, from: PeerId) => void
-  /** Called with a departure that a peer has sent directly to this node. */
+  /**
+   * Called when a peer sends a departure (a node's signed notice that it has left the network) directly to this node.
+   */
   readonly onDirectDeparture: (head: Head) => void
   /** Called when a peer starts to compare its catalog with this node's. */
   readonly onComparing: (peer: PeerId) => void
@@ -65,15 +67,16 @@ export class SyncProtocol {
     await stream.receivePages(this.#takeFrom(peer, { news: 0 }), MAX_FETCH)
   }
 
-  /** Sends one signed entry or departure, and waits for the acknowledgement. */
+  /** Sends one signed catalog entry or departure notice to the peer, and waits for the acknowledgement. */
   async push(stream: SyncStream, statement: Statement): Promise<void> {
     await stream.sendPages([{ statement, withDetails: true }])
     await stream.receivePages(() => {}, 0)
   }
 
   /**
-   * Serves a `compare`, `fetch` or `push` request. After a `compare`, returns how many new entries and departures this
-   * node received, not counting the entry of `peer` itself.
+   * Serves a peer's catalog sync request: `compare`, `fetch` or `push`. For a `compare`, returns how many new catalog
+   * entries and departure announcements this node received, not counting the entry of `peer` itself. For the other
+   * requests, returns undefined.
    */
   async answer(stream: SyncStream, peer: PeerId): Promise<number | undefined> {
     const tally = { news: 0 }

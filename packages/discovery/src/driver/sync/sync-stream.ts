@@ -73,8 +73,8 @@ export class SyncStream {
   }
 
   /**
-   * Sends signed entries and departures (`parcels`), split into pages. The last page also carries `wanted`, the list of
-   * those that this node requests in return.
+   * Sends `parcels`, which are signed catalog entries and departure notices, split into pages. The last page also
+   * carries `wanted`: the entries and notices that this node requests from the peer in return.
    */
   async sendPages(parcels: readonly OutgoingStatement[], wanted: readonly WantedStatement[] = []): Promise<void> {
     let statements: WireStatement[] = []

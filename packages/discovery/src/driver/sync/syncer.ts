@@ -37,8 +37,8 @@ interface Run {
  */
 export class Syncer {
   /**
-   * Called after a catalog sync that either side started. `news` is the number of new entries and departures that this
-   * node received, not counting the entry of `peer` itself.
+   * Called after a catalog sync, whichever side started it. `news` is the number of new catalog entries and departure
+   * announcements that this node received, not counting the entry of `peer` itself.
    */
   onCompared: (peer: PeerId, news: number) => void = () => {}
   readonly #node: DiscoveryContext

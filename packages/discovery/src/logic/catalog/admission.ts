@@ -10,11 +10,13 @@ export interface AdmissionRules {
 }
 
 /**
- * The result of checking the version of a statement (a peer's signed entry or departure):
+ * The result of comparing a received statement (a peer's signed entry or departure notice) with the stored one and with
+ * the local clock:
  *
- * - `new`, `newer`: the statement is stored;
- * - `same`, `older`: the store has it, or a newer one. An old entry thus cannot undo a departure;
- * - `future`, `stale`: it is dated too far ahead of the local clock, or too far behind.
+ * - `new`, `newer`: the received statement is accepted and stored;
+ * - `same`, `older`: the store already has this statement or a newer one, and keeps it. An old entry therefore cannot
+ *   bring back a peer that has left;
+ * - `future`, `stale`: the statement is dated too far ahead of the local clock, or too far behind.
  */
 export type AdmissionResult = 'new' | 'newer' | 'same' | 'older' | 'future' | 'stale'
 
@@ -27,8 +29,8 @@ export function isFuture({ updatedAt }: Pick<StatementVersion, 'updatedAt'>, now
 }
 
 /**
- * Decides whether a received entry or departure replaces the stored one. The same rule applies to gossip, syncs and
- * `feed`.
+ * Decides whether a peer's received catalog entry, or its notice that it has left, replaces the one that is stored for
+ * that peer. The same rule applies whether it came from gossip, a catalog sync or a call of `Discovery.feed`.
  */
 export function admit(
   candidate: StatementVersion,
@@ -39,9 +41,9 @@ export function admit(
   if (isFuture(candidate, now, rules)) return 'future'
   if (candidate.updatedAt < now - rules.purgeAfter) return 'stale'
   if (known === undefined) return 'new'
-  // Accept the new entry of a peer whose clock was set back, even though its stored entry has a later date. Such a peer
-  // changes its `startedAt`, and its stored entry is dated in the future. While `startedAt` stays the same, dates only
-  // increase.
+  // Accept the new entry of a peer whose clock was set back, even though the stored entry has a later date. Two signs
+  // identify this case: `startedAt` has changed, and the stored entry is dated in the future. Entries with the same
+  // `startedAt` need no such exception, because their dates only increase.
   if (candidate.startedAt !== known.startedAt && isFuture(known, now, rules)) return 'newer'
   const order = compareStatementVersions(candidate, known)
   return order > 0 ? 'newer' : order === 0 ? 'same' : 'older'

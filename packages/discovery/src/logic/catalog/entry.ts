@@ -34,7 +34,10 @@ export function createEntry(parts: EntryParts, details: Details): PeerEntry {
   })
 }
 
-/** Caches the entry object for each signed version, so that all nodes in one process share it. */
+/**
+ * Cache of the `PeerEntry` object for each signed version of a catalog entry. It lets all nodes in one process share
+ * the same object.
+ */
 const entries = new WeakMap<Head, PeerEntry>()
 
 /** Converts a signed entry from its internal form to the `PeerEntry` that users see. */

@@ -6,8 +6,9 @@ import { createEntry, freezeDetails } from './entry.ts'
 import type { Details } from './statement.ts'
 
 /**
- * How far rapid changes may push the entry's date ahead of the clock, in ms. Each change normally advances the date by
- * at least 1 ms. Beyond this limit, changes that have not been signed yet share one date.
+ * How far the date of this node's catalog entry may run ahead of the clock, in ms. Each change normally advances the
+ * date by at least 1 ms, so rapid changes can outrun the clock. Beyond this limit, changes that have not been signed
+ * yet share one date.
  */
 const MAX_LEAD_MS = 1000
 
@@ -17,7 +18,10 @@ export interface OwnIdentity {
 }
 
 export interface OwnRules {
-  /** How far ahead of their own clock peers accept an entry, ms. */
+  /**
+   * Maximum time by which an entry's timestamp may be ahead of a peer's clock, ms. Beyond that, the peer does not
+   * accept the entry.
+   */
   readonly maxTimeDrift: number
   /** Throws if the entry's content exceeds a limit. */
   readonly checkLimits: (details: Details) => void
@@ -140,8 +144,8 @@ export class OwnEntry {
   }
 
   /**
-   * Tries to give the entry a date later than `updatedAt`, and returns whether it now has one. The date never exceeds
-   * `limit`, the latest date that peers accept.
+   * Tries to make this node's entry newer than the timestamp `updatedAt`, and returns whether it now is. The entry's
+   * own timestamp never exceeds `limit`, the latest time that peers accept.
    */
   overtake(updatedAt: number, now: number, limit: number): boolean {
     if (this.#updatedAt > updatedAt) return true
@@ -178,8 +182,9 @@ export class OwnEntry {
 
   #nextVersion(now: number): number {
     if (this.#updatedAt > now + this.#rules.maxTimeDrift + MAX_LEAD_MS) {
-      // The clock was ahead and has been corrected. Peers refused the entries that were signed while it was ahead.
-      // Reset `startedAt`, as if the node had restarted.
+      // The last entry is dated far in the future, so the clock was ahead and has since been corrected. Peers have
+      // refused the entries with such dates. Start again from the current time, and reset `startedAt` as if the node
+      // had restarted.
       this.#startedAt = now
       return now
     }

@@ -13,8 +13,8 @@ export interface Details {
   readonly streams: ReadonlySet<StreamId>
   readonly groups: ReadonlySet<GroupId>
   /**
-   * A hint derived from each group's key, as 16 hex digits. Hints help to detect mismatched configurations. Groups
-   * without a hint are omitted.
+   * For each group, a short value (hint) derived from the group's key, as 16 hex digits. Peers use it to detect
+   * mismatched configurations. Groups without a hint are omitted.
    */
   readonly hints: ReadonlyMap<GroupId, string>
   readonly tickets: readonly Ticket[]
@@ -39,8 +39,8 @@ export interface StatementVersion {
 }
 
 /**
- * The signed part of a peer's entry or departure, small enough to be gossiped. Instead of the entry's content, it holds
- * the content's digest, `details`. That field is undefined in a departure.
+ * The signed part of a peer's catalog entry or departure announcement, small enough to be gossiped. It does not hold
+ * the entry's content, only a digest of it in `details`. For a departure, `details` is undefined.
  */
 export interface Head extends StatementVersion {
   readonly id: UniqueId
@@ -54,7 +54,7 @@ export interface Head extends StatementVersion {
 /** A signed message of a peer about itself: its entry, or its departure. */
 export interface Statement {
   readonly head: Head
-  /** The content of the entry. Undefined for a departure, like `head.details`. */
+  /** The content of the peer's entry. For a departure, both this field and `head.details` are undefined. */
   readonly details: EncodedDetails | undefined
 }
 

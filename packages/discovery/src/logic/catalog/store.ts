@@ -8,7 +8,7 @@ import { type Head, keyOf, type Statement } from './statement.ts'
 export interface StoreRules extends AdmissionRules {
   /** Maximum number of entries of other peers, counting both signed and manually inserted ones. */
   readonly maxPeers: number
-  /** Maximum number of departures that are remembered. */
+  /** Maximum number of departures (signed notices that a peer has left) that the store remembers. */
   readonly maxDeparted: number
   /** Maximum total size of the content of all signed entries, in bytes. */
   readonly maxBytes: number
@@ -31,8 +31,10 @@ export interface Held {
 export type StoreAdmission = AdmissionResult | 'own' | 'full'
 
 /**
- * Stores the latest statement of every peer (its entry or its departure) and the manually inserted entries. It is
- * synchronous and has no clock. Each modifying method returns the resulting change of the catalog.
+ * Stores the data behind the catalog of peers. For each peer it keeps the latest signed statement: a catalog entry, or
+ * a notice that the peer has left. It also keeps manually inserted entries.
+ *
+ * The store is synchronous and has no clock. Each modifying method returns the resulting change of the catalog.
  */
 export class Store {
   readonly digest: CatalogDigest = createDigest()
@@ -52,14 +54,15 @@ export class Store {
   readonly #unsigned = new Map<PeerId, PeerEntry>()
   readonly #unreachable = new Set<PeerId>()
   /**
-   * Substitute dates for computing when an entry or departure expires. If the local clock is set back, stored ones may
-   * be dated in the future. Their age is then counted from the time when this was noticed, until the clock catches up
-   * with their real date.
+   * Substitute dates for stored entries and departures that are dated in the future because the local clock was set
+   * back. Each substitute is the time at which this node noticed the problem. Expiry is computed from the substitute
+   * until the clock catches up with the real date.
    */
   readonly #redated = new WeakMap<Head, number>()
   /**
-   * An upper bound on the dates of other peers' stored entries and departures, using the substitute dates in
-   * `#redated`. If the local clock shows an earlier time, it may have been set back.
+   * A time that is at least as late as the date of every stored entry and departure notice of other peers. If the local
+   * clock shows an earlier time, the clock may have been set back. Where `#redated` has a substitute date, that date
+   * counts instead of the real one.
    */
   #latestDate = Number.NEGATIVE_INFINITY
   #bytes = 0
@@ -107,8 +110,8 @@ export class Store {
   }
 
   /**
-   * Stores an entry or departure. Call it only after `check` has returned `new` or `newer`. Returns false if the total
-   * size would exceed `maxBytes`.
+   * Stores a peer's catalog entry, or its notice that it has left. Call this only after `check` has returned `new` or
+   * `newer`. Returns false if the store's total size would exceed `maxBytes`.
    */
   put(statement: Statement): StoreChange | undefined | false {
     const { head, details } = statement
@@ -157,8 +160,9 @@ export class Store {
   }
 
   /**
-   * Removes entries older than `purgeAfter`, and returns them. Also removes a departure once the peer's earlier entries
-   * are too old to be accepted again.
+   * Removes entries older than `purgeAfter`, and returns them. Also removes a departure (the record that a peer has
+   * left) once it is no longer needed. A departure is needed until the peer's earlier entries are too old to be
+   * accepted again.
    */
   purge(now: number): PeerEntry[] {
     const stale: PeerEntry[] = []
@@ -205,8 +209,8 @@ export class Store {
   }
 
   /**
-   * Whether there is room to store the entry or departure of an unknown peer. An unknown peer's departure never evicts
-   * the departure of a known peer.
+   * Whether there is room to store an unknown peer's entry, or its departure (the notice that it has left). If the
+   * limit on departures is reached, the new departure is refused, so that it cannot evict that of a known peer.
    */
   #hasRoomFor(head: Head): boolean {
     if (head.details === undefined) return this.#departed.size < this.#rules.maxDeparted
@@ -239,8 +243,8 @@ export class Store {
   }
 
   /**
-   * Returns the time until which an entry or departure is kept. A departure is kept until all entries that it
-   * supersedes are too old to be accepted.
+   * Returns the time until which a peer's entry or departure (its signed notice that it has left) is kept. A departure
+   * is kept longer, until the peer's earlier entries are all too old to be accepted again.
    */
   #lastMoment(head: Head): number {
     return this.#dateOf(head) + this.#rules.purgeAfter + (head.details === undefined ? this.#rules.maxTimeDrift : 0)

@@ -15,7 +15,7 @@ export interface SummaryItem {
   readonly key: string
   readonly startedAt: number
   readonly updatedAt: number
-  /** First digits of the id of this version. */
+  /** The first digits of the id that identifies this version of the peer's entry or departure. */
   readonly id: string
   /** First digits of the digest of the entry's content. */
   readonly details: string
@@ -52,8 +52,9 @@ export function summarizeBuckets(store: Store, buckets: Iterable<number>): Summa
 }
 
 /**
- * Compares the given buckets of the catalog digest with the peer's summary of them. Returns the entries and departures
- * to send to the peer, and the ones to request from it.
+ * Works out what a catalog sync must exchange. It compares the given parts (buckets) of the local catalog with
+ * `theirs`, the peer's summary of the same parts. Returns the entries and departure notices to send to the peer, and
+ * those to request from it.
  */
 export function deltaOf(
   store: Store,
@@ -70,8 +71,8 @@ export function deltaOf(
     unseen.delete(held.key)
     const mine = summarize(held)
     const order = other === undefined ? 1 : compareStatementVersions(mine, other)
-    // Send a newer entry even if its date looks wrong by this node's clock, since the peer checks it against its own
-    // clock.
+    // Send this node's version of the entry if it is newer than the peer's. Do so even if its date looks wrong by this
+    // node's clock, because the peer checks the date against its own clock.
     if (order > 0) send.push({ statement: held.statement, withDetails: other?.details !== mine.details })
     if (other === undefined || !isAdmissible(other, now, rules)) continue
     const replacesMisdated = other.startedAt !== mine.startedAt && isFuture(mine, now, rules)

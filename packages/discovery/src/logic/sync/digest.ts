@@ -96,8 +96,8 @@ export function differingBuckets(a: Uint8Array, b: Uint8Array): number[] {
 }
 
 /**
- * Returns the truncated hash of one bucket. It covers the ids of the bucket's entries and departures, sorted by hashed
- * peer id.
+ * Returns the truncated hash of one bucket of the catalog. The hash covers the ids of the bucket's entries and
+ * departure notices, sorted by hashed peer id.
  */
 function hashBucket(bucket: ReadonlyMap<string, UniqueId>): Uint8Array {
   if (bucket.size === 0) return new Uint8Array(BUCKET_HASH_BYTES)

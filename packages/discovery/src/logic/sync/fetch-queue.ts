@@ -11,7 +11,7 @@ const MAX_ATTEMPTS = 5
 const FIRST_PAUSE = 60
 
 interface Want {
-  /** The signed head of the latest announced version of the entry. */
+  /** The signed header of the entry's latest announced version. It holds a digest of the content to fetch. */
   head: Head
   /** The peers to ask, in rotation. */
   readonly sources: PeerId[]
@@ -37,7 +37,8 @@ export class FetchQueue {
   }
 
   /**
-   * Queues a fetch of an entry's content from `sources`. The head must be verified. Returns false if the queue is full.
+   * Queues a fetch of a catalog entry's content from the peers in `sources`. `head` is the small signed part of that
+   * entry, and the caller must already have verified it. Returns false if the queue is full.
    */
   add(head: Head, sources: readonly PeerId[], now: number): boolean {
     const key = keyOf(head.peerId)

@@ -8,9 +8,9 @@ const MAX_PEERS = 4096
  */
 const MAX_FORMER = 3
 /**
- * Maximum number of returns per peer; further ones are refused. In a return, a connected peer connects again with an
- * incarnation id that a newer id had replaced. One return does not prove that two nodes share a key. The second and
- * third are allowed so that both nodes can be notified.
+ * Maximum number of times that an already connected peer may connect again with an outdated incarnation id (one from
+ * before its latest restart). Further such connections are refused. They suggest that two nodes share a key, but the
+ * first one does not prove it. The second and third are accepted so that both nodes can be notified.
  */
 const MAX_RETURNS = 3
 
@@ -31,8 +31,10 @@ export class DuplicateKeyDetector {
 
   /**
    * Records a connection attempt by a peer, and returns whether to accept it. `incarnation` is the random id that the
-   * peer chose at startup. `isConnected` is true if this peer id already has a connection. If two nodes share the key,
-   * the one that is not connected is refused once both have been notified.
+   * peer chose at startup. `isConnected` is true if this peer id already has a connection.
+   *
+   * Two nodes that share a secret key keep replacing each other's connection. That is allowed until both have been told
+   * about the duplicate key. From then on, the node that is not connected is refused.
    */
   admits(peer: PeerId, incarnation: string, isConnected: boolean): boolean {
     const seen = this.#peers.get(peer) ?? { current: incarnation, former: [], returns: 0 }

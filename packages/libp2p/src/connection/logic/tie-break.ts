@@ -4,10 +4,13 @@
 // so a connection can be dropped without loss until then. A node numbers its hellos, and has at most one pending per
 // peer.
 //
-// When two hellos cross, the hello of the node with the smaller id wins. The larger node acks it and drops its own
-// attempt; its ack carries the last number that it has used, which makes its hellos up to that number obsolete. The
-// smaller node holds back the hello that it received until its own gets a reply. Any other hello replaces the existing
-// connection, because the sender no longer has that connection.
+// When both nodes send a hello at the same time, the node with the smaller id wins:
+//
+// - The node with the larger id acks the winner's hello and drops its own attempt. The ack carries the number of the
+//   last hello that this node has sent. Its hellos up to that number are then obsolete.
+// - The node with the smaller id does not answer the hello that it received until its own hello gets a reply.
+//
+// In all other cases, a new hello means that its sender has lost the existing connection, so the new one replaces it.
 
 /** The id by which the connection manager identifies a connection. */
 export type ConnectionKey = string
@@ -28,7 +31,10 @@ export interface TieBreakState {
 export interface Current {
   readonly key: ConnectionKey
   readonly incarnation: string
-  /** Sequence number up to which the peer's hello frames are obsolete. Some of those frames may still be in flight. */
+  /**
+   * Highest sequence number that is obsolete for the peer's hello frames (the first frame of each connection). A hello
+   * with this number or a lower one may still arrive, and its connection is then dropped.
+   */
   readonly floor: number
 }
 
@@ -136,9 +142,9 @@ function onGone(state: TieBreakState, key: ConnectionKey): Step {
 }
 
 /**
- * Moves on to the next candidate connection to the peer. If the peer has sent hello frames that are still unanswered,
- * it accepts the latest one. Otherwise it sends a hello on the next waiting outbound connection. Does nothing while
- * this node's own hello awaits a reply.
+ * Moves on to the next candidate connection to the peer. Does nothing while this node's own hello awaits a reply. If
+ * hellos from the peer are still unanswered, this node accepts the latest one. If there are none, it sends a hello on
+ * the next waiting outbound connection.
  */
 function next(state: TieBreakState, effects: TieBreakEffect[]): Step {
   if (state.pendingHello !== undefined) return [state, effects]

@@ -8,7 +8,10 @@ export const PUNCH_INTERVAL = 30_000
  * and then map the reply to another port. The high limit is for nodes behind many routers.
  */
 const HOPS = [5, 64] as const
-/** If a punched connection breaks twice within `FLAP_WINDOW_MS`, the peer stays on its relay for `COOLDOWN_MS`. */
+/**
+ * If a direct connection made by hole punching breaks twice within `FLAP_WINDOW_MS`, this node keeps using the relay
+ * for that peer for `COOLDOWN_MS`.
+ */
 export const FLAP_WINDOW_MS: number = 2 * 60_000
 export const COOLDOWN_MS: number = 10 * 60_000
 /** Maximum number of peers that are tracked. The least recently used peer is evicted first. */
@@ -37,8 +40,8 @@ export interface PunchPlan {
   /** Records that a punched connection has broken. */
   broke(peer: PeerId, now: number): void
   /**
-   * Returns the time until this peer may be connected directly again, ms. It is positive after hole-punched connections
-   * to the peer have broken repeatedly.
+   * Returns the time to wait before trying another direct connection to this peer, ms. There is a wait only after
+   * hole-punched connections to the peer have broken repeatedly.
    */
   cooldown(peer: PeerId, now: number): number
   /**

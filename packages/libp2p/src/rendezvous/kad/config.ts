@@ -30,8 +30,8 @@ export interface KadSettings {
   readonly bootstrap: readonly Multiaddr[]
   readonly serve: boolean
   /**
-   * True for a DHT in which private and loopback addresses are published and used too. A network without internet
-   * access has only such addresses.
+   * Whether this DHT also publishes and uses private and loopback addresses. A network without internet access needs
+   * this, because it has no other addresses.
    */
   readonly isClosed: boolean
   /** Time after which a record is published again even though the node's addresses are unchanged, ms. */
@@ -91,7 +91,8 @@ const refuse = async (): Promise<never> => {
 
 /**
  * Settings shared by the public and the private DHT. Only provider records are stored, because arbitrary values would
- * need validators that know who may write. The caller, not kad-dht, renews the records.
+ * need validators that know who may write. kad-dht does not renew the records; the code that publishes a record must do
+ * that.
  */
 const COMMON: KadDHTInit = {
   validators: { pk: refuse },

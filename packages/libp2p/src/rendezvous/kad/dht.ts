@@ -95,9 +95,10 @@ class KadRendezvous implements RendezvousSession {
   readonly #background: readonly Promise<void>[]
   readonly #own: PublishedRecords
   /**
-   * Ends the exemption of DHT peers from Mosaik's handshake. While the DHT is joined, their connections stay open even
-   * if the handshake fails, because a DHT may include nodes of any network. A node that requires a secret grants no
-   * such exemption in the private DHT.
+   * A function that stops exempting DHT peers from Mosaik's handshake.
+   *
+   * A DHT may include nodes of any network. While this node is in the DHT, it therefore keeps connections to DHT peers
+   * open even if their handshake fails. The exemption does not apply in the private DHT if this node requires a secret.
    */
   readonly #stopTolerating: () => void
   readonly #releaseRecords: () => void

@@ -1,8 +1,14 @@
 export const SCOPES = ['off', 'machine', 'lan', 'internet'] as const
 
-/** Where a node looks for peers by the network's name alone. Each scope includes the ones before it in `SCOPES`. */
+/**
+ * How far a node searches for peers when it knows only the network's name. Each scope includes the ones before it in
+ * `SCOPES`.
+ */
 export type ZeroConfigScope = (typeof SCOPES)[number]
-/** Where a node looks for peers by the network's name alone. `true` means `'internet'`, and `false` means `'off'`. */
+/**
+ * Where a node looks for peers when it knows only the network's name. `true` means `'internet'`, and `false` means
+ * `'off'`.
+ */
 export type ZeroConfig = boolean | ZeroConfigScope
 
 /** The discovery sources that are enabled. */
@@ -32,7 +38,7 @@ function includes(scope: ZeroConfig, needed: ZeroConfigScope): boolean {
   return typeof scope === 'boolean' ? scope : SCOPES.indexOf(scope) >= SCOPES.indexOf(needed)
 }
 
-/** Describes the enabled sources for error messages. */
+/** Returns a phrase for each enabled way of finding peers, for use in error messages. */
 export const describeSources = ({ machine, mdns, mainline }: DiscoverySources): string[] => [
   ...(machine ? ['on this machine'] : []),
   ...(mdns ? ['on the local network (mDNS)'] : []),

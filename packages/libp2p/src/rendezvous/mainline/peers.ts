@@ -162,8 +162,8 @@ class MainlinePeers implements PeerSource {
   }
 
   /**
-   * Reads this node's own DHT key and the network's shared keys, and writes this node's record where it is missing or
-   * outdated. Returns false if a write failed.
+   * Publishes this node's record in the DHT. It reads the node's own DHT key and the keys that the whole network
+   * shares. It then writes the record where it is missing or outdated. Returns false if a write failed.
    */
   async #round(dht: MainlineDht, addresses: readonly string[]): Promise<boolean> {
     const { id, clock, prng } = this.#host

@@ -10,8 +10,8 @@ export const MAX_STREAM_WINDOW: number = 2 * 1024 * 1024
 /** Size of the send queue at which the writer must wait, bytes. */
 const HIGH_WATER_BYTES = 256 * 1024
 /**
- * Threshold above which a stream counts as a bulk transfer and gets lower priority, bytes. It is compared with the
- * stream's queued bytes plus those sent since the connection's last ping (`Mark` frame).
+ * Number of bytes above which a stream counts as a bulk transfer and gets lower priority. A stream's count is the bytes
+ * that it has queued, plus the bytes that it has sent since the connection's last ping (`Mark` frame).
  */
 const BULK_BYTES = 16 * 1024
 /**
@@ -281,8 +281,8 @@ export class MuxPipe implements Pipe, SendSource {
   }
 
   /**
-   * Grants the peer credit for the bytes that were read, a quarter of the window at a time, and grows the window of a
-   * fast reader.
+   * Grants the peer flow-control credit for bytes that have been read. The credit is sent once it adds up to a quarter
+   * of the receive window. If the reader is fast, the window also grows.
    */
   #grant(bytes: number): void {
     this.#taken += bytes

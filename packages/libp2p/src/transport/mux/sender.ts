@@ -2,9 +2,9 @@ import { createFifo, type Fifo } from '@mosaik/core'
 import { MuxFrameType, MUX_HEADER_BYTES, MAX_DATA_BYTES, writeHeader } from './frames.ts'
 
 /**
- * Initial and lowest limit on the bulk data in flight on a TLS connection, bytes. Data is in flight from when it is
- * sent until the peer has read it. The limit keeps small messages from waiting long behind bulk data, and adapts to the
- * path.
+ * Initial and lowest limit on the bulk data in flight on a TLS connection, in bytes. Data is in flight from when it is
+ * sent until the peer has read it. The limit keeps small messages from waiting long behind bulk data. It grows on
+ * network paths that can carry more.
  */
 export const MIN_FLIGHT_BYTES: number = 512 * 1024
 /**
@@ -19,8 +19,8 @@ export const MAX_FLIGHT_BYTES: number = 16 * 1024 * 1024
  */
 const TOLERATED_MS = 1
 /**
- * Makes a connection forget its old minimum round-trip time after the route changes. Each new sample multiplies the
- * remembered minimum by this factor.
+ * Factor by which the remembered minimum round-trip time grows with each new sample. This lets a connection gradually
+ * forget a minimum that is out of date because the route has changed.
  */
 const FORGET = 1.01
 
@@ -55,11 +55,14 @@ export interface MuxWriter {
 /** A stream that has something to send. */
 export interface SendSource {
   /**
-   * Returns true if the stream has recently sent so much that other streams take priority. "Recently" means since the
-   * connection's last ping (`Mark` frame). `lap` identifies that ping: it is the number of pings sent so far.
+   * Returns true if this stream has sent so much since the connection's last ping (`Mark` frame) that other streams
+   * take priority. `lap` is the number of pings sent so far, which identifies the last ping.
    */
   isBulk(lap: number): boolean
-  /** Writes one data frame, and the end frame after the last one. Returns true if the stream can send more. */
+  /**
+   * Adds one data frame to `batch`. If that was the stream's last data, also adds the frame that ends the stream.
+   * Returns true if the stream can send more.
+   */
   write(batch: FrameBatch, lap: number): boolean
 }
 
@@ -69,8 +72,8 @@ export interface SendSource {
  */
 const MAX_CONTROLS = 16_384
 /**
- * Maximum size of one stream's turn in a batch of frames, bytes. A turn is one data frame and an end frame; then the
- * next stream writes.
+ * Maximum number of bytes that one stream adds to a batch of frames before the next stream gets its turn. It covers one
+ * data frame and one end frame.
  */
 const TURN_BYTES: number = MUX_HEADER_BYTES + MAX_DATA_BYTES + MUX_HEADER_BYTES
 /** Capacity of a batch of frames, bytes: four stream writes of the maximum size, plus one ping (`Mark` frame). */

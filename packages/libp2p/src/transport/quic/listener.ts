@@ -81,8 +81,9 @@ export class QuicListener extends TypedEventEmitter<ListenerEvents> implements L
   }
 
   /**
-   * Starts accept calls until one is pending for each unfinished handshake, plus `limits.handshakes` spare ones.
-   * Returns the number of unfinished handshakes.
+   * Keeps enough accept calls pending in the native QUIC binding, where each handshake occupies one. It starts one call
+   * for each unfinished handshake, plus `limits.handshakes` spare ones for new peers. Returns the number of unfinished
+   * handshakes.
    */
   #provide(server: NativeServer): number {
     if (this.#server !== server) return 0

@@ -34,12 +34,13 @@ export interface NativeConnection {
 
 export interface NativeServer {
   /**
-   * Accepts one connection, and settles when its handshake has ended. A half-open handshake occupies one call. Which
-   * pending call gets a connection is unspecified.
+   * Accepts one connection, and settles when its handshake has succeeded or failed. A peer that leaves its handshake
+   * unfinished therefore keeps one call of this method pending. If several calls are pending, any of them may get the
+   * next connection.
    */
   inboundConnection(): Promise<NativeConnection>
   port(): number
-  /** Returns the number of handshakes begun since the start, including half-open ones. */
+  /** Returns the number of handshakes that have begun since this server started, including half-open ones. */
   stats(): { readonly acceptedHandshakes: number }
   abort(): Promise<void>
 }

@@ -287,7 +287,8 @@ function acceptAll(native: NativeConnection, onPipe: (pipe: Pipe) => void): void
   }
   const wait = (): void => {
     const wanted = Math.min(1 + (open >> 1), MAX_ACCEPTS)
-    // An accept call fails when the connection has closed, which `closed()` already reports.
+    // Ignore a rejection of `inboundStream()`. It means that the connection has closed, and `closed()` already reports
+    // that.
     for (; waiting < wanted; waiting++) native.inboundStream().then(arrived, ignore)
   }
   wait()

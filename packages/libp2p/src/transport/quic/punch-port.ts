@@ -3,9 +3,9 @@ import type { QuicConnection } from './connection.ts'
 
 /** Time after which a hole-punched port closes if its peer has not connected, ms. */
 const WAIT_MS = 10_000
-/** Number of accept calls that are kept pending. A half-open handshake occupies one of them. */
+/** Number of accept calls that are kept pending. Each unfinished handshake ties up one of these calls. */
 const PENDING_ACCEPTS = 2
-/** Maximum number of handshakes, from any sender. After that, the port accepts no more. */
+/** Maximum total number of handshakes that a hole-punched port accepts, from all senders together. */
 const MAX_HANDSHAKES = 16
 
 export interface PunchPortInit {

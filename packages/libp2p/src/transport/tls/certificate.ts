@@ -67,8 +67,9 @@ export async function createCertificate(identity: PrivateKey): Promise<{ readonl
  */
 export async function verifyCertificate(certificate: X509Certificate | undefined): Promise<PeerId> {
   if (certificate === undefined) throw new Error('the peer presented no certificate in the TLS handshake')
-  // A plain byte search for libp2p's extension is safe, wherever in the certificate it matches. The extension must
-  // contain a signature of this connection's key, and only the owner of the peer id can have made that signature.
+  // Find libp2p's certificate extension with a plain byte search. This is safe even if the search matches elsewhere in
+  // the certificate. The bytes found must still contain a signature of this connection's key, and only the owner of the
+  // peer id can make that signature.
   const at = certificate.raw.indexOf(OID.identity)
   if (at === -1) throw new Error('the TLS certificate names no peer id, because it lacks the libp2p extension')
   const behind = certificate.raw.subarray(at + OID.identity.length)
@@ -119,7 +120,8 @@ const VERSION = 'TLSv1.3'
 const CIPHERS = 'TLS_AES_128_GCM_SHA256:TLS_AES_256_GCM_SHA384:TLS_CHACHA20_POLY1305_SHA256'
 
 export async function createTlsIdentity(key: PrivateKey): Promise<TlsIdentity> {
-  // The certificate itself proves a peer's id. Without an empty `ca`, Node would add its root certificates.
+  // No certificate authority is needed, because a peer's certificate itself proves the peer's id. The empty `ca` stops
+  // Node from adding its root certificates.
   const options = {
     ...(await createCertificate(key)),
     minVersion: VERSION,

@@ -80,8 +80,8 @@ export class TlsConnection extends AbstractMultiaddrConnection {
       if (chunk.length !== MUX_HEADER_BYTES || chunk[0] !== MuxFrameType.Mark) keepAlive.received()
       this.#mux.push(chunk)
     })
-    // Treat the end of the TCP stream as a close. The peer's kernel also ends the stream when the peer's process is
-    // killed.
+    // Close the connection as soon as the peer ends its side of the TCP stream. This also covers a peer whose process
+    // was killed, because its kernel then ends the stream.
     socket.on('end', () => socket.destroy())
     socket.on('error', (error) => this.#gone(error))
     socket.on('close', () => {

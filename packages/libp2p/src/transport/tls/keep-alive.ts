@@ -4,8 +4,8 @@ import { toNextTick } from '../../timers.ts'
 /** Interval at which a quiet connection is checked, ms. */
 const QUIET_MS = 1000
 /**
- * Shortest interval at which a busy connection is checked for silence, ms. Every possible interval is a divisor of
- * `QUIET_MS`, so that the timers of different connections fire together.
+ * Shortest interval at which a busy connection is checked for silence, ms. The interval varies with the traffic, but
+ * always divides `QUIET_MS` evenly, so that the timers of different connections fire together.
  */
 const BUSY_MS = QUIET_MS / 64
 /**
@@ -15,9 +15,9 @@ const BUSY_MS = QUIET_MS / 64
 const [MANY, FEW] = [16, 4]
 
 /**
- * Returns the next check interval, ms. `traffic` is the number of reads and writes in the last interval. The peer is
- * pinged after one interval of silence. The interval therefore spans several messages, so that pings add little
- * traffic.
+ * Returns the next check interval, ms. `traffic` is the number of reads and writes in the last interval. The interval
+ * is adjusted to span several messages. The peer is pinged only after a whole interval of silence, so pings then add
+ * little traffic.
  */
 function nextInterval(interval: number, traffic: number): number {
   if (traffic < FEW) return Math.min(QUIET_MS, interval * 2)
@@ -26,28 +26,30 @@ function nextInterval(interval: number, traffic: number): number {
 
 /** Silence after which a busy connection counts as stalled, ms. */
 const STALLED_MS = 250
-/** Silence after which the path may be dead, ms. */
+/** Time without any data from the peer after which the network path is suspected to be dead, ms. */
 const SILENT_MS = 2000
 
 export interface KeepAliveInit {
   readonly clock: Pick<Clock, 'after' | 'monotonic'>
   /**
-   * True on the side that dialled. On a connection with little traffic, only the dialer sends pings. If both sides sent
-   * pings, each reply would trigger another ping.
+   * True on the side that dialled. On a connection with little traffic, only the dialer sends pings. If both sides did,
+   * each reply would trigger another ping.
    */
   readonly isDialer: boolean
   /** Pings the peer's process. */
   readonly ask: () => void
   /** Called when a busy connection has stalled, once per period of silence. */
   readonly onStalled: () => void
-  /** Called every second once the silence has lasted 2 s. */
+  /** Called every second once the peer has been silent for 2 s. */
   readonly onSilent: () => void
 }
 
 /**
- * Pings a peer that has fallen silent. The busier the connection, the sooner the ping is sent. A ping also speeds up
- * recovery from packet loss: TCP retransmits a lost packet as soon as a later packet arrives, but otherwise only after
- * 200 ms. No timer runs while nothing is sent.
+ * Pings a peer that has fallen silent. The busier the connection, the sooner the ping is sent. No timer runs while
+ * nothing is sent.
+ *
+ * A ping also speeds up recovery from packet loss. TCP retransmits a lost packet as soon as a later packet, such as the
+ * ping, reaches the peer. Without a later packet, TCP waits 200 ms.
  */
 export class KeepAlive {
   readonly #init: KeepAliveInit
@@ -58,8 +60,8 @@ export class KeepAlive {
   /** True if the dialer has sent data since it last received any. */
   #isWaiting = false
   /**
-   * Duration of the current silence, ms. It is the sum of the timer delays, so that time in which this process was busy
-   * does not count.
+   * How long the peer has been silent, ms. The value adds up the scheduled timer delays instead of reading a clock, so
+   * time during which this process was busy does not count against the peer.
    */
   #silence = 0
   #isStalled = false
@@ -99,15 +101,15 @@ export class KeepAlive {
   #count(): void {
     this.#traffic++
     if (this.#cancel !== undefined) return
-    // The timer is starting, and its first check comes after less than a full interval. Pretend that data has arrived,
-    // so that this check does not find the peer silent.
+    // The timer is only starting now, so its first check comes after less than a full interval. Pretend that data has
+    // arrived; otherwise that check could wrongly conclude that the peer is silent.
     this.#hasReceived = true
     this.#arm()
   }
 
   /**
-   * Delay until the next check, ms. Normally it is the check interval. During a silence it grows to the length of the
-   * silence so far, up to `QUIET_MS`.
+   * Delay until the next check, ms. Normally it is the check interval. Once the peer has been silent for longer than
+   * that, the delay equals the length of the silence so far, up to `QUIET_MS`.
    */
   get #wait(): number {
     return Math.min(QUIET_MS, Math.max(this.#interval, this.#silence))

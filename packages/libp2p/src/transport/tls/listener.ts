@@ -59,7 +59,8 @@ export class TlsListener extends TypedEventEmitter<ListenerEvents> implements Li
 }
 
 /**
- * First byte of a TLS handshake. libp2p's plain TCP connections begin with the length of a negotiation line instead.
+ * First byte of a TLS handshake. It tells TLS apart from libp2p's plain TCP connections, whose first byte is the length
+ * of a protocol negotiation line.
  */
 const HANDSHAKE = 0x16
 
@@ -94,8 +95,8 @@ export function withTls(given: Listener, acceptor: TlsAcceptor): Listener {
       .once('close', gone)
     socket.setTimeout(HANDSHAKE_MS, () => socket.destroy())
   }
-  // Make Unix sockets exclusive too, for which libp2p passes no listen options. In a node:cluster worker, a socket that
-  // is not exclusive would belong to the primary process.
+  // Force `exclusive: true` on every `listen` call, because libp2p passes no listen options for Unix sockets. In a
+  // node:cluster worker, a socket that is not exclusive would belong to the primary process.
   const listen = server.listen.bind(server)
   Object.assign(server, { listen: (options: ListenOptions, done: () => void) => listen({ ...options, exclusive: true }, done) })
   server.removeAllListeners('connection').on('connection', onSocket)

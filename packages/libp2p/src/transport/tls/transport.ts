@@ -125,9 +125,9 @@ function expectSoon(socket: Socket): void {
   const check = (): void => {
     if (socket.connecting) socket.destroy(new Error(`no answer over TCP within ${NEAR_MS} ms`))
   }
-  // Count the timeout in short steps, so that a long busy period of this process uses up only one step. The socket may
-  // connect during that period, and the runtime needs time to notice. Node notices before the next `setImmediate`
-  // callback, but Deno needs more event-loop iterations.
+  // Count the timeout in short steps, so that a long block of the event loop uses up only one step. The socket may
+  // connect during such a block, and the runtime must get time to report that before `check` runs. One `setImmediate`
+  // is enough for Node, but Deno needs more event-loop iterations.
   let steps = 0
   const timer = setInterval(() => ++steps === NEAR_STEPS && setImmediate(check), STEP_MS)
   socket.once('connect', () => clearInterval(timer)).once('close', () => clearInterval(timer))

@@ -19,8 +19,8 @@ export interface BondHost {
   checkTickets(group: LocalGroup): GroupAdmission
   onGroupUp(group: LocalGroup): void
   /**
-   * Called when a group's channel was refused or has closed, while the bond itself stays open. `upAt` is the monotonic
-   * time at which the channel's handshake completed, or undefined if it never did.
+   * Called when one group's channel was refused or has closed. The bond (the link to the peer, which all groups share)
+   * stays open. `upAt` is the monotonic time at which the channel's handshake completed, or undefined if it never did.
    */
   onGroupEnded(group: LocalGroup, reason: CloseReason, upAt: number | undefined): void
   /** Called once, after all other callbacks, when the bond has ended together with all its groups. */
@@ -99,8 +99,8 @@ export class PeerBond implements HeartbeatHost, ChannelOpenerHost {
   }
 
   /**
-   * Opens a channel for the group, or asks the peer to open one. Returns true if the group now has a channel. If the
-   * result is false, a channel may never follow, so the caller must retry.
+   * Opens a channel for the group, or asks the peer to open one. Returns true if the group now has a channel. Otherwise
+   * the caller must retry later, because the peer may never open one.
    */
   request(group: LocalGroup): boolean {
     if (this.#isOver || this.#channels.ofGroup(group.groupId) !== undefined) return this.has(group)

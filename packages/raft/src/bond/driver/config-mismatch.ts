@@ -18,7 +18,10 @@ export class ConfigMismatchDetector {
     this.#context = context
   }
 
-  /** Checks one peer's catalog entry. `isJoined` returns whether this node has also joined the group with that id. */
+  /**
+   * Warns if a peer's catalog entry lists a group with the same key as `group`, but a different id. There is no warning
+   * if this node has joined that other group too, which `isJoined` checks.
+   */
   check(group: LocalGroup, { peerId, groups, hints }: PeerEntry, isJoined: (groupId: string) => boolean): void {
     if (hints === undefined || groups.has(group.groupId) || peerId === this.#context.endpoint.id) return
     for (const [groupId, hint] of hints) {

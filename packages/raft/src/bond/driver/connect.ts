@@ -19,7 +19,7 @@ export type BondDialResult = { readonly link: Link; readonly run: bigint } | { r
 /** One outgoing attempt to establish a bond with a peer. */
 export class BondDial {
   readonly token: bigint
-  /** True once this node has sent its `start` frame, unless the attempt has failed since. */
+  /** Whether this node has sent its `start` frame to the peer. It becomes false again if the attempt fails. */
   started = false
   readonly #context: BondContext
   readonly #peerId: PeerId
@@ -33,8 +33,8 @@ export class BondDial {
   }
 
   /**
-   * Dials the peer. Never rejects. `seen` lets the peer recognize a simultaneous dial. It is the random id (token) of
-   * the newest dial that this node has accepted from the peer.
+   * Dials the peer. Never rejects. `seen` is the random id (token) of the newest dial that this node has accepted from
+   * the peer. The peer uses it to detect that both sides have dialled at the same time.
    */
   async run(seen: bigint): Promise<BondDialResult> {
     const { endpoint, metrics } = this.#context
@@ -89,8 +89,8 @@ function isReason(value: unknown): value is CloseReason {
 }
 
 /**
- * Maximum number of incoming bonds in setup at the same time, in total and per peer. Further bonds are refused with
- * `TooManyRequests`.
+ * Maximum number of incoming bonds (links between nodes with groups in common) that may be in setup at once, in total
+ * and per peer. Further bonds are refused with `TooManyRequests`.
  */
 const PENDING = { total: 256, perPeer: 4 }
 

@@ -39,7 +39,9 @@ export class GroupChannel {
 
 /** The channels of one bond, including those still in their handshake, indexed by channel number and by group id. */
 export class GroupChannels {
-  /** Highest channel number used on this bond so far. */
+  /**
+   * Highest channel number used so far on this bond (the link to one peer). Each group on the bond has its own channel.
+   */
   newest = 0
   readonly #byNumber = new Map<number, GroupChannel>()
   readonly #byGroup = new Map<GroupId, GroupChannel>()
@@ -106,8 +108,9 @@ export interface ChannelOpenerHost {
 type Of<T extends BondFrame['type']> = Extract<BondFrame, { type: T }>
 
 /**
- * Opens the channels of one bond, and enforces which side may open them. For each channel it runs a handshake, in which
- * both sides prove that they know the group's key.
+ * Opens the channels of one bond. A bond is the link between two nodes, and each group that they share has its own
+ * channel on it. This class enforces which side may open channels. It also runs each channel's handshake, in which both
+ * sides prove that they know the group's key.
  */
 export class ChannelOpener {
   readonly #context: BondContext

@@ -25,8 +25,8 @@ export interface HeartbeatHost {
 }
 
 /**
- * Sends and receives the heartbeats of one bond, and reports timeouts. A heartbeat can also carry a short status
- * message from each group (see `GroupTransport.setStatus`).
+ * Sends and receives the heartbeats of one bond (the link that all groups share between two nodes), and reports
+ * timeouts. A heartbeat can also carry a short status message from each group (see `GroupTransport.setStatus`).
  */
 export class Heartbeat {
   readonly #context: BondContext
@@ -150,7 +150,10 @@ class HeartbeatTimer {
     this.detector = new BondFailureDetector(clock.monotonic())
   }
 
-  /** Adjusts the timer after the set of channels that are up has changed. */
+  /**
+   * Adjusts the heartbeat timer to the shortest interval in `timings`, or stops it if there is none. Called when the
+   * set of groups that are active on this link to the peer has changed.
+   */
   retime(timings: Iterable<HeartbeatTiming>): void {
     let fastest: HeartbeatTiming | undefined
     for (const timing of timings) if (fastest === undefined || timing.interval < fastest.interval) fastest = timing

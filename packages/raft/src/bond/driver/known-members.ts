@@ -25,7 +25,9 @@ export class KnownMembers {
     for (const entry of context.discovery.catalog.value) this.#add(entry)
   }
 
-  /** Updates the index after a peer's entry was added, changed or removed. */
+  /**
+   * Updates the record of which peers advertise each group, after a peer's catalog entry was added, changed or removed.
+   */
   onEntry(entry: PeerEntry | undefined, before: PeerEntry | undefined): void {
     if (before !== undefined) this.#remove(before)
     if (entry !== undefined) this.#add(entry)

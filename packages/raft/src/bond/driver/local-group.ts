@@ -25,13 +25,16 @@ export class LocalGroup {
   readonly bonds: WatchSource<readonly Bond[]> = createWatch<readonly Bond[]>([])
   observer: boolean
   status: Uint8Array | undefined
-  /** Peers to bond with even if their catalog entries do not list this group. Set by `GroupTransport.want`. */
+  /**
+   * Peers to connect to for this group, even if their catalog entries do not list the group. Set by
+   * `GroupTransport.want`.
+   */
   configured: ReadonlySet<PeerId> = new Set()
   /** True once this node has left the group. None of the group's callbacks is called after that. */
   left = false
   /**
-   * Shows whether a large frame from a peer is making progress. Such frames arrive in several fragments. For each
-   * bonded peer, this is the arrival time of the latest fragment, not counting a frame's final one.
+   * For each connected peer of this group, the time at which the latest fragment of a large frame arrived. It shows
+   * whether that frame is still making progress. The final fragment of a frame does not update the time.
    */
   readonly pieceTimes: Map<PeerId, number> = new Map()
   /** For each refused peer, the reason that was last logged. */

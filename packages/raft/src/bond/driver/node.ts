@@ -20,13 +20,14 @@ import type { LocalGroup } from './local-group.ts'
 import { PeerState, type PeerStateHost } from './peer-state.ts'
 
 /**
- * Maximum number of bonds on which no group handshake has completed. Further bonds are refused with `TooManyRequests`.
+ * Maximum number of bonds (links to peers) on which the peer has not yet completed the handshake for any group. Further
+ * bonds are refused with `TooManyRequests`.
  */
 const MAX_UNPROVED = 256
 
 /**
- * Holds all groups and peers of a node. It watches the catalog to decide with which peers to bond, and for which
- * groups.
+ * Holds all groups and peers of a node. It watches the catalog to decide which peers need a bond (the link between two
+ * nodes with groups in common), and which groups use each bond.
  */
 export class BondNode implements PeerStateHost, PeerFollower {
   readonly context: BondContext
@@ -68,7 +69,8 @@ export class BondNode implements PeerStateHost, PeerFollower {
   }
 
   /**
-   * Advertises a group and starts bonding with its members. Throws `ERR_ALREADY_EXISTS` and the errors of `advertise`.
+   * Lists a group in this node's catalog entry, and starts connecting to the group's members. Throws
+   * `ERR_ALREADY_EXISTS` if the group is already joined, and passes on errors from `Discovery.advertise`.
    */
   join(group: LocalGroup): void {
     if (this.#groups.has(group.groupId)) {
@@ -144,8 +146,8 @@ export class BondNode implements PeerStateHost, PeerFollower {
   }
 
   /**
-   * Called when this node's own catalog entry changes. If its tickets have changed, all groups try again to bond. Peers
-   * that refused the old tickets may accept the new ones.
+   * Called when this node's own catalog entry changes. If its tickets (admission credentials) have changed, all groups
+   * try again to connect to their peers. Peers that refused the old tickets may accept the new ones.
    */
   onOwnEntry(entry: PeerEntry, before: PeerEntry): void {
     if (hasSameTickets(before, entry)) return
@@ -187,7 +189,9 @@ interface BondingFields {
   readonly tickets: readonly Ticket[]
 }
 
-/** Returns whether two entries are equal in all fields that affect bonding. */
+/**
+ * Returns whether two catalog entries are equal in all fields that affect the bond (the groups' shared link) to a peer.
+ */
 function isSameForBonds(a: BondingFields, b: BondingFields): boolean {
   return a === b || (a.startedAt === b.startedAt && isSameSet(a.groups, b.groups) && hasSameTickets(a, b))
 }

@@ -21,8 +21,8 @@ class Retry {
   }
 
   /**
-   * Records a failure, and returns the delay before the next attempt, in ms. If a working bond or channel has failed,
-   * `since` is the time at which it came up.
+   * Records a failure, and returns the delay before the next attempt, in ms. Pass `since` if the bond (the link to the
+   * peer) or a group's channel on it was working before it failed. `since` is the time at which it came up.
    */
   failed(now: number, since?: number): number {
     if (since !== undefined && now - since >= STABLE_MS) this.reset()
@@ -38,13 +38,12 @@ class Retry {
 }
 
 /**
- * Progress in opening one group's channel to the peer:
- *
- * - `now`: the channel is up or being opened, or will be opened as soon as there is a bond.
- *
+ * Progress in opening one group's channel to the peer. The channels of all groups share one link to the peer (the
+ * bond).
+ * - `now`: the channel is up or being opened, or will be opened as soon as that link exists.
  * - `later`: the peer refused or did not respond. The next attempt follows after a backoff.
- *
- * - `parked`: both sides are observers. The side that stops being an observer makes the next attempt.
+ * - `parked`: no attempt is planned, because both sides are observers (members that never vote). The side that stops
+ *   being an observer makes the next attempt.
  */
 interface DesiredGroup {
   phase: 'now' | 'later' | 'parked'
@@ -69,7 +68,9 @@ class DesiredGroups {
     return this.#desiredGroups.size
   }
 
-  /** Groups whose channel is up or should be opened without delay (phase `now`). */
+  /**
+   * The groups in phase `now`: their channel to this peer is either open already, or should be opened without delay.
+   */
   get due(): LocalGroup[] {
     return [...this.#desiredGroups].filter(([, { phase }]) => phase === 'now').map(([group]) => group)
   }
@@ -79,8 +80,8 @@ class DesiredGroups {
   }
 
   /**
-   * Adds a group, and returns whether to try opening its channel now. Set `hasChanged` if a failed attempt may now
-   * succeed; any pending backoff is then cancelled.
+   * Adds a group that needs a channel to this peer. Returns whether to try opening that channel now. Set `hasChanged`
+   * if something has changed that could make a previously failed attempt succeed. This cancels any pending backoff.
    */
   add(group: LocalGroup, hasChanged: boolean): boolean {
     const desired = this.#desiredGroups.get(group)
@@ -160,15 +161,18 @@ export class PeerState implements BondHost {
   readonly #desiredGroups: DesiredGroups
   readonly #redial: Retry
   #bond: PeerBond | undefined
-  /** Which side dialled the current bond, and the ids from that dial. Used to resolve simultaneous dials. */
+  /**
+   * Which side dialled the current link (bond) to the peer, and the ids from that dial. They decide which link is kept
+   * when both sides dial at the same time.
+   */
   #origin: ExistingBond | undefined
   #dial: BondDial | undefined
   /** Random id (token) of the newest dial that this node has accepted from the peer. */
   #seen = 0n
   #cancelRedial: (() => void) | undefined
   /**
-   * A peer refuses a dial if it does not know this node, and this node then syncs catalogs with it. True once that sync
-   * has been tried. Reset when a channel comes up.
+   * Whether this node has already tried a catalog sync to make itself known to the peer. It tries one when the peer
+   * refuses a dial because it does not know this node. Reset when a group's channel to the peer comes up.
    */
   #hasSynced = false
   #isClosed = false
@@ -191,8 +195,8 @@ export class PeerState implements BondHost {
   }
 
   /**
-   * Decides again whether to open, keep or drop a group's channel. Set `hasChanged` if a failed attempt may now
-   * succeed; the backoff is then skipped.
+   * Decides again whether to open, keep or drop a group's channel to this peer. Pass `hasChanged` if something has
+   * changed that may let a failed attempt succeed now. The next attempt then skips the backoff delay.
    */
   consider(group: LocalGroup, hasChanged: boolean): void {
     if (this.#isClosed) return
@@ -267,7 +271,10 @@ export class PeerState implements BondHost {
     return admission.allowed ? group : admission.reason
   }
 
-  /** Checks the peer's tickets for a group. Logs and counts a refusal whenever its reason changes. */
+  /**
+   * Checks the peer's tickets for a group. A refusal is logged and counted in the metrics, unless it repeats the reason
+   * of the previous one.
+   */
   checkTickets(group: LocalGroup): GroupAdmission {
     const admission = this.#context.checkTickets(group, this.#context.entryOf(this.peerId))
     const detail = admission.allowed ? undefined : admission.reason.detail
@@ -318,7 +325,7 @@ export class PeerState implements BondHost {
       return this.#releaseIfUnused()
     }
     if (this.#bond === undefined) this.#ensureDial()
-    // The channel is not open yet: this node could only ask the peer to open it. The peer may never respond, so
+    // `request` returns false if it could only ask the peer to open the group's channel. The peer may never respond, so
     // schedule a retry now.
     else if (!this.#bond.request(group)) this.#desiredGroups.later(group, undefined, undefined)
   }
@@ -389,8 +396,8 @@ export class PeerState implements BondHost {
   }
 
   /**
-   * Stops dialling if no local group needs this peer any more. In that case, this `PeerState` is also discarded unless
-   * a bond is still open.
+   * Stops dialling this peer if no local group needs it any more. If there is no open bond (the groups' link to the
+   * peer) either, this `PeerState` is discarded too.
    */
   #releaseIfUnused(): void {
     if (this.#desiredGroups.size > 0) return

@@ -16,8 +16,9 @@ const MAX_UNANSWERED = 64
 const STRIDE_BYTES = 16 * 1024
 
 /**
- * Numbers the heartbeats of a bond, and measures how long the peer has been silent. A pause of this process must not be
- * blamed on the peer. A late timer tick therefore counts for at most twice its planned duration.
+ * Numbers the heartbeats of a bond (the link between two nodes), and measures how long the peer has been silent. A late
+ * timer tick adds at most twice its planned duration to that silence, so that a pause of this process is not blamed on
+ * the peer.
  *
  * On a slow link, heartbeats would be delayed behind large amounts of data. The sender therefore inserts extra
  * heartbeats between the data, and the receiver acknowledges them as they arrive. For the receiver, the incoming data
@@ -69,7 +70,10 @@ export class BondFailureDetector {
     return at
   }
 
-  /** Counts outgoing data bytes. Returns true if enough data has been sent that an extra heartbeat is due. */
+  /**
+   * Counts outgoing data bytes. Returns true if an extra heartbeat is due, which happens after every `STRIDE_BYTES` of
+   * data.
+   */
   sentData(bytes: number): boolean {
     this.#sentBytes += bytes
     return this.#sentBytes >= STRIDE_BYTES
@@ -82,8 +86,8 @@ export class BondFailureDetector {
   }
 
   /**
-   * Extends the peer's silence by the time since the last timer tick. `expected` is the planned time between the two
-   * ticks, in ms.
+   * Adds the time since the last timer tick to the time for which the peer has been silent. `expected` is the planned
+   * time between the two ticks, in ms. A late tick adds at most twice that.
    */
   tick(now: number, expected: number): void {
     this.#ms += Math.min(now - this.#lastTick, 2 * expected)

@@ -73,7 +73,10 @@ export class Handshake {
     return 'ok'
   }
 
-  /** On the opener: handles the confirmation that the responder has accepted the opener's proof. */
+  /**
+   * Handles the responder's confirmation that it has accepted this side's proof. Called only on the side that opened
+   * the handshake.
+   */
   confirmed(): HandshakeResult {
     if (this.#phase !== 'proved') return 'out of turn'
     this.#phase = 'up'

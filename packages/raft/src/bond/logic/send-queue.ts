@@ -1,8 +1,8 @@
 import { createFifo } from '@mosaik/core'
 
 /**
- * The next item to send. It is either an encoded frame of the bond protocol itself (type `ready`), or all or part of a
- * group's frame.
+ * The next item to send on a bond (the link that all groups of two nodes share). Type `ready` is an already encoded
+ * frame of the bond's own protocol. The other types carry all or part of one group's frame.
  */
 export type QueuedFrame =
   | { readonly type: 'ready'; readonly bytes: Uint8Array }
@@ -160,7 +160,8 @@ export class SendQueue {
   }
 
   /**
-   * Returns the numbers of the channels that have had a frame dropped and now have room again. Each is returned once.
+   * Returns the numbers of the channels that can send again: their queue had to drop a frame, and now has room. A
+   * channel is not returned again until another of its frames is dropped.
    */
   takeReady(): number[] {
     const ready: number[] = []

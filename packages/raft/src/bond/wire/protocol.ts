@@ -1,7 +1,7 @@
 import { MAX_MESSAGE_BYTES } from '@mosaik/core'
 import type { CloseReason } from '@mosaik/core'
 
-/** Protocol id of bonds. Two peers share one stream of this protocol for all groups that they have in common. */
+/** Protocol id of a bond: the one stream that two peers share for all groups that they have in common. */
 export const BOND_PROTOCOL = '/mosaik/groups/1'
 
 /** Large (bulk) frames are split into fragments of this many bytes, so that urgent frames can be sent in between. */
@@ -12,7 +12,7 @@ export const MAX_GROUP_CONTROL_BYTES: number = PIECE_BYTES
 export const MAX_BULK_BYTES: number = MAX_MESSAGE_BYTES + PIECE_BYTES
 /** Size of the header that precedes a group's data in each frame: the frame kind and the channel number. */
 export const PIECE_HEADER_BYTES = 5
-/** Maximum size of a message on the stream. */
+/** Maximum size of a frame on the link between two group members (a bond): one fragment plus its header. */
 export const MAX_FRAME_BYTES: number = PIECE_BYTES + PIECE_HEADER_BYTES
 /**
  * Maximum number of large (bulk) frames that may be partly sent on one bond at the same time. This limits the memory
@@ -23,7 +23,7 @@ export const MAX_PARTIAL = 4
 export const MAX_HELLO_BYTES = 1024
 /** Maximum size of the status that a group attaches to a heartbeat. */
 export const MAX_STATUS_BYTES = 64
-/** Maximum number of statuses in one heartbeat. Further statuses wait for the next heartbeat. */
+/** Maximum number of group status messages in one heartbeat. Further ones wait for the next heartbeat. */
 export const MAX_STATUSES = 512
 export const NONCE_BYTES = 32
 export const PROOF_BYTES = 32
@@ -56,7 +56,7 @@ export const GroupCloseReasons: Readonly<Record<GroupReason, CloseReason>> = Obj
   InvalidProof: reason(30405, 'InvalidProof'),
   /** Both sides are observers, so they have nothing to exchange. */
   BothObserve: reason(30406, 'BothObserve'),
-  /** Both sides dialled at the same time, and the other bond is kept. */
+  /** Both nodes dialled each other at the same time. This link (bond) is closed, and the other one is kept. */
   AlreadyBonded: reason(30429, 'AlreadyBonded'),
   /** The peer has abandoned this bond and dialled a new one, which replaces it. */
   Replaced: reason(30430, 'Replaced'),

@@ -2,8 +2,8 @@ import type { Clock } from '@mosaik/core'
 import { YoungMap } from '../../logic/young-map.ts'
 
 /**
- * Limits how many new abort signals get an event listener immediately, per `PERIOD_MS`. Further signals are polled at
- * first. In Node, adding a listener costs about as much as a whole call to the group.
+ * Maximum number of new abort signals per `PERIOD_MS` that get an event listener immediately. Further signals are
+ * polled at first. The limit saves time: in Node, adding a listener costs about as much as a whole call to the group.
  */
 const MAX_LISTENERS = 500
 const PERIOD_MS = 100
@@ -73,8 +73,8 @@ export class AbortTracker<T extends Waiter<T>> {
       return
     }
     const listener = new Listener(signal, waiter, this.#onAbort)
-    // Check the signal's type now, so that an invalid signal throws to the caller instead of later in the polling
-    // timer.
+    // Poll only a real `AbortSignal`. Anything else gets a listener right away, so that an invalid signal throws to the
+    // caller instead of later in the polling timer.
     const isNative: boolean = (signal as unknown) instanceof AbortSignal
     if (this.#mayListen() || !isNative) signal.addEventListener('abort', listener.handle)
     else {

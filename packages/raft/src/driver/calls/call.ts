@@ -10,7 +10,9 @@ export interface CallOutcome {
 /** Describes how one method of a group handle, such as `execute`, turns an outcome into its result or error. */
 export interface CallMethod<Result> {
   readonly kind: 'execute' | 'feed'
-  /** Converts the outcome to the caller's result. If it throws, only this call fails. */
+  /**
+   * Converts the outcome to the caller's result. If this function throws, only the call that it was converting fails.
+   */
   readonly resultOf: (outcome: CallOutcome) => Result
   /** Converts `error` to the error that the caller sees, and rejects with it. */
   readonly failureOf: (error: unknown, call: PendingCall<unknown>) => Promise<never>
@@ -24,8 +26,9 @@ export interface CallLimits {
 /**
  * A call to the group whose outcome is not known yet.
  *
- * This is a class to make garbage collection cheaper. V8 tracks the objects that each object literal creates. If they
- * tend to survive a few collections, it may allocate all later ones directly in its old generation.
+ * This is a class instead of an object literal, to make garbage collection cheaper. If the objects from one literal
+ * tend to survive a few collections, V8 may allocate all later ones directly in its old generation. They are more
+ * expensive to collect there.
  */
 export class PendingCall<Result> {
   readonly method: CallMethod<Result>

@@ -20,8 +20,9 @@ const WINDOW_BYTES = 8 * 1024 * 1024
 /** Approximate framing overhead of one proposal, in bytes. */
 const PROPOSAL_BYTES = 24
 /**
- * Maximum distance between a call's number and the low-water mark, up to which the mark may be outdated. The group
- * caches the outcomes of all calls above the mark.
+ * Limit on how far the low-water mark may lag behind a new call's number before the mark is recomputed. The mark tells
+ * the group that all calls below it have finished. The group caches the outcomes of all later calls, so an outdated
+ * mark costs memory.
  */
 const MAX_STALE_CALLS = 1_024
 
@@ -30,8 +31,10 @@ type AnyCall = PendingCall<unknown>
 /**
  * Tracks this member's commands until their outcome is known. Each command gets a number within a client session, so
  * that the group applies it only once. Commands are proposed in order, and retried until they are applied. A `feed`
- * call is done as soon as the leader has appended it. All calls of one event-loop iteration are proposed together, at
- * its end. On a node with many busy groups, the calls of several iterations may be.
+ * call ends earlier, as soon as the leader has appended its command.
+ *
+ * All calls made in one event-loop iteration are proposed together at the end of that iteration. On a node with many
+ * busy groups, one such batch may cover several iterations.
  */
 export class PendingProposals {
   readonly #context: DriverContext
@@ -133,10 +136,11 @@ export class PendingProposals {
   }
 
   /**
-   * Returns a lower bound on the pending command numbers, or `next` if there is none. It searches upwards from the
-   * previous result, because finding the first key of a map with many deleted entries is slow.
+   * Returns a lower bound on the numbers of the pending commands, or `next` if no command is pending. It searches
+   * upwards from the previous result, because finding the first key of a map with many deleted entries is slow.
    *
-   * The bound stays the same for calls that are proposed together, because only then can they form one run.
+   * Calls that are proposed together get the same bound. Only then can their log entries share one object in memory (a
+   * run).
    */
   #lowest(next: number): number {
     if (this.#isFlushDue && next - this.#low < MAX_STALE_CALLS) return this.#low
@@ -176,8 +180,8 @@ export class PendingProposals {
       this.#calls.delete(number)
       this.#resolve(call, { index, replies: [] })
     }
-    // Propose the next waiting calls, unless a flush is already scheduled to do so. The exception matters when the
-    // state machine makes calls inside `apply`. If they were proposed at once, a single-member group would never return
+    // Propose the next waiting calls. If a flush is already scheduled, leave them to it, because the state machine may
+    // have made them inside `apply`. Proposing such calls at once would keep a single-member group from ever returning
     // to the event loop.
     if (!this.#mustRetry && !this.#isFlushDue) this.#proposeNext()
   }
@@ -257,8 +261,8 @@ export class PendingProposals {
   }
 
   /**
-   * Called when this member has left its lineage. A pending call continues in the new lineage if it certainly never
-   * reached the old one. All other calls fail with `error`.
+   * Called when this member has left its lineage for a new one. A pending call continues in the new lineage only if it
+   * is certain that the call never reached the old lineage. All other calls fail with `error`.
    *
    * @param mayHave returns whether the old lineage may contain a call that was sent
    * @param keepsStamps whether each call keeps its id (session name and number). The call then takes effect only once,
@@ -310,12 +314,15 @@ export class PendingProposals {
     return call
   }
 
-  /** Removes a call from the count of bytes in flight. */
+  /** Subtracts a call's size from the count of bytes in flight, if the call is in flight. */
   #arrived(call: AnyCall): void {
     if (call.triedAt !== undefined && !call.accepted) this.#inFlightBytes -= bytesOf(call)
   }
 
-  /** Queues each call for sending again, unless the leader has appended it. Also resets the count of bytes in flight. */
+  /**
+   * Queues all calls that the leader has not yet appended, so that they are sent again. Also resets the count of bytes
+   * in flight.
+   */
   #requeue(): void {
     this.#inFlightBytes = 0
     this.#waiting.clear()
@@ -403,16 +410,20 @@ function appliedElsewhere({ commands }: AnyCall): MosaikError {
  * The client session in which a member numbers its commands. The member sends a `session-open` entry with its commands
  * until it sees that entry applied. The entry may therefore be proposed several times.
  *
- * The group eventually forgets sessions, and reopening a forgotten session would let duplicates through. Two rules
- * prevent that. A leader never opens a session twice in its term. In a later term, the member first applies the entries
- * of earlier terms, and so learns whether the session was opened.
+ * The group eventually forgets sessions. If a repeated `session-open` reopened a forgotten session, its commands could
+ * be applied twice. Two rules prevent that:
+ *
+ * - A leader never opens the same session twice in its term.
+ * - Before the member repeats `session-open` in a later term, it applies the entries of earlier terms. They show
+ *   whether the session was already opened.
  */
 class ClientSession {
   readonly name: string
   #isOpen = false
   /**
-   * Set once this member has proposed the `session-open` entry. `term` is the latest term in which it did so. `reached`
-   * is the log's last index when it first proposed the entry in that term.
+   * The record of this member's attempts to open the session, or undefined before the first. `term` is the latest term
+   * in which the member proposed the `session-open` entry. `reached` is the log's last index at the first such proposal
+   * in that term.
    */
   #asked: { readonly term: Term; readonly reached: Index } | undefined
   /**
@@ -444,7 +455,10 @@ class ClientSession {
     return 'now'
   }
 
-  /** Called when a snapshot has replaced the state, including its client sessions. */
+  /**
+   * Called when a snapshot has replaced the state. The log entries that the snapshot skips may have opened this
+   * session. In that case, records that this member cannot tell whether the session was opened.
+   */
   skipped({ installing }: ApplyPosition): void {
     if (!this.#isOpen && this.#asked !== undefined && installing > this.#asked.reached) this.#isDoubtful = true
   }

@@ -3,7 +3,7 @@ import type { DriverContext } from '../context.ts'
 import { AbortTracker, type Waiter } from './abort-tracker.ts'
 import type { CallLimits } from './call.ts'
 
-/** Maximum number of pending strong queries on one member. Further queries are refused. */
+/** Maximum number of pending strong queries (linearizable reads) on one member. Further queries are refused. */
 const MAX_READS = 65_536
 
 interface Read extends Waiter<Read> {

@@ -11,8 +11,8 @@ import { SnapshotInstaller } from '../snapshot/installer.ts'
  */
 const MAX_SOURCES = 8
 /**
- * The fetcher cannot choose a member to ask until every peer has announced its protocol version. Until then it retries
- * at this interval, ms.
+ * Interval between checks of whether every peer has announced its protocol version, ms. The fetcher needs those
+ * versions before it can choose a member to ask.
  */
 const ANNOUNCEMENT_MS = 50
 
@@ -20,19 +20,21 @@ export interface AnnexRequest extends Pick<SnapshotFetchOptions, 'meta' | 'onVer
   /** Returns the members that may have the snapshot. */
   readonly peers: () => readonly PeerId[]
   /**
-   * Called with the snapshot's annex (the extra data that merges need). The argument is undefined if the snapshot is
-   * available only without an annex.
+   * Called with the snapshot's annex: extra data that is saved with a snapshot and is needed to merge lineages. The
+   * argument is undefined if the snapshot is available, but its annex is not.
    */
   readonly onDone: (annex: ReceivedAnnex | undefined) => void
   /**
-   * Called if no member has delivered the snapshot's annex (the extra data that merges need), although one may exist.
+   * Called when the fetch gives up: no member has delivered the snapshot's annex (the extra data that merges need), but
+   * some member may still have it.
    */
   readonly onGivenUp: () => void
 }
 
 /**
- * Fetches a snapshot's annex, the extra data that merges need. All parts of an annex must come from the same member.
- * Unlike the snapshot itself, the annex has no root hash that a majority has agreed on.
+ * Fetches a snapshot's annex: the extra data that is needed to merge lineages. All parts of an annex must come from the
+ * same member. The parts of the snapshot itself can be checked against a root hash that a majority has agreed on, but
+ * the annex has no such hash.
  */
 export class AnnexFetcher {
   readonly #context: DriverContext

@@ -10,14 +10,15 @@ import type { DriverContext } from '../context.ts'
 import type { StateMerger } from './state-merger.ts'
 
 /**
- * Maximum bytes in flight while a state is sent for merging. The state travels as `piece` entries, which count from
- * proposal until they are applied. Further pieces wait. A single piece above the limit is sent alone.
+ * Maximum number of bytes in flight while a member sends its state to be merged into another lineage. The state is
+ * split into log entries of type `piece`. Each is in flight from its proposal until it is applied. Entries that would
+ * exceed the limit wait, and an entry that is larger than the limit is sent alone.
  */
 const WINDOW_BYTES = 1024 * 1024
 /**
- * Timeouts for resending a `piece` entry (a part of a state that is being merged), in multiples of `forwardTimeout`.
- * Both count from the last progress. `LOST_AFTER` applies if the proposal is known to be lost. `SILENT_AFTER` applies
- * if there was merely no response.
+ * Timeouts for resending a `piece` entry, in multiples of `forwardTimeout`. Such a log entry carries one part of a
+ * state that is sent for merging. Both timeouts start when the transfer last made progress. `LOST_AFTER` applies if the
+ * entry's proposal is known to be lost. `SILENT_AFTER` applies if there was merely no response.
  */
 const [LOST_AFTER, SILENT_AFTER] = [0.125, 5]
 /**
@@ -26,15 +27,16 @@ const [LOST_AFTER, SILENT_AFTER] = [0.125, 5]
  */
 const NARROW_LINK = 10
 /**
- * Timeouts for a state of another lineage that has only partly arrived, ms. If no more of it arrives in this time, the
- * leader discards it. `ABANDONED_MS` applies if the leader has no bond with the sender, and `STALLED_MS` if it has one.
+ * Timeouts after which the leader discards a partly received state that another lineage sends for a merge, ms. They
+ * count from the arrival of the latest part. `ABANDONED_MS` applies if the leader has no link (bond) to the sender, and
+ * `STALLED_MS` if it has one.
  */
 const [ABANDONED_MS, STALLED_MS] = [60_000, 3_600_000]
 const NO_RECORD = new Uint8Array()
 
 /**
- * The next `piece` entries to send, each a part of the state that is being merged. The first `sent` of them have
- * already been proposed.
+ * The next parts of a state that this member sends to be merged. Each part is proposed as one `piece` log entry. `sent`
+ * is the number of these parts that have already been proposed.
  */
 interface Window {
   readonly pieces: PieceData[]
@@ -59,33 +61,42 @@ export class Contributor {
   #pending: readonly Contribution[] = []
   #running = new AbortController()
   #wakeUp = Promise.withResolvers<void>()
-  /** Whether `piece` entries that were proposed but not yet applied may have been lost. */
+  /**
+   * Whether some `piece` entries may have been lost after they were proposed and before they were applied. Each such
+   * log entry carries one part of a state that is sent for merging.
+   */
   #isLost = false
-  /** Term in which the outstanding `piece` entries were proposed. */
+  /**
+   * Term in which this member proposed the `piece` entries that are not applied yet. Each such entry carries one part
+   * of a state that is to be merged.
+   */
   #term = 0
   /**
-   * Records who is sending each incoming state of another lineage. It maps the state's id to the member that sent the
-   * latest piece.
+   * The member that is sending each incoming state, by the state's id. In a merge, another lineage's state arrives in
+   * pieces; the sender of the latest piece is recorded.
    */
   readonly #senders = new Map<string, PeerId>()
   /**
-   * Whether to send only one `piece` entry at a time. This is the case at the start and after a loss. Resending many
-   * pieces at once would fill a slow link, and every member's log, with duplicates.
+   * Whether to send the state that is to be merged only one piece (log entry) at a time. True when sending starts, and
+   * after pieces were lost. Resending many pieces at once would fill a slow link, and every member's log, with
+   * duplicates.
    */
   #isProbing = true
   /**
-   * Monotonic time of the last progress in sending the state: a `piece` entry was applied, or sending began or
-   * restarted.
+   * Monotonic time of the last progress in sending this member's former state for a merge. Progress means that sending
+   * began or restarted, or that a part of the state (a `piece` entry) was applied.
    */
   #progressAt = 0
   /**
-   * Several members may try to send the same former state for merging. This is the member whose piece of that state was
-   * applied last, or undefined if it was this member.
+   * The member that proposed the most recently applied part of the state being merged, or undefined if this member did.
+   * Several members may hold the same state from a former lineage, and each may try to send it in parts through the
+   * log.
    */
   #otherSender: PeerId | undefined
   /**
-   * Lets the leader detect stalled merges. It tracks each state of another lineage that has partly arrived. `pieces`
-   * counts the parts so far, and `since` is the time when that count last changed.
+   * The states from other lineages that have only partly arrived. The leader uses this map to detect stalled merges.
+   * `pieces` is the number of parts of a state that have arrived, and `since` is the time when that number last
+   * changed.
    */
   #waiting = new Map<string, { readonly pieces: number; readonly since: number }>()
 
@@ -95,7 +106,8 @@ export class Contributor {
   }
 
   /**
-   * This member's states from other lineages that have not been merged yet, in the order in which they are proposed.
+   * The states that this member had in former lineages, and that still have to be merged into the current one. They are
+   * proposed in this order.
    */
   get pending(): readonly Contribution[] {
     return this.#pending
@@ -131,7 +143,10 @@ export class Contributor {
     this.#wakeUp.resolve()
   }
 
-  /** Records that proposals were refused or lost. Sending will soon restart from the first unapplied `piece` entry. */
+  /**
+   * Records that proposed `piece` entries (parts of a state that is being merged) were refused or lost. Sending will
+   * soon restart from the first part that has not been applied.
+   */
   lost(): void {
     this.#isLost = true
   }
@@ -177,8 +192,9 @@ export class Contributor {
   }
 
   /**
-   * Whether the current lineage has already applied the last write of this member's former state. If so, no merge is
-   * needed. The check uses the log, because the set of known write ids (the coverage) forgets old writes.
+   * Whether the current lineage has already applied the last write that this member's state received in its former
+   * lineage. If so, that state does not need to be merged. The check uses the log rather than the state's set of seen
+   * writes (`Coverage`), because that set forgets old writes.
    */
   #isInLog({ lastWrite }: Contribution): boolean {
     const state = this.#context.state
@@ -187,9 +203,11 @@ export class Contributor {
   }
 
   /**
-   * Waits until this member has caught up with its new lineage. It must have applied all entries that existed when it
-   * joined. Its state must also have stamps (the write ids that merges need). Those entries may already include all the
-   * member's former writes, and then nothing has to be sent.
+   * Waits until this member has caught up with its new lineage. That requires two things: the member has applied all
+   * log entries that existed when it joined, and its state has stamps (the write ids that merges need).
+   *
+   * The wait may save work. Those log entries may already include all writes from the member's former lineage, and then
+   * nothing has to be sent.
    */
   async #catchUp(signal: AbortSignal): Promise<void> {
     let target = Number.POSITIVE_INFINITY
@@ -202,8 +220,9 @@ export class Contributor {
   }
 
   /**
-   * Sends a state from another lineage in numbered pieces, and skips pieces that are already applied. Returns when the
-   * state is merged. Also returns if the group has discarded the earlier pieces; the caller must then start over.
+   * Sends a state from another lineage to the group as a series of numbered log entries (pieces). Pieces that are
+   * already applied are skipped. Returns when the state is merged. Also returns if the group has discarded the pieces
+   * sent so far; the caller must then start over.
    */
   async #send(contribution: Contribution, signal: AbortSignal): Promise<void> {
     const { env } = this.#context
@@ -229,9 +248,11 @@ export class Contributor {
   }
 
   /**
-   * Whether this member may send pieces of its former state now: there is a leader, and no other member is sending the
-   * same state. If another sender stalls, this member takes over after a timeout. The timeout is shorter if this member
-   * has no bond with that sender.
+   * Whether this member may now send parts of the state that it brought from its former lineage. It may if there is a
+   * leader and no other member is sending the same state.
+   *
+   * If another member is sending but stalls, this member takes over after a timeout. The timeout is shorter if the two
+   * members are not connected.
    */
   #maySend(): boolean {
     const state = this.#context.state
@@ -243,8 +264,9 @@ export class Contributor {
   }
 
   /**
-   * Proposes the `piece` entries in `window` that have not been sent yet. If earlier ones have timed out, it resends
-   * only the first piece, and holds back the rest until that one is applied.
+   * Proposes the unsent entries in `window`. Each entry carries one piece of a state that is to be merged.
+   *
+   * If pieces that were sent earlier have timed out, only the first one is resent. The others wait until it is applied.
    */
   #flush(window: Window): void {
     const { forwardTimeout } = this.#context.env.settings

@@ -28,15 +28,15 @@ import type { Resubmission } from './resubmission.ts'
 /** Number of entries decoded per event-loop iteration. */
 const DECODE_BATCH = 4_096
 /**
- * A member keeps the writes of a former lineage until it has added them to its current one. It does so for at most this
- * many former lineages, and then discards the oldest lineage's writes. The log store keeps the same number of ended
+ * Maximum number of former lineages whose writes a member keeps until it has added them to its current lineage. Beyond
+ * this limit, the member discards the writes of the oldest lineage. The log store has the same limit for ended
  * lineages.
  */
 const MAX_NAMED = 16
 /**
- * Maximum number of former states that a member queues for merging into its current lineage. When the queue is full,
- * the member first merges the new state with the latest queued one locally. If a value loses a conflict in that local
- * merge, only this member reports it.
+ * Maximum number of states from former lineages that a member queues for merging into its current lineage. If the queue
+ * is full, the member combines a new state with the most recently queued one by merging the two locally. If that local
+ * merge discards a conflicting value, only this member reports the loss.
  */
 const MAX_PENDING = 3
 
@@ -58,7 +58,7 @@ interface FormerLineage {
   readonly coverage: readonly StampRange[]
   /**
    * The member's former state, prepared for merging into the new lineage:
-   * - an object if the state had no stamps (write ids), so that substitutes were derived from its content;
+   * - a `Contribution` if the state did not record the ids of its writes. Substitute ids were derived from its content;
    * - `pending` if the `Contributor` has already queued the state for sending;
    * - undefined if the state cannot be merged.
    */
@@ -73,10 +73,12 @@ interface FormerLineage {
 type Successor = Extract<Effect, { type: 'need-successor' }>
 
 /**
- * Moves a member from a lineage that has ended in a merge, or has lost its majority, to a lineage that has a leader.
- * The member stays in its old lineage and keeps all its data until the new lineage's snapshot has arrived. It then
- * joins as a new incarnation, and hands over its old writes by sending its former state for merging or by resubmitting
- * the missing commands.
+ * Moves a member to a new lineage (a history of the group) that has a leader. This is needed when its old lineage has
+ * ended in a merge or has lost its majority.
+ *
+ * The member stays in the old lineage, and keeps all its data, until the new lineage's snapshot has arrived. It then
+ * joins under a new member identity (incarnation). Finally it carries its old writes over: it either sends its former
+ * state to be merged, or resubmits the commands that the new lineage lacks.
  */
 export class LineageMigration {
   readonly #context: MigrationContext
@@ -86,9 +88,9 @@ export class LineageMigration {
    */
   #hasStoredLineages = false
   /**
-   * Ids of the ended lineages whose writes have already reached the current lineage. The store keeps listing such a
-   * lineage until it has durably recorded it as done. This list prevents its commands from being resubmitted in the
-   * meantime.
+   * Ids of the ended lineages whose writes have already reached the current lineage. Their commands must not be
+   * resubmitted again. The store's own list of ended lineages is not enough to prevent that: it includes a lineage
+   * until the store has durably marked it as done.
    */
   readonly #handedOver: string[] = []
   #isMoving = false
@@ -103,8 +105,8 @@ export class LineageMigration {
    */
   readonly #formerLineages: FormerLineage[] = []
   /**
-   * The log index at which this member has caught up with its new lineage. Only after applying it can the member tell
-   * which of its former writes are missing there.
+   * The log index that this member must apply to catch up with its new lineage. Until then, the member cannot tell
+   * which writes from its former lineage are missing in the new one.
    */
   #caughtUpAt: { readonly incarnation: Incarnation; readonly index: number } | undefined
 
@@ -122,8 +124,9 @@ export class LineageMigration {
   }
 
   /**
-   * Checks whether a restart has interrupted the resubmission of commands from ended lineages. Must be awaited before
-   * the first incarnation starts.
+   * Checks whether the store still holds logs of ended lineages (earlier histories of the group) whose commands must be
+   * resubmitted. That happens when a restart interrupts the resubmission. Must be awaited before the member first
+   * starts its Raft core.
    */
   async open(): Promise<void> {
     const { store, settings } = this.#context.env
@@ -131,8 +134,8 @@ export class LineageMigration {
   }
 
   /**
-   * Describes an unfinished merge, or returns undefined if there is none. The member should not leave the group until
-   * that merge is done.
+   * Returns a text that describes an unfinished merge of lineages, or undefined if there is none. The member should not
+   * leave the group until that merge is done.
    */
   unfinished(): string | undefined {
     const { contributor, resubmission } = this.#context
@@ -182,8 +185,9 @@ export class LineageMigration {
   }
 
   /**
-   * Saves the writes of an ended incarnation, so that this member can add them to its next lineage. `isSound` is false
-   * if the incarnation's state has diverged from the majority's. Only its committed log entries are used then.
+   * Saves the writes that this member held in the Raft instance (incarnation) that has just ended, so that it can add
+   * them to its next lineage. `isSound` is false if that instance's state has diverged from the majority's. In that
+   * case, only its committed log entries are saved.
    */
   async remember({ core: { state } }: Incarnation, isSound: boolean): Promise<void> {
     const { env, applier } = this.#context
@@ -206,8 +210,9 @@ export class LineageMigration {
   }
 
   /**
-   * Adds this member's writes from its oldest former lineage to the current one. It first waits until the member has
-   * caught up with the current lineage, since only then can the member tell which writes are missing.
+   * Carries this member's writes over to the current lineage from lineages that it has left, starting with the oldest.
+   * It does nothing until the member has caught up with the current lineage, because only then can the member tell
+   * which writes are missing.
    */
   tick(): void {
     this.#noteExpected()
@@ -256,9 +261,9 @@ export class LineageMigration {
     const [lineage, heir] = [line.at(-1)?.id, by.line.at(-1)?.id]
     if (lineage === undefined || heir === undefined) return
     const all = unmergedCommandsOf(line, by, entries)
-    // Check whether the current state already includes a command from the former log. If so, merging the former state
-    // would duplicate that write. The reason is that the former state had no real write ids. Its substitute ids,
-    // derived from its content, would look like new writes.
+    // Check whether the current state already includes a command from the former lineage's log. If so, the former state
+    // must not be merged, because that would duplicate the command's write. A merge recognizes duplicates by their
+    // write ids, but this former state has only substitute ids derived from its content, so its writes would look new.
     const isCovered = ({ data }: Entry): boolean => data.kind === 'commands' && applier.merger.covers(data)
     const covered = typeof contribution === 'object' ? entries.findLast(isCovered) : undefined
     const legacy = this.#uncovered(all, covered?.index)
@@ -276,8 +281,8 @@ export class LineageMigration {
   }
 
   /**
-   * Resumes a resubmission that a restart has interrupted. It reads the commands of ended lineages from the store and
-   * resubmits them. `by` outlines the log of the current lineage.
+   * Continues to resubmit the commands of ended lineages after a restart has interrupted that work. The commands are
+   * read from the store. `by` is a summary of the current lineage's log.
    */
   async #resume(by: LogOutline): Promise<void> {
     const { env, resubmission, contributor } = this.#context
@@ -290,14 +295,15 @@ export class LineageMigration {
           .then((stored) => this.#decode(stored))
           .catch((cause: unknown) => this.#context.fail(unreadable(`ended lineage in ${directory}`, cause)))
         if (left === undefined) return
-        // The member has moved to yet another lineage while the store was being read. `by` describes the previous
-        // lineage's log and is outdated, so start over on a later tick.
+        // If the member moved to another lineage while the store was being read, start over on a later tick. `by` would
+        // be outdated, because it describes the log of the lineage that the member has just left.
         if (this.#context.incarnation !== incarnation) return void (this.#mustResume = true)
         const founded = left.flatMap(({ data }) => (data.kind === 'founding' ? [{ ...data, id: data.lineage }] : []))
         const own = founded.length > 0 ? founded : [{ id: name as Lineage['id'] }]
         const { proposals, isComplete } = this.#uncovered(unmergedCommandsOf(own, by, left))
-        // After a restart, it is no longer known which commands the ended lineage had applied. If the start of its log
-        // was pruned, assume that it had applied all earlier commands of each client session.
+        // Resubmission first waits for older commands that the ended lineage had applied but that are no longer in its
+        // log. After a restart, it is unknown which commands those are. So if the start of the log was pruned, assume
+        // that they include all earlier commands of each client session.
         const sessions = new Set(isComplete ? [] : proposals.map((batch) => (batch.caller ?? batch).session))
         const earlier = [...sessions].map((session) => ({ session, from: 1, to: Number.MAX_SAFE_INTEGER, usedAt: 0 }))
         resubmission.enqueue(containmentTestOf(by), proposals, () => this.#done(handedOver()), earlier)
@@ -330,8 +336,9 @@ export class LineageMigration {
     const views = installer.commit()
     const legacy = this.#uncovered(all)
     resubmission.enqueue(containmentTestOf(descent), [], () => {})
-    // The new lineage's snapshot may be older than this member's former state. So keep all former data until the member
-    // has caught up. That includes entries which the new lineage's log is supposed to contain.
+    // Keep all data from the former lineage until this member has caught up with the new one. Keep even the entries
+    // that the new lineage's log should already contain, because the snapshot just installed may be older than this
+    // member's former state.
     if (contribution !== 'pending' && (contribution !== undefined || env.settings.resubmit)) {
       this.#keep({ line, entries: held, coverage, contribution, unreported: undefined })
     }
@@ -361,9 +368,11 @@ export class LineageMigration {
    * Prepares this member's state for being merged into another lineage. It first applies the uncommitted tail of the
    * log, which may hold acknowledged writes.
    *
-   * If the state has stamps (write ids), this method queues it for sending and returns `pending`. The state goes ahead
-   * of older queued states, since it may include them. If the state has no stamps, this method derives substitutes from
-   * its content and returns the prepared state.
+   * A merge needs stamps: the ids of the writes that stored each value. If the state has them, this method queues the
+   * state for sending and returns `pending`. The state goes to the front of the queue, because it may already include
+   * the older states there.
+   *
+   * If the state has no stamps, this method derives them from the state's content and returns the prepared state.
    */
   async #capture({ log, commit, ended }: State, lineage: LineageId, lastWrite: BatchName | undefined): Promise<Contribution | 'pending'> {
     const { env, applier, contributor } = this.#context
@@ -383,9 +392,9 @@ export class LineageMigration {
   }
 
   /**
-   * Returns the commands of a former lineage that still need resubmission. It drops commands up to index `after`, and
-   * commands that the current state already includes. Comparing the ancestry of the two lineages would not find all of
-   * those.
+   * Returns the commands of a former lineage that must still be resubmitted. Commands up to index `after` are left out,
+   * and so are commands that the current state already includes. The state itself is checked for these, because
+   * comparing the ancestry of the two lineages would miss some.
    */
   #uncovered({ entries, proposals, isComplete }: UnmergedCommands, after = 0): UnmergedCommands {
     const { merger } = this.#context.applier
@@ -426,8 +435,9 @@ function asFailure(cause: unknown): MosaikError {
 }
 
 /**
- * Returns a function that checks whether this member's former lineage may have committed a given batch. If that lineage
- * ended in a merge, it has committed exactly `entries`. If it only lost its majority, it may have committed any batch.
+ * Returns a function that checks whether the lineage that this member is leaving may have committed a given batch of
+ * commands. If that lineage ended in a merge, only batches in `entries` count. If it merely lost its majority, it may
+ * have committed any batch, so the function always returns true.
  */
 function mayContainTest({ ended }: State, entries: readonly Entry[]): (session: string, number: number) => boolean {
   if (ended === undefined) return () => true

@@ -24,10 +24,11 @@ interface ResubmissionContext extends DriverContext {
 }
 
 /**
- * Proposes the commands of an ended lineage to the current one, in order. Each batch is applied once, however many
- * members resubmit it. All members give the batch the same session and number (see `logic/lineage/unmerged.ts`), so the
- * replicated client sessions drop the duplicates. If the group has forgotten that session, it cannot detect duplicates.
- * The batch is then dropped with a warning.
+ * Proposes the commands of an ended lineage to the current one, in order.
+ *
+ * Each batch of commands is applied once, however many members resubmit it. All members give the batch the same client
+ * session and number (see `logic/lineage/unmerged.ts`), so the group recognizes the duplicates. If the group has
+ * forgotten that session, it cannot recognize them, and the batch is dropped with a warning.
  */
 export class Resubmission {
   readonly #context: ResubmissionContext
@@ -42,8 +43,8 @@ export class Resubmission {
   #leaderSince: number | undefined
   #onDone: (() => void)[] = []
   /**
-   * Set while this member waits for other members to resubmit older commands of the ended lineage. It has pruned those
-   * commands from its own log, and its later commands must not overtake them.
+   * The older commands of the ended lineage that this member is waiting for, if any. This member has pruned them from
+   * its log, so other members must resubmit them. Its own, later commands must not overtake them.
    * - `ranges`: the numbers of the older commands, per client session;
    * - `missing`: how many of them have not arrived;
    * - `since`: the time of the last progress;
@@ -55,7 +56,7 @@ export class Resubmission {
     this.#context = context
   }
 
-  /** Number of batches that are not known to have been applied. */
+  /** Number of command batches that are queued for resubmission, or resubmitted but not yet known to be applied. */
   get size(): number {
     return this.#awaited.size + this.#batches.length
   }
@@ -79,8 +80,9 @@ export class Resubmission {
     covered: readonly StampRange[] = [],
   ): void {
     const queued = [...this.#awaited.values(), ...this.#batches].filter((data) => !isNative(data))
-    // The queue may be waiting for older commands. If the new `proposals` contain those commands, put them ahead of the
-    // queued batches. This happens when an older lineage's log is read from the store after a newer one was queued.
+    // Keep commands in their original order. The queued batches may be waiting for older commands that are still
+    // missing. If `proposals` contains those commands, it goes ahead of the queued batches. This happens when an older
+    // lineage's log is read from the store after the commands of a newer lineage were queued.
     const isOlder = this.#earlier !== undefined && fills(this.#earlier.ranges, proposals)
     this.#batches = isOlder ? proposals.concat(queued) : queued.concat(proposals)
     this.#awaited.clear()
@@ -112,7 +114,10 @@ export class Resubmission {
     if (this.#awaited.size > 0 && this.#awaited.delete(keyOf(session, number)) && this.#awaited.size === 0) this.#proposeNext()
   }
 
-  /** Drops the batches of an expired session, since the group can no longer detect their duplicates. */
+  /**
+   * Drops the command batches of an expired client session instead of resubmitting them. Without the session, the group
+   * can no longer tell whether it has already applied them.
+   */
   expired(session: string): void {
     if (this.size === 0) return
     const before = this.size
@@ -128,7 +133,10 @@ export class Resubmission {
     if (lost > 0 && this.#awaited.size === 0) this.#proposeNext()
   }
 
-  /** Proposes the next batches, or retries those that were not applied within `forwardTimeout`. */
+  /**
+   * Proposes the next batches of commands that are to be resubmitted from an ended lineage. If earlier batches were not
+   * applied within `forwardTimeout`, proposes those again instead.
+   */
   tick(): void {
     if (this.#leaderSince === undefined || !this.isBusy) return
     const { env, state } = this.#context
@@ -136,8 +144,8 @@ export class Resubmission {
     const now = env.clock.monotonic()
     if (this.#awaitsEarlier(now)) return
     if (this.size === 0) return this.#finish()
-    // The format of resubmitted batches depends on the voters' protocol version. Voters announce their version with
-    // their first heartbeat, so allow some time for that after a new leader appears.
+    // After a new leader appears, wait up to `forwardTimeout` to learn the voters' protocol versions. Those versions
+    // determine the format of the resubmitted batches. Each voter announces its version with its first heartbeat.
     if (now - this.#leaderSince < env.settings.forwardTimeout && !this.#votersKnowCallers()) return
     if (this.#triedAt !== undefined && now - this.#triedAt < env.settings.forwardTimeout) return
     if (this.#awaited.size === 0) this.#proposeNext()
@@ -145,16 +153,16 @@ export class Resubmission {
   }
 
   /**
-   * Whether to keep waiting for other members to resubmit older commands that this member's log no longer has. Waiting
-   * keeps the commands of each client session in order.
+   * Whether this member should keep delaying the resubmission of its commands. Its log may no longer have some older
+   * commands, which other members should resubmit first. That keeps the commands of each client session in order.
    */
   #awaitsEarlier(now: number): boolean {
     const earlier = this.#earlier
     if (earlier === undefined) return false
     const { settings, logger } = this.#context.env
     const missing = this.#context.applier.merger.coverage.countMissing(earlier.ranges)
-    // Do not count a period without a leader as waiting time, because no member could resubmit commands then. A gap
-    // between two checks therefore counts for at most one `forwardTimeout`.
+    // Do not count a period without a leader as waiting time, because no member can resubmit commands then. Such a
+    // period shows as a long gap between two calls of this method, so count at most one `forwardTimeout` of each gap.
     earlier.since += Math.max(0, now - earlier.lookedAt - settings.forwardTimeout)
     earlier.lookedAt = now
     if (missing < earlier.missing) Object.assign(earlier, { missing, since: now })
@@ -168,7 +176,10 @@ export class Resubmission {
     return false
   }
 
-  /** Whether all voters understand the `caller` field, which holds a batch's original session and number. */
+  /**
+   * Whether all voters understand the `caller` field of a resubmitted batch of commands. That field holds the client
+   * session and the number under which the batch was first submitted.
+   */
   #votersKnowCallers(): boolean {
     const { state } = this.#context
     return state !== undefined && noVoterLacks(state as State, MERGE_VERSION)
@@ -221,8 +232,8 @@ function fills(ranges: readonly StampRange[], batches: readonly CommandsData[]):
 }
 
 /**
- * Keeps only the command numbers that precede `batches`. Each range belongs to one client session, and is cut off
- * before that session's first command in `batches`. Ranges that become empty are dropped.
+ * Trims `ranges` to the commands that come before those in `batches`. Each range holds command numbers of one client
+ * session, and is cut off before that session's first command in `batches`. Ranges that become empty are dropped.
  */
 function before(ranges: readonly StampRange[], batches: readonly CommandsData[]): StampRange[] {
   if (ranges.length === 0) return []

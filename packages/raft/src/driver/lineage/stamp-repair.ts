@@ -10,9 +10,11 @@ interface StampRepairContext extends DriverContext {
 }
 
 /**
- * Adds missing stamps (the write ids that merges need) to a member's state. They are missing if the member's snapshot
- * came from an older release. The member fetches the snapshot's stamps from a peer, rebuilds its state with them, and
- * applies the later log entries again. The state's content and log position do not change.
+ * Repairs a member's state that has no stamps. A stamp records which write stored a value, and merges need it. Stamps
+ * are missing if the member's snapshot came from an older release.
+ *
+ * The member fetches the snapshot's stamps from a peer and rebuilds its state with them. It then applies the log
+ * entries after the snapshot again. The state's content and log position do not change.
  */
 export class StampRepair {
   readonly #context: StampRepairContext
@@ -40,8 +42,8 @@ export class StampRepair {
     const { index } = rebuilt.meta
     if (state.snapshot?.index !== index || state.installing !== undefined || state.applied !== state.applying) return
     const entries = state.log.slice(index + 1, state.applied)
-    // Give up if a newer snapshot has been taken meanwhile. That snapshot also lacks stamps (write ids), and would
-    // replace the repaired one. The next attempt repairs the newer snapshot instead.
+    // Give up if a newer snapshot has been taken during the repair. Like the old snapshot, it lacks the write ids that
+    // merges need (stamps), and it would replace the repaired one. The next attempt repairs the newer snapshot instead.
     if (entries.some(({ data }) => data.kind === 'snapshot-mark')) return
     const saved = snapshots.adopt(rebuilt)
     applier.apply(entries, { isQuiet: true })

@@ -11,8 +11,8 @@ import type { AnnexView, ReceivedAnnex, Records } from '../../wire/annex.ts'
  */
 const MAX_STAGED = 16
 /**
- * Maximum number of completed merges whose ids are remembered. If a state with a forgotten id is sent again, it is
- * merged again, which is harmless.
+ * Maximum number of completed merges whose ids are remembered. If another lineage's state arrives again after its id
+ * was forgotten, that state is merged a second time, which is harmless.
  */
 const MAX_MERGED = 64
 
@@ -22,14 +22,17 @@ interface Pieces {
 }
 
 /**
- * The part of a member's replicated state that merges need. It holds the *coverage*: the set of writes that the state
- * includes. If the state machine can merge states, it also holds the pieces received so far of other lineages' states.
- * At a given log index, this data is identical on all members that track stamps (write ids).
+ * Holds the replicated data that a member needs to merge the states of two lineages (histories of the group):
+ *
+ * - `coverage`, the set of writes that the member's state includes;
+ * - the parts of other lineages' states that have arrived so far, if the state machine can merge states.
+ *
+ * At a given log index, this data is identical on all members that track write ids (stamps).
  */
 export class StateMerger {
   /**
-   * The set of writes that the state includes. If the state machine merges states, the set stays empty until stamps
-   * (write ids) are being tracked. If the machine does not merge states, the set may lack older commands.
+   * The set of writes that the state includes. It can be incomplete. For a state machine that merges states, it stays
+   * empty until the member starts to track write ids (stamps). For any other state machine, it may lack older commands.
    */
   coverage: CoverageSet = new CoverageSet()
   readonly #merging: StateMerging<unknown, unknown> | undefined
@@ -73,8 +76,9 @@ export class StateMerger {
   }
 
   /**
-   * Whether to skip a command because a merge of states has already added its write. Nothing is skipped before the
-   * first such merge. Members on older releases therefore apply the same commands as this one.
+   * Whether to skip a command because its write is already in the state, added by a merge with another lineage's state.
+   * Before the first such merge nothing is skipped, so that this member applies the same commands as members on older
+   * releases.
    */
   skips(session: string, number: number): boolean {
     return this.#merged.length > 0 && this.coverage.has(session, number)
@@ -90,8 +94,8 @@ export class StateMerger {
   }
 
   /**
-   * Starts tracking stamps (the write ids that merges need). Gives each value that is already in the state a stamp
-   * derived from its content, and clears all other merge data.
+   * Starts recording a stamp for each write: an id that is needed to merge the states of two lineages. Values that are
+   * already in the state get a stamp derived from their content. All other data kept for merges is cleared.
    */
   *beginStamps(): Steps<void> {
     if (this.#merging === undefined) return
@@ -100,8 +104,8 @@ export class StateMerger {
   }
 
   /**
-   * Whether `piece` is the next expected part of an incoming state. A piece with any other number is a duplicate, or
-   * follows a lost piece.
+   * Whether `piece` is the next expected part of a state that is arriving from another lineage to be merged. Parts are
+   * numbered consecutively. Any other number means a duplicate, or that an earlier part was lost.
    */
   expects({ session: id, number }: PieceData): boolean {
     if (this.isMerged(id) || number !== this.piecesOf(id)) return false
@@ -109,8 +113,8 @@ export class StateMerger {
   }
 
   /**
-   * Stores the next piece of a state that is arriving from another lineage. A piece of type `drop` or `end` closes the
-   * transfer, and discards the pieces stored for that state.
+   * Stores the next part of a state that another lineage is sending for a merge. A `drop` or `end` part is not stored:
+   * it closes the transfer, and discards the parts received so far.
    */
   stage({ session: id, part, record }: PieceData): void {
     if (part === 'drop' || part === 'end') return void this.#staged.delete(id)
@@ -120,7 +124,8 @@ export class StateMerger {
   }
 
   /**
-   * Merges an incoming state whose pieces have all arrived. The local state changes only in the generator's last step.
+   * Merges a state from another lineage into the local state, once all of its parts have arrived. The local state
+   * changes only in the generator's last step.
    */
   *mergeStaged(id: string): Steps<void> {
     yield* this.merge(id, this.#staged.get(id) ?? { coverage: [], entries: [] })
@@ -135,7 +140,10 @@ export class StateMerger {
     this.#merged = [...this.#merged, id].slice(-MAX_MERGED)
   }
 
-  /** Returns whether merging another state would change this state, or add to the set of writes that it includes. */
+  /**
+   * Returns whether merging the state in `records` would change anything here: either this state's content, or its
+   * record of which writes it has seen.
+   */
   *isChangedBy(records: Records): Steps<boolean> {
     if (this.coverage.countMissing(yield* rangesOf(records)) > 0) return true
     return (yield* this.#prepare(records)).prepared.isChanged
@@ -151,8 +159,8 @@ export class StateMerger {
   }
 
   /**
-   * Returns an immutable view of the merge data, which is saved with a snapshot as its annex. Returns undefined if
-   * there is no such data.
+   * Returns an immutable view of the data that merges need, such as write ids and partly received states. This data is
+   * saved with each snapshot, in a separate part called the annex. Returns undefined if there is no such data.
    */
   view(): AnnexView | undefined {
     const coverage = this.coverage.ranges()
@@ -170,8 +178,8 @@ export class StateMerger {
   }
 
   /**
-   * The state machine's merge methods. The cast is safe: this is only used when the state has stamps (write ids), which
-   * requires a machine with these methods.
+   * The state machine's merge methods. The cast is safe because this getter is used only when the state records which
+   * command made each write (stamps). Only a machine with merge methods has such a state.
    */
   get #machine(): StateMerging<unknown, unknown> {
     return this.#merging as StateMerging<unknown, unknown>
@@ -181,8 +189,9 @@ export class StateMerger {
     const incoming = yield* rangesOf(records)
     const theirs = new CoverageSet(incoming)
     yield
-    // Copy the coverage (the set of included writes) at the same moment as the state machine copies its state. This
-    // code may run in the background, while new commands keep changing the original.
+    // Copy `coverage`, the set of writes that the state includes, at the same moment as the state machine copies its
+    // state. The two copies must match, and new commands keep changing the originals if this code runs in the
+    // background.
     const own = this.coverage.ranges()
     const [ours, merged] = [new CoverageSet(own), new CoverageSet([...own, ...incoming])]
     return { prepared: yield* this.#machine.merge(records.entries, { ours, theirs, merged }), merged }

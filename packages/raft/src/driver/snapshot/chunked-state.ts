@@ -13,8 +13,8 @@ export interface ChunkedStateInit {
 }
 
 /**
- * An immutable state, divided into chunks under one root hash. It stores only the hash and start position of each
- * chunk, and encodes a chunk again from the state's views on demand.
+ * An immutable state, divided into chunks that one root hash covers. This class keeps only the hash and start position
+ * of each chunk. When a chunk's bytes are needed, it encodes them again from read-only views of the state.
  */
 export class ChunkedState {
   /** The hash of `hashes`, in hex. */
@@ -61,8 +61,8 @@ export function rootOf(hashes: Uint8Array): string {
 }
 
 /**
- * Divides a state into chunks and hashes them, one per event-loop iteration. Throws `ERR_GROUP_FAILED`, or the signal's
- * reason.
+ * Divides a state into chunks and hashes them, one chunk per event-loop iteration. Throws `ERR_GROUP_FAILED` on
+ * failure, or the signal's reason if the signal aborts.
  */
 export async function chunkState(
   sections: readonly SnapshotSource[],

@@ -19,7 +19,10 @@ const NO_SOURCE_RETRY_MS = 200
 /** The progress of a fetch. A later fetch of the same snapshot can resume from it. */
 export interface FetchProgress {
   readonly installer: SnapshotInstaller
-  /** The concatenated hashes of all chunks, which arrive as part 0. Undefined until then. */
+  /**
+   * The concatenated hashes of all chunks. They are fetched as part 0 of the snapshot, and are undefined until that
+   * part arrives.
+   */
   hashes: Uint8Array | undefined
 }
 
@@ -204,9 +207,9 @@ export class SnapshotFetcher {
   }
 
   /**
-   * Starts the timeout for a request to `peer`. The timeout restarts as long as bytes from that peer keep arriving.
-   * Repeating the request would only put a second copy on the same slow link. A slow peer is still replaced once other
-   * peers have delivered `WINDOW` later chunks.
+   * Starts the timeout for a request to `peer`. While bytes from that peer keep arriving, the timeout is restarted,
+   * because repeating the request would only put a second copy on the same slow link. The restarts stop once other
+   * peers have delivered `WINDOW` later chunks, and the slow peer is then replaced.
    */
   #expect(part: number, peer: PeerId): void {
     const { clock, settings } = this.#context.env
@@ -291,7 +294,8 @@ interface Source {
 }
 
 /**
- * Chooses the member to request a part from. Failing members back off exponentially, and the leader is the last resort.
+ * Chooses the member from which to request a part of a snapshot. After a failed request, that member is skipped for an
+ * exponentially growing time. The leader is asked only if no other member is available.
  */
 class SnapshotSources {
   readonly #peers: () => readonly PeerId[]
@@ -321,7 +325,10 @@ class SnapshotSources {
     return best
   }
 
-  /** Returns the earliest time at which a source's backoff ends, or undefined if there is no source. */
+  /**
+   * Returns the earliest time at which a peer that serves the snapshot may be asked again, or undefined if there is no
+   * such peer.
+   */
   nextAt(): number | undefined {
     const rests = this.#peers().map((peer) => this.#of(peer).retryAt)
     return rests.length === 0 ? undefined : Math.min(...rests)

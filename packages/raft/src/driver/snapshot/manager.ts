@@ -30,20 +30,28 @@ interface SnapshotContext extends DriverContext {
   readonly contributor: Contributor
 }
 
-/** A snapshot: the state as of a `snapshot-mark` log entry, and its annex (the extra data that merges need). */
+/**
+ * A snapshot of the state at a `snapshot-mark` log entry. `annex` is extra data that is saved with the state, and is
+ * needed to merge it with the state of another lineage.
+ */
 interface Snapshot {
   readonly state: ChunkedState
   readonly annex: AnnexView | undefined
 }
 
-/** A state that has been rebuilt from the newest snapshot, with stamps added (the write ids that merges need). */
+/**
+ * A state that has been rebuilt from the newest snapshot in order to add its missing stamps. A stamp records which
+ * write stored a value, and merges need it.
+ */
 export interface RebuiltState {
   readonly meta: SnapshotMeta
   readonly installer: SnapshotInstaller
 }
 
 export interface FetchListener {
-  /** Called when the fetched state has replaced the machine's state, before it is stored. */
+  /**
+   * Called when the fetched snapshot has replaced the state machine's state, but has not been written to the store yet.
+   */
   onSwapped(): void
   /** Called when the snapshot has replaced the log in the store. */
   onDone(): void
@@ -58,7 +66,7 @@ export interface FetchCallbacks {
   readonly peers: () => readonly PeerId[]
   /** Called when all chunks have arrived and been verified. The state is not committed yet. */
   onFetched(installer: SnapshotInstaller): Promise<void>
-  /** Called when no member has delivered the snapshot. */
+  /** Called when the fetch is abandoned because no member has delivered the snapshot. */
   onGivenUp(): void
   onError(error: Error): void
 }
@@ -67,7 +75,7 @@ export interface FetchCallbacks {
 interface NextIncarnation {
   readonly incarnation: string
   readonly hardState: Uint8Array
-  /** Id of the lineage that has ended. */
+  /** Id of the lineage that the member is leaving. */
   readonly name: string
 }
 
@@ -93,9 +101,9 @@ export class SnapshotManager {
   #fetch: SnapshotFetcher | undefined
   #annexFetch: { readonly root: string; readonly fetcher: AnnexFetcher; readonly onStopped: () => void } | undefined
   /**
-   * The latest request to fetch a snapshot. A new request cancels the previous one. The Raft core tracks fetches from
-   * this lineage and from another lineage separately. It must therefore be notified when a fetch of one kind cancels a
-   * fetch of the other kind.
+   * The latest request to fetch a snapshot. A new request cancels the previous one. The Raft core tracks two kinds of
+   * fetch separately: from this member's lineage, and from another lineage. If a fetch of one kind cancels a fetch of
+   * the other kind, the core must be told, or it would keep waiting for the cancelled one.
    */
   #requested: { readonly listener: FetchCallbacks; readonly isOtherLineage: boolean } | undefined
   /** Progress of an unfinished fetch, from which a later fetch of the same snapshot resumes. */
@@ -121,9 +129,9 @@ export class SnapshotManager {
   }
 
   /**
-   * Takes a snapshot of the given views of the state. Snapshots are hashed one after another, and kept until a majority
-   * confirms their root hash. Resolves with undefined if the incarnation ends first or too many snapshots are waiting.
-   * Throws `ERR_GROUP_FAILED`.
+   * Takes a snapshot of the state, which `sections` provides as read-only views. Snapshots are hashed one after
+   * another, and kept until a majority confirms their root hash. Resolves with undefined if too many snapshots are
+   * waiting, or if this member's current run (its incarnation) ends first. Throws `ERR_GROUP_FAILED`.
    */
   take({ index }: SnapshotMeta, sections: readonly SnapshotSource[]): Promise<TakenSnapshot | undefined> {
     if (this.#waiting >= MAX_HELD) {
@@ -189,8 +197,9 @@ export class SnapshotManager {
   }
 
   /**
-   * Switches to the snapshot of another lineage. The snapshot is offered to other members, and replaces the store's
-   * whole content. If the store archives the ended lineage, the promise resolves with the archive's directory.
+   * Switches this member to another lineage's snapshot. The snapshot replaces everything in the store, and this member
+   * offers it to other members. If the store keeps an archive of the member's old lineage, the promise resolves with
+   * the archive's directory.
    */
   async succeed(meta: SnapshotMeta, state: ChunkedState, { incarnation, ...next }: NextIncarnation): Promise<string | undefined> {
     const { store } = this.#context.env
@@ -204,16 +213,16 @@ export class SnapshotManager {
   }
 
   /**
-   * Encodes this member's unmerged states from other lineages (its contributions) for the store. The chunks form a
-   * snapshot that holds nothing else.
+   * Encodes, for the store, the states that this member has brought from other lineages and that have not been merged
+   * yet (its contributions). The returned chunks form a snapshot that holds only these states.
    */
   contributionChunks(): Promise<StoredChunks> {
     return this.#chunksOf(undefined)
   }
 
   /**
-   * Reads this member's unmerged states from other lineages (its contributions) from the store. It is the counterpart
-   * of `contributionChunks`. Throws `ERR_STORAGE`.
+   * Reads back what `contributionChunks` encoded for the store: the states that this member kept from earlier lineages
+   * and that still have to be merged. Throws `ERR_STORAGE`.
    */
   async storedContributions(): Promise<Contribution[]> {
     const [annex, unchunker] = [new AnnexReceiver(), new Unchunker()]
@@ -248,8 +257,8 @@ export class SnapshotManager {
   }
 
   /**
-   * Replaces the machine's state with the rebuilt one, synchronously. The returned promise resolves when the new state
-   * has been stored.
+   * Replaces the state machine's state with the result of `rebuildWithAnnex`. The replacement is synchronous. The
+   * returned promise resolves when the new state has been stored.
    */
   adopt({ meta, installer }: RebuiltState): Promise<void> {
     const snapshot = { state: installer.commit(), annex: this.#context.applier.merger.view() }
@@ -353,7 +362,10 @@ export class SnapshotManager {
     this.#annexFetch?.fetcher.disconnected(peer)
   }
 
-  /** Discards all snapshots and fetches before a new incarnation starts. Resolves when no save is in progress. */
+  /**
+   * Discards all snapshots and fetches before the member starts over with a new log (a new incarnation). Resolves when
+   * no snapshot is being saved any more.
+   */
   async reset(): Promise<void> {
     this.close()
     this.#aborter = new AbortController()

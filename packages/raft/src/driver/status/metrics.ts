@@ -56,7 +56,7 @@ type GaugeName = (typeof GAUGES)[number]
 export class GroupMetrics implements TrafficCounter {
   /** Latency from the leader's append of an entry to its commit. */
   readonly commits: LatencySampler
-  /** Latency from forwarding proposals to the leader's response. */
+  /** Time from when this member forwards proposals to the leader until the leader responds. */
   readonly forwards: LatencySampler
   /** Latency from a strong query to its result. */
   readonly reads: LatencySampler
@@ -142,8 +142,9 @@ export class GroupMetrics implements TrafficCounter {
   }
 
   /**
-   * Updates the gauges from `sample`. Repeated calls are cheap if the metrics registry has a `beforeText` hook, which
-   * runs before the registry is read. Further updates are then deferred until that hook runs.
+   * Updates the gauges from `sample`. If the metrics registry has a `beforeText` hook, only the first call updates them
+   * at once. The next update then happens in that hook, just before the registry is read. Calls in between do nothing,
+   * so frequent calls are cheap.
    */
   watch(sample: () => MetricsSample | undefined): void {
     const look = (): void => {
@@ -187,7 +188,8 @@ export class GroupMetrics implements TrafficCounter {
       'queries.waiting': reads,
     }
     for (const [name, gauge] of this.#gauges) gauge.set(values[name])
-    // A new incarnation restarts its count of ignored messages at 0, so report the old incarnation's final count first.
+    // When the member starts over with a new Raft core (a new incarnation), its count of ignored messages restarts at
+    // 0. So report the old core's final count first.
     if (state !== this.#state) {
       this.#addDelta('raft.ignored', this.#state?.ignored ?? 0)
       this.#reported.delete('raft.ignored')
@@ -255,7 +257,10 @@ export class LatencySampler {
     }
   }
 
-  /** Records that this operation has completed, and stops tracking earlier ones. */
+  /**
+   * Records that the operation with this number has completed. Operations with lower numbers are dropped without being
+   * measured.
+   */
   completed(number: number): void {
     while (this.#count > 0 && (this.#numbers[this.#start] as number) < number) this.#drop()
     if (this.#count > 0 && this.#numbers[this.#start] === number) this.reached(number)

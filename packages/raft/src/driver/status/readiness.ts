@@ -7,33 +7,39 @@ import type { Index, LineageId, Term } from '../../logic/types.ts'
 import { MERGE_VERSION } from '../../logic/versions.ts'
 import type { Incarnation } from '../context.ts'
 
-/** Tracks whether a member has caught up with its lineage since it last had no leader. */
+/**
+ * Tracks whether a member is ready, that is, has caught up with the log of its lineage. A member that loses its leader
+ * must catch up again.
+ */
 export class Readiness {
   /**
-   * The log index that this member must apply to be ready. It is the lineage's last index at the time when the member
-   * learned of a leader. It rises only while writes from another lineage are being merged in.
+   * The log index that this member must apply to be ready. It starts as the lineage's last index at the moment when the
+   * member learned of a leader. Later entries do not raise it, except while writes from another lineage are being
+   * merged in.
    */
   #target: { readonly incarnation: Incarnation; index: Index; isReached: boolean } | undefined
   /**
-   * Set to the current incarnation once it has been ready. After a later election, that incarnation only has to catch
-   * up with the log to be ready again. It does not wait for merges, so that a slow merge does not take replicas out of
-   * service.
+   * The incarnation (this member's identity for as long as its log survives) that has been ready at least once. After a
+   * later election, it is ready again as soon as it has caught up with the log. It no longer waits for merges of
+   * lineages, so a slow merge does not take replicas out of service.
    */
   #established: Incarnation | undefined
   /**
-   * Members that may hold writes from another lineage, each with the time at which that was last observed. They are
-   * remembered because their bonds close briefly while they move to this lineage.
+   * Members that may hold writes from another lineage, each with the time at which it was last seen in that condition.
+   * Such a member disconnects briefly while it moves to this lineage, and this map keeps track of it meanwhile.
    */
   readonly #awaited = new Map<PeerId, number>()
   /**
-   * The incarnation that must wait for other members if it becomes leader. The leader of a newly bootstrapped lineage
-   * is not ready until it has waited for them, since they may hold earlier writes. An incarnation takes on that duty if
-   * it bootstrapped the lineage itself, or has seen its leader waiting.
+   * The first leader of a new lineage is not ready until it has waited for the other members, which may hold earlier
+   * writes. A later leader may have to continue that wait. This field holds this member's incarnation (its current
+   * identity) if the member must do so on becoming leader. It is set if the member bootstrapped the lineage itself, or
+   * has seen its leader waiting.
    */
   #heir: Incarnation | undefined
   /**
-   * A new leader announces whether it still waits for members that may hold writes from another lineage. `term` is the
-   * latest term that has a leader, and `until` is the deadline for that leader's announcement.
+   * How long this member waits for an announcement from a new leader. The announcement says whether the leader is still
+   * waiting for members that may hold writes from another lineage. `term` is the latest term that has a leader, and
+   * `until` is the deadline for that leader's announcement.
    */
   #succession: { readonly term: Term; readonly until: number } | undefined
 
@@ -45,16 +51,17 @@ export class Readiness {
   check(incarnation: Incarnation, now: number, unfinishedMerge: () => string | undefined): string | undefined {
     const { state } = incarnation.core
     const { isCurrent, reached } = applyPositionOf(state)
-    // This member may be waiting for peers that hold writes from another lineage. After a change of leader, restart the
-    // timeout for each of them. The new leader needs time to announce that it is waiting for them too.
+    // `#target` is unset after a change of leader. In that case, restart the timeout of each peer in `#awaited`: the
+    // peers that this member waits for because they may hold writes from another lineage. The restart gives the new
+    // leader time to announce that it is waiting for them too.
     if (this.#target === undefined) for (const peerId of this.#awaited.keys()) this.#awaited.set(peerId, now)
     if (this.#target?.incarnation !== incarnation || this.#target.index > reached)
       this.#target = { incarnation, index: reached, isReached: false }
     const target = this.#target
     if (target.isReached) return undefined
     const isNew = this.#established !== incarnation
-    // This member is waiting for peers that may hold writes from another lineage. Those writes will extend the log, so
-    // raise the index that it must apply.
+    // While this member waits for peers that may hold writes from another lineage, keep raising the index that it must
+    // apply to be ready. Merging those writes adds entries to the log.
     if (this.#awaited.size > 0) target.index = reached
     if (isNew) this.#noteAwaited(incarnation, now)
     if (!isCurrent || state.applied < target.index) return `this member has applied ${state.applied} of ${reached} log entries`
@@ -70,9 +77,9 @@ export class Readiness {
   }
 
   /**
-   * Whether this member still has to connect to other members and merge their writes. This applies only if it has
-   * bootstrapped a lineage, or may still do so. While this is true, the peers of this member do not count as ready
-   * either.
+   * Whether this member still has to connect to other members, which may hold writes from another lineage, and merge
+   * those writes. Only a member that has started a new lineage, or may still start one, has to do so. While this is
+   * true, the peers of this member do not count as ready either.
    */
   bootstrapsBesideOthers(incarnation: Incarnation): boolean {
     const { lineage } = incarnation.core.state
@@ -93,8 +100,9 @@ export class Readiness {
       this.#succession = { term: state.term, until: now + state.options.timing.electionTimeout }
     const successor = now < this.#succession.until ? state.leader : undefined
     if (this.#isFounder(incarnation) || (state.leader !== undefined && incarnation.handingOver.has(state.leader))) this.#heir = incarnation
-    // The leader that bootstrapped the lineage waits for every member that it has no bond with. It keeps waiting after
-    // such a member bonds, since a new bond does not reveal the peer's lineage at once.
+    // A leader that bootstrapped its lineage is not ready until it has waited for the members that it is not connected
+    // to. They may hold the group's data in another lineage. The wait continues after such a member connects, because
+    // its lineage is not known at once.
     if (this.#isFounder(incarnation)) for (const peerId of unbondedMembers(incarnation)) this.#awaited.set(peerId, now)
     for (const [peerId, peer] of state.peers) {
       const isPostponed = state.merge.postponed.has(peer.introduction?.lineage as LineageId)
@@ -114,9 +122,10 @@ export class Readiness {
 }
 
 /**
- * Returns the members that this member must still connect to before it is ready. It has to wait only if it has
- * bootstrapped its lineage (`isFounder`) or is alone in it. In those cases, the other members may hold the group's
- * existing data in another lineage.
+ * Returns the members that this member must still connect to before it is ready.
+ *
+ * This member waits for others only if it started its lineage itself (`isFounder`), or knows no other member in it. In
+ * both cases, the group may already have data in another lineage, which the other members hold.
  */
 function unmetMembers(incarnation: Incarnation, isFounder: boolean): readonly PeerId[] {
   const { peers, lineage } = incarnation.core.state
@@ -126,8 +135,8 @@ function unmetMembers(incarnation: Incarnation, isFounder: boolean): readonly Pe
 }
 
 /**
- * Returns the members that have no bond with this one. Members that `requireTicket` excludes are left out, since they
- * will never bond.
+ * Returns the members that have no bond (group connection) with this member yet. Members that `requireTicket` excludes
+ * are left out, since they will never get one.
  */
 function unbondedMembers(incarnation: Incarnation): readonly PeerId[] {
   return unbondedNodes(incarnation).flatMap((entry) => (incarnation.membership.admits(entry) ? [entry.peerId] : []))

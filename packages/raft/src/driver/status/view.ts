@@ -11,7 +11,10 @@ import { membersOf, sameMembers } from './members.ts'
 
 const EVENTS_BACKLOG = 256
 
-/** The parts of an incarnation from which the view is derived. */
+/**
+ * The parts of a running member (its current `Incarnation`) from which `MemberView` derives the group's observable
+ * state.
+ */
 interface ViewSource {
   readonly membership: GroupTransport
   readonly core: Core
@@ -65,7 +68,8 @@ export class MemberView {
   }
 
   /**
-   * Returns the members that this leader cannot reach, and emits `apart`. Returns undefined if the list is unchanged.
+   * Updates the list of members that this leader cannot reach. If the list has changed, emits an `apart` event and
+   * returns the new list. Otherwise returns undefined.
    */
   checkUnreachable({ membership, core }: ViewSource): readonly PeerId[] | undefined {
     const unbonded = core.state.leading === undefined ? [] : membership.unbonded()
@@ -88,9 +92,9 @@ function sameBonds(a: readonly Bond[], b: readonly Bond[]): boolean {
 }
 
 /**
- * The `apart` event reports a node only after it has had no bond with the leader for this long, ms. This is long enough
- * to establish a bond. A running node also renews its catalog entry within this time, and so can be told from a stopped
- * node.
+ * Time for which a node must be without a link (bond) to the leader before the `apart` event reports it, ms. This is
+ * long enough to establish a link. It is also long enough to tell a running node from a stopped one, because a running
+ * node renews its catalog entry within this time.
  */
 const GRACE_MS = 30_000
 
@@ -108,8 +112,8 @@ class UnreachableMembers {
   #reported = ''
 
   /**
-   * Returns the nodes that have had no bond for `GRACE_MS` and have renewed their entries in that time. Returns
-   * undefined if the list is unchanged.
+   * Returns the nodes that are running but have not been connected to the leader for `GRACE_MS`. A node counts as
+   * running if it has renewed its catalog entry in that time. Returns undefined if the list is unchanged.
    */
   update(unbonded: readonly PeerEntry[], now: number): readonly PeerId[] | undefined {
     if (unbonded.length === 0 && this.#seen.size === 0) return undefined

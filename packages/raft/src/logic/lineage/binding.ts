@@ -6,12 +6,16 @@ import { bareLineage, type Lineage } from './lineage.ts'
 /**
  * A lineage's ancestry and merge status, derived from the log entries up to `index`.
  *
- * Merges are recorded by `meet` entries. A `meet` entry that names another lineage is a promise to absorb that lineage.
- * A second `meet` entry with the same id records that the merge is complete. A `meet` entry with this lineage's own id
- * cancels the promise.
+ * Merges are recorded by `meet` entries, each of which names a lineage:
+ * - The first entry that names another lineage is a promise to absorb that lineage.
+ * - A second entry that names the same lineage records that the merge is complete.
+ * - An entry that names this lineage itself cancels the promise.
  */
 export interface Binding {
-  /** Index of the log entry that last changed this ancestry or merge status, or 0. */
+  /**
+   * Index of the log entry that last changed the lineage's ancestry or merge status (the fields below), or 0 if none
+   * has.
+   */
   readonly index: Index
   /** This lineage's ancestors, oldest first, followed by the lineage itself. Only the latest 16 are kept. */
   readonly line: readonly Lineage[]
@@ -51,12 +55,12 @@ export function snapshotFieldsOf({ index, line, bound, took }: Binding): Pick<Sn
 }
 
 /**
- * Builds the `meets` field of a snapshot's metadata. It has one record for each absorbed lineage (`took`), and one for
- * the lineage to be absorbed next (`bound`).
+ * Builds the `meets` field of a snapshot's metadata, which lists this lineage's merges. It has one record for each
+ * lineage that was merged into this one (`took`), and one for the lineage to be merged in next (`bound`).
  *
- * The records keep the format of protocol version 1, where `facts.id` was the writer's own lineage. This function
- * stores the other lineage's id there instead. `bindingOf` uses that difference to recognize and skip records from
- * version 1.
+ * The records keep the format of protocol version 1, with one difference. Version 1 stored the writer's own lineage in
+ * `facts.id`, while this function stores the other lineage there. `bindingOf` uses that difference to recognize and
+ * skip records from version 1.
  */
 function meetsOf({ index, bound, took }: Pick<Binding, 'index' | 'bound' | 'took'>): Meet[] {
   const meet = (other: LineageId, isBound: boolean, entries: Index): Meet => ({

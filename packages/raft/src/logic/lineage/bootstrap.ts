@@ -22,7 +22,7 @@ const NONCE_BYTES = 16
 const GRANT_TIMEOUT = 2
 /**
  * Maximum time in ms that a newly joined member waits for unresponsive nodes before it may bootstrap or recover a
- * lineage. Event-loop stalls do not count.
+ * lineage. Time during which the event loop is stalled does not count as waiting time.
  */
 const CONTACT_MS = 10_000
 
@@ -37,7 +37,10 @@ export function tickBootstrap(s: State): void {
   if (s.now - s.bootstrap.startedAt >= s.options.timing.bootstrapDelay * electionDelayFactor(s.options.preference)) requestBootstrap(s)
 }
 
-/** Skips the rest of the bootstrap delay, because every known member of the group is bonded. */
+/**
+ * Called when this member is connected to every known member of the group. There is nobody left to wait for, so it
+ * skips the rest of the bootstrap delay.
+ */
 export function onAllMet(s: State): void {
   if (!isBootstrapBlocked(s) && s.bootstrap.ask === undefined) requestBootstrap(s)
 }
@@ -55,8 +58,8 @@ export function awaitsContact(s: State): boolean {
 }
 
 /**
- * Whether this member must not bootstrap now. That is the case if it already has a lineage, is closing, is an observer,
- * or has granted a peer's bootstrap request.
+ * Whether this member must not bootstrap (start the group by creating a lineage) now. That is the case if it already
+ * has a lineage, is closing, is an observer (never votes), or has recently agreed to let a peer bootstrap.
  */
 function isBootstrapBlocked(s: State): boolean {
   const { bootstrap, options } = s
@@ -95,20 +98,23 @@ function ownRank({ options }: State): FounderRank {
   return { peerId: options.me.peerId, durable: options.durable, delayFactor: electionDelayFactor(options.preference) }
 }
 
-/** Whether `a` should bootstrap instead of `b`, even if `b` asked first. */
+/**
+ * Whether member `a` is better suited than `b` to bootstrap the group. If so, `a` goes first even if `b` asked for
+ * consent earlier.
+ */
 function outranks(a: FounderRank, b: FounderRank): boolean {
   return a.durable === b.durable ? a.delayFactor < b.delayFactor : a.durable
 }
 
-/** Whether `a` wins over `b` when both request a bootstrap at the same time. */
+/** Whether member `a` takes priority over `b` when both ask to bootstrap the group at the same time. */
 function precedes(a: FounderRank, b: FounderRank): boolean {
   return outranks(a, b) || (!outranks(b, a) && a.peerId < b.peerId)
 }
 
 /**
  * Asks the peers for consent to create a lineage. Does nothing during the retry delay, or with fewer than `minMembers`
- * members. It also waits until newly bonded peers have sent their `hello` message, because that message may reveal an
- * existing lineage.
+ * members. It also does nothing while a newly connected peer's `hello` message is still expected, because that message
+ * may reveal an existing lineage.
  */
 function requestBootstrap(s: State): void {
   const { heartbeatInterval } = s.options.timing
@@ -171,8 +177,9 @@ export function onBootstrapResponse(s: State, peer: Peer, m: BootstrapResponse):
 }
 
 /**
- * Concludes this member's bootstrap request, once every peer has responded or the request has timed out (`isLate`). If
- * enough peers have consented and none has declined, this member creates the lineage. Otherwise it schedules a retry.
+ * Decides this member's request to start a new lineage (bootstrap). It does so once every peer has responded, or once
+ * the request has timed out (`isLate`). If enough peers have consented and none has declined, this member creates the
+ * lineage. Otherwise it schedules a retry.
  */
 function concludeBootstrap(s: State, isLate: boolean): void {
   const { ask } = s.bootstrap
@@ -191,7 +198,10 @@ function concludeBootstrap(s: State, isLate: boolean): void {
   createLineage(s, { id: ask.lineageToBe }, granters)
 }
 
-/** Creates a lineage and becomes its leader without an election. The `founding` entry opens the first term. */
+/**
+ * Creates a lineage, and makes this member its leader without an election. The member's first term starts with a
+ * `founding` log entry.
+ */
 export function createLineage(s: State, lineage: Lineage, granters: readonly Peer[]): void {
   s.lineage = lineage
   s.ended = undefined
@@ -219,11 +229,12 @@ function originOf(lineage: Lineage): Omit<Lineage, 'id'> {
 }
 
 /**
- * Returns the initial voters of a new lineage. They are the member that creates it, plus those consenting peers
- * (`granters`) that should vote.
+ * Returns the initial voters of a new lineage: the member that creates it, plus voters chosen from the peers that
+ * consented to its creation (`granters`).
  *
- * There is one exception: two in-memory members, of which the peer has only recently joined. The creator then becomes
- * the only voter. The peer may be a short-lived program, and with two voters its exit would block the group.
+ * The creator becomes the only voter if there would be just two voters, both store their logs in memory, and the peer
+ * has only recently joined. That peer may be a short-lived program, and its exit would leave a group of two voters
+ * without a majority.
  */
 function firstConfiguration(s: State, granters: readonly Peer[]): Configuration {
   const { me, durable, maxVoters } = s.options

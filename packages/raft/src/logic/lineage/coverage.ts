@@ -10,13 +10,15 @@ export interface StampRange {
   readonly from: number
   readonly to: number
   /**
-   * Value of a logical clock when a command was last added to this range. The least recently used range is evicted
-   * first.
+   * The time, on a logical clock, at which a command was last added to this range. The least recently used range is
+   * evicted first.
    */
   readonly usedAt: number
 }
 
-/** A range as a node of the linked list that orders all ranges by last use. */
+/**
+ * A range of one session's command numbers. It is also a node of the linked list that orders all ranges by last use.
+ */
 interface Link {
   readonly session: string
   from: number
@@ -94,7 +96,9 @@ export class CoverageSet implements Coverage {
     return missing
   }
 
-  /** Extends a range by the next number, and joins it with the following range if that closes the gap. */
+  /**
+   * Extends the range `link` by one command number. If it then touches the session's next range, the two are joined.
+   */
   #extend(link: Link): void {
     const next = this.#sessions.get(link.session)?.reaching(link.to + 1)
     if (next?.from === link.to + 2) {

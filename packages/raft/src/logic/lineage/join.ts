@@ -30,8 +30,8 @@ export function joinKnownLineage(s: State): void {
 }
 
 /**
- * Leaves the current lineage because no reachable member has any of its log entries, not even this one. There is then
- * no log to recover from, and this member has no data to lose.
+ * Leaves the current lineage because neither this member nor any reachable member has any of its log entries. There is
+ * then no log to recover from, and this member has no data to lose.
  */
 export function abandonEmptyLineage(s: State): void {
   if (s.term > 0) {
@@ -47,12 +47,12 @@ export function abandonEmptyLineage(s: State): void {
 }
 
 /**
- * Moves this member to the peer's lineage, if that is a child of its own. A child continues a lineage that has lost its
- * majority. Returns whether this member has moved.
+ * Moves this member to the peer's lineage, if that lineage is a child of the member's current one. A child continues a
+ * lineage that has lost its majority. Returns whether this member has moved.
  *
  * The member moves if it consented to the child's creation, or if it would otherwise have to create a child itself. It
- * keeps its log, so the log must not extend beyond the point where the child forked. Other members stay in the parent
- * lineage, and the two lineages merge later.
+ * keeps its log, so the log must not extend beyond the point where the child forked. Members that do not meet these
+ * conditions stay in the parent lineage, and the two lineages merge later.
  */
 export function followChild(s: State, peer: Peer): boolean {
   const child = peer.introduction?.origin

@@ -49,8 +49,8 @@ export interface LineageSummary {
   /** Whether a majority of the voters keeps its log on disk. */
   readonly durable: boolean
   /**
-   * This lineage's ability to carry its writes over to a lineage that absorbs it. It can do so by merging its state, or
-   * by resubmitting logged commands. Absent before protocol version 3.
+   * The ways in which this lineage can pass on its writes if another lineage absorbs it: by merging its state, or by
+   * resubmitting the commands in its log. Absent before protocol version 3.
    */
   readonly handover?: Handover
 }

@@ -9,13 +9,14 @@ import { MERGE_VERSION } from '../versions.ts'
 import { onRejoinOffer } from './rejoin.ts'
 
 /**
- * Longest time that the leader of an absorbed lineage delays its own move, in election timeouts. It waits so that all
- * its followers learn that the lineage has ended.
+ * Longest time that the leader of an absorbed lineage waits before it moves to the new lineage, in election timeouts.
+ * It waits so that all its followers first learn that the old lineage has ended.
  */
 const LEADER_LINGER = 2
 
 /**
- * Marks this lineage as ended, because the lineage `to` absorbs it. `last` is the index of its last entry.
+ * Marks this member's lineage as ended, because it is being merged into the lineage `to`. `last` is the index of the
+ * ended lineage's last log entry.
  *
  * The member now looks for a lineage to join: preferably `to`, otherwise any that has a leader. It keeps its log and
  * state until it has fetched the new lineage's snapshot.
@@ -27,8 +28,8 @@ export function endLineage(s: State, to: LineageId, last: Index): void {
 }
 
 /**
- * If this member's lineage has ended in a merge, requests the snapshot of another lineage that has a leader. The
- * request is repeated every half election timeout.
+ * Lets this member move to another lineage after its own has ended in a merge. It asks a peer for the snapshot of a
+ * lineage that has a leader, and repeats the request every half election timeout.
  */
 export function tickHandoff(s: State): void {
   const { ended } = s
@@ -45,8 +46,9 @@ export function tickHandoff(s: State): void {
 }
 
 /**
- * Whether the leader of an ended lineage must delay its move to the new lineage. It waits until every follower has been
- * told of the end, because an uninformed follower would keep waiting for a leader.
+ * Whether the leader of a lineage that has ended in a merge must delay its move to the new lineage. The leader waits
+ * until every follower has been told that the lineage has ended. An uninformed follower would keep waiting for a
+ * leader.
  */
 function mustLeaderStay(s: State): boolean {
   if (s.leading === undefined || s.ended === undefined || s.now - s.ended.at >= LEADER_LINGER * s.options.timing.electionTimeout)
@@ -57,7 +59,8 @@ function mustLeaderStay(s: State): boolean {
 
 /**
  * Handles a request for this lineage's snapshot. The request normally comes from a member of another lineage that wants
- * to join this one. A follower that has no snapshot to offer passes such a request on to its leader.
+ * to join this one. It can also come from a follower of this lineage, which forwards the request to its leader when it
+ * has no snapshot to offer.
  */
 export function onStateRequest(s: State, peer: Peer): void {
   if (s.lineage === undefined || s.ended !== undefined || s.log.yieldIndex !== undefined) return
@@ -68,9 +71,9 @@ export function onStateRequest(s: State, peer: Peer): void {
 }
 
 /**
- * Offers this lineage's snapshot to a member of another lineage. The offer lists the terms in this member's log, and
- * the requester uses them to find the commands that this lineage lacks. This member therefore sends the offer only if
- * it is up to date with its leader.
+ * Offers this lineage's snapshot to a member of another lineage. The offer lists the terms in this member's log, from
+ * which the recipient works out which of its commands this lineage lacks. That list must be current, so the offer is
+ * sent only if this member is up to date with its leader.
  */
 function offerState(s: State, peer: Peer, snapshot: SnapshotMeta): void {
   const isLed = s.leading !== undefined || (s.leader !== undefined && s.now - s.lastContactAt < s.options.timing.electionTimeout)
@@ -121,8 +124,8 @@ export function onStateOffer(s: State, peer: Peer, offer: StateOffer): void {
 }
 
 /**
- * Schedules a new snapshot request after a failed fetch. This member needs the snapshot in order to join another
- * lineage.
+ * Handles a failed fetch of the snapshot that this member needs in order to join another lineage. Arranges for the
+ * snapshot to be requested again.
  */
 export function onSuccessorFailed(s: State): void {
   if (s.recovery.rejoin !== undefined) s.recovery.rejoin.isMoving = false

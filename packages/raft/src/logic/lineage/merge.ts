@@ -24,12 +24,15 @@ import { lineageSummaryOf } from './summary.ts'
  * passes through at most one follower in each lineage, and one more if a leader has just changed.
  */
 const MAX_HOPS = 4
-/** Another lineage is forgotten after this many merge periods without contact. A period is half an election timeout. */
+/**
+ * Number of merge periods without contact after which this member forgets another lineage of the group. A merge period
+ * is half an election timeout.
+ */
 const FORGET_PERIODS = 4
 /**
- * Minimum time for which a leader repeats its offer to absorb another lineage, in merge periods (half an election
- * timeout each). The actual time is a random 4 to 12 periods. The leader then waits 3 more periods, so that its last
- * offer can no longer be accepted. After that, it cancels its promise to absorb the lineage.
+ * Timing of a leader's offer to absorb another lineage, in merge periods (half an election timeout each). The leader
+ * repeats the offer for a random 4 to 12 periods. It then waits 3 more periods, until its last offer can no longer be
+ * accepted. Only then does it withdraw its lineage's promise to absorb the other one.
  */
 const MIN_OFFER_PERIODS = 4
 const OFFER_SPREAD_PERIODS = 8
@@ -132,8 +135,8 @@ function sendMerge(s: State, other: LineageId): void {
 }
 
 /**
- * Returns this lineage's negotiating position towards another lineage, or undefined if this member cannot negotiate a
- * merge now.
+ * Returns what this leader tells the lineage `other` about merging with it: for example, that this lineage is free to
+ * merge, or busy. Returns undefined if this member cannot negotiate a merge now.
  */
 function stanceTowards(s: State, other: LineageId): Stance | undefined {
   if (s.leading === undefined) return undefined
@@ -146,7 +149,8 @@ function stanceTowards(s: State, other: LineageId): Stance | undefined {
 }
 
 /**
- * Whether this leader may decide on a merge: it must be able to commit, and every voter must understand merge entries.
+ * Whether this leader may decide to merge its lineage with another one. The leader must be able to commit, and every
+ * voter must run a version that understands the log entries of a merge.
  */
 function canMerge(s: State): boolean {
   return (
@@ -160,9 +164,9 @@ function canMerge(s: State): boolean {
 }
 
 /**
- * Whether a merge must wait until this leader's state has stamps, which record the command behind each write. With
- * stamps, the lineages can merge their states instead of resubmitting commands. False if the state does not support
- * merging.
+ * Whether this leader must delay a merge because its state has no stamps yet. A stamp identifies the command behind a
+ * write. With stamps, two lineages can merge their states instead of resubmitting commands. Always false if the state
+ * machine cannot merge states.
  */
 function awaitsStamps(s: State): boolean {
   return s.holdings?.mergesStates === true && !s.holdings.hasStamps && everyVoterKnows(s, STAMPS_VERSION)
@@ -185,7 +189,7 @@ function postpones(s: State, own: LineageSummary, other: LineageSummary): boolea
 
 /**
  * Returns the peer through which to send messages to another lineage. The first choice is the peer that delivered that
- * lineage's last message. Otherwise it is a random bonded member of that lineage.
+ * lineage's last message. Otherwise it picks a random member of that lineage to which this member is connected.
  */
 function routeTo(s: State, other: LineageId): PeerId | undefined {
   const direct = [...s.peers.values()].filter(({ introduction, version }) => introduction?.lineage === other && version >= MERGE_VERSION)
@@ -198,7 +202,8 @@ function routeTo(s: State, other: LineageId): PeerId | undefined {
 export function onMerge(s: State, peer: Peer, m: MergeMessage): void {
   if (s.lineage === undefined || m.hops > MAX_HOPS) return
   if (m.to !== s.lineage.id) {
-    // This follower's own leader has no bond with the other lineage, so the follower relays the message there.
+    // A leader that is not connected to the other lineage sends its message through a follower. If this member is that
+    // follower, relay the message to the other lineage.
     if (m.claim.id === s.lineage.id && s.leading === undefined) relayMerge(s, routeTo(s, m.to), m)
     return
   }
@@ -223,14 +228,17 @@ function respondToMerge(s: State, { claim, stance, echo }: MergeMessage): void {
   const { bound } = log.binding
   const own = lineageSummaryOf(s, lineage.id)
   if (bound === other) {
-    // If both lineages can merge states, the absorbed one will send its whole state. Until that arrives, refuse
-    // commands resubmitted from it, because they must not be applied before the state. Such commands come from its
-    // observers on protocol version 2. Those observers halt later, at the first log entry that carries the state.
+    // If both lineages can merge states, the absorbed lineage will send its whole state. That state must be applied
+    // before any single commands that its members resubmit, so refuse such commands until it arrives.
+    //
+    // Those commands come from the absorbed lineage's observers (non-voting members) that run protocol version 2. These
+    // observers halt later, at the first log entry that carries the state.
     if (own.handover?.mergesStates === true && claim.handover?.mergesStates === true)
       merge.expectsStateUntil = s.now + STATE_WAIT_PERIODS * periodOf(s)
     if (stance === 'yields') appendOwn(s, { kind: 'meet', other })
-    // Cancel the promise to absorb the other lineage if that lineage should win instead. If both have promised to
-    // absorb each other (stance `takes`), the lower id wins. Otherwise `outranks` decides.
+    // This lineage has promised to absorb the other one. Cancel that promise if the other lineage should survive
+    // instead. If it has made the same promise (stance `takes`), the lineage with the lower id survives. Otherwise
+    // `outranks` decides.
     else if (stance === 'takes' ? other < lineage.id : outranks(claim, own)) releaseBinding(s)
     else sendMerge(s, other)
   } else if (bound !== undefined) sendMerge(s, other)
@@ -244,7 +252,10 @@ function respondToMerge(s: State, { claim, stance, echo }: MergeMessage): void {
   }
 }
 
-/** Cancels this lineage's promise to absorb another one, by appending a `meet` entry with this lineage's own id. */
+/**
+ * Cancels this lineage's promise to absorb another lineage in a merge. A `meet` log entry names the lineage to absorb;
+ * one that names this lineage itself cancels the promise.
+ */
 function releaseBinding(s: State): void {
   if (s.lineage !== undefined) appendOwn(s, { kind: 'meet', other: s.lineage.id })
 }
@@ -270,8 +281,8 @@ function reviewBinding(s: State): void {
 }
 
 /**
- * Handles a committed `meet` entry, which starts, completes or cancels a merge. If it starts one, the leader prepares a
- * snapshot and tells the other lineage that this one is ready to absorb it.
+ * Handles a committed `meet` entry. Such an entry starts, completes or cancels a merge in which this lineage absorbs
+ * another. When a merge starts, the leader prepares a snapshot and tells the other lineage that it is ready.
  */
 export function afterMeet(s: State, index: Index, _: MeetData): void {
   const { bound } = s.log.binding
@@ -283,8 +294,8 @@ export function afterMeet(s: State, index: Index, _: MeetData): void {
 
 /** Handles a committed `yield` entry, which ends this lineage so that the lineage `to` can absorb it. */
 export function afterYield(s: State, index: Index, { to }: YieldData): void {
-  // A child lineage may inherit a `yield` (end of lineage) entry that its parent never committed. That entry was meant
-  // to end the parent, so the child ignores it.
+  // Ignore a `yield` entry that this lineage inherited when it forked from its parent. The entry was meant to end the
+  // parent, which never committed it. It must not end this lineage.
   if (index <= (s.lineage?.fork?.index ?? 0)) return
   endLineage(s, to, index)
   sendMerge(s, to)

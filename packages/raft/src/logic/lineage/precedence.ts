@@ -2,8 +2,8 @@ import type { LineageSummary } from './lineage.ts'
 import { sharedIndex } from './summary.ts'
 
 /**
- * A lineage with at most this many commands cannot have pruned its log yet. This estimate is used for leaders of
- * protocol version 2, which do not report how far back their log reaches.
+ * Number of commands up to which a lineage's log is certain not to have been pruned. Leaders with protocol version 2 do
+ * not report how far back their log reaches, so their command count is compared with this limit instead.
  */
 const UNPRUNED_COMMANDS = 4_096
 
@@ -27,10 +27,11 @@ export function prevails(a: LineageSummary, b: LineageSummary): boolean {
 }
 
 /**
- * Whether lineage `a` should survive a merge with `b`, judging only by facts that rarely change during the negotiation.
- * The first rule that separates the two lineages decides:
- * 1. A lineage that would lose writes if it were absorbed outranks one that would not, if both leaders know this rule.
- * 2. An ancestor, or a lineage that has absorbed the ancestor, outranks its descendant.
+ * Whether lineage `a` should survive a merge with `b`. This uses only facts that rarely change while the two leaders
+ * negotiate the merge. The first rule that separates the two lineages decides:
+ * 1. A lineage that would lose writes if it were absorbed outranks one that would not. This rule is skipped unless the
+ *    software of both leaders supports it.
+ * 2. An ancestor outranks its descendant. A lineage that has absorbed the ancestor outranks that descendant too.
  * 3. A lineage with commands outranks an empty one.
  * 4. A lineage on disk outranks one in memory.
  */
@@ -43,8 +44,10 @@ export function outranks(a: LineageSummary, b: LineageSummary): boolean {
 }
 
 /**
- * Whether a merge must wait until members are upgraded. That is the case if one of the lineages can merge states, and
- * merging now would lose some commands of the absorbed lineage.
+ * Whether the merge of two lineages must wait until members run newer software. It must wait if both conditions hold:
+ *
+ * - At least one of the lineages supports merging whole states.
+ * - Merging now would lose some commands of the absorbed lineage.
  */
 export function awaitsUpgrade(a: LineageSummary, b: LineageSummary): boolean {
   if (a.handover?.mergesStates !== true && b.handover?.mergesStates !== true) return false

@@ -11,9 +11,12 @@ import type { State } from '../state.ts'
 import type { Cursor } from '../types.ts'
 import { MERGE_VERSION } from '../versions.ts'
 
-// This file copies log entries between members while their lineage has no leader. Before a member creates a child
-// lineage, it copies the most advanced log among the remaining members. This is safe because all entries of a term come
-// from that term's leader. Fetching them from another member is the same as receiving that leader's appends late.
+// This file copies log entries between members while their lineage has no leader. When a lineage has lost its majority,
+// a remaining member continues it as a new (child) lineage. That member first copies the most advanced log among the
+// remaining members.
+//
+// Copying is safe because all entries of a term come from that term's leader. Fetching them from another member is the
+// same as receiving that leader's appends late.
 
 /** Starts to fetch the entries that a peer has and this member lacks. */
 export function fetchFrom(s: State, peerId: PeerId): void {
@@ -34,7 +37,8 @@ export function onFetch(s: State, peer: Peer, { previous }: EntriesRequest): voi
   const { peerId } = peer.id
   const common = log.termAt(previous.index) === previous.term ? previous : log.candidateFor(previous.index, previous.term)
   if (previous.index < log.base.index || common.term > previous.term) {
-    // This log has been pruned beyond the last entry that it might share with the peer's. Offer the snapshot instead.
+    // The last entry that this log may have in common with the peer's log has already been pruned. Offer the snapshot
+    // instead of entries.
     const snapshot = offerableSnapshot(s, peer)
     if (snapshot !== undefined)
       s.out.send(peerId, { type: 'snapshot-offer', snapshot, ...(peer.version >= MERGE_VERSION && { fetched: true }) })
@@ -78,8 +82,8 @@ function appendFetched(s: State, { previous, entries }: EntriesResponse): boolea
     if (s.log.termAt(entry.index) === entry.term) continue
     if (entry.index <= s.log.lastIndex) {
       if (entry.index <= s.commit) return false
-      // Move to a higher term before truncating, so that the current term's leader steps down. That leader may still be
-      // alive, and may rely on the entries that this member has acknowledged.
+      // The leader of the current term may still be alive, and may rely on entries that this member has acknowledged
+      // and is about to truncate. Move to a higher term first, so that this leader steps down.
       if (entry.term < s.term) becomeFollower(s, s.term + 1, undefined)
       truncateLog(s, entry.index)
     }

@@ -3,19 +3,22 @@ import { isGoneForGood, missingVoters, reachesQuorum } from '../membership/reach
 import type { State } from '../state.ts'
 
 /**
- * Minimum time that a member waits before it recovers from a lost majority, in heartbeat intervals. The wait applies
- * even if no missing voter can return, because the surviving members connect and introduce themselves one by one.
+ * Minimum time that a member waits before it recovers from a lost majority, in heartbeat intervals. The surviving
+ * members connect one by one, and the wait gives them time to do so. It therefore applies even if no missing voter can
+ * return.
  */
 const MIN_RECOVERY_DELAY = 2
 /**
- * How long the members of an absorbed lineage wait for a lineage to join, in election timeouts. If no lineage with a
- * leader becomes reachable in that time, they continue on their own in a child lineage.
+ * How long the members of a lineage that has ended in a merge wait for another lineage to join, in election timeouts.
+ * If no lineage with a leader becomes reachable in that time, they start a new (child) lineage that continues the ended
+ * one.
  */
 const ISOLATION_TIMEOUT = 3
 
 /**
- * Whether this lineage cannot make progress. Either it has lost its majority, or it has ended in a merge and no other
- * lineage with a leader is reachable.
+ * Whether this member's lineage cannot make progress. There are two cases:
+ * - The lineage has lost its majority.
+ * - The lineage has ended in a merge, but this member cannot reach another lineage with a leader to move to.
  */
 export function needsRecovery(s: State): boolean {
   if (s.lineage === undefined) return false
@@ -34,7 +37,8 @@ export function isRecoveryDue(s: State, turn: number): boolean {
   // A member that has just started may not have connected to its peers yet.
   if (s.now < Math.min(bootstrapDelay, recoveryTimeout)) return false
   const { since = s.now } = s.recovery
-  // A member without a log does not know the voters, so it has none to wait for.
+  // Choose how long to wait before recovering. A member with an empty log knows of no voters that could return, so it
+  // waits only one election timeout.
   const wait = s.log.lastIndex === 0 ? electionTimeout : knowsVoters(s) ? MIN_RECOVERY_DELAY * heartbeatInterval : recoveryTimeout
   return s.now >= Math.max(since + wait, voterWaitDeadline(s)) + turn * electionTimeout
 }
@@ -77,7 +81,10 @@ function hasLivingChild(s: State): boolean {
   return false
 }
 
-/** Whether every peer has sent its `hello`, and no peer in this lineage has a leader. */
+/**
+ * Whether every peer has introduced itself with a `hello` message, and none of the peers in this member's lineage
+ * reports having a leader.
+ */
 function isLeaderless(s: State): boolean {
   for (const { introduction } of s.peers.values()) {
     if (introduction === undefined || (introduction.led && introduction.lineage === s.lineage?.id)) return false

@@ -17,8 +17,9 @@ import { tickRejoin } from './rejoin.ts'
 const GRANT_TIMEOUT = 2
 
 /**
- * Maximum number of times that the timeout for fetching log entries is doubled. The timeout therefore never exceeds 64
- * election timeouts. A link that needs longer for one frame is too slow for a recovery.
+ * Maximum number of times that a recovery doubles its timeout for fetching log entries. The timeout starts at one
+ * election timeout, so it never exceeds 64 of them. A link that needs longer to deliver one frame is too slow for a
+ * recovery.
  */
 const MAX_DOUBLINGS = 6
 
@@ -48,9 +49,9 @@ export function tickRecovery(s: State): void {
 }
 
 /**
- * Finds out who the voters of a newly joined child lineage are, by fetching log entries from a peer. This is needed
- * while this member's log still lists only the parent's voters. The member would otherwise wait for those old voters,
- * which may all have left.
+ * Fetches log entries from a peer, to learn who the current voters are. A recovery continues the group's history in a
+ * new (child) lineage. A member that has just joined the child may have a log that lists only the voters from before
+ * the recovery. Without the fetch, it would wait for those old voters, which may all have left.
  */
 function learnVoters(s: State): void {
   if (knowsVoters(s) || s.log.lastIndex === 0 || s.recovery.fetching !== undefined) return
@@ -73,7 +74,8 @@ function resetRecovery(s: State): void {
 }
 
 /**
- * Forces a recovery: an operator has declared that the missing voters will not return, even those with a log on disk.
+ * Forces the group to recover from the loss of its majority. Called when an operator has declared that the missing
+ * voters will not return, not even those with a log on disk.
  */
 export function recoverNow(s: State): void {
   if (s.options.preference === 'observer') return forwardForcedRecovery(s)
@@ -83,9 +85,9 @@ export function recoverNow(s: State): void {
 }
 
 /**
- * Passes an operator's command to force a recovery on to the peers. An observer does this because it cannot recover a
- * lineage itself. The command travels as a recovery request with the `forced` flag. The peers decline the request but
- * remember the flag.
+ * Forwards an operator's command to force a recovery. This member is an observer and cannot recover a lineage itself,
+ * so its peers must do it. The command travels as a recovery request with the `forced` flag. The peers decline the
+ * request but remember the flag.
  */
 function forwardForcedRecovery(s: State): void {
   if (s.leader !== undefined) return
@@ -125,7 +127,8 @@ function comesBefore(s: State, peer: Peer): boolean {
 }
 
 /**
- * Asks all peers of this lineage for consent to a recovery. Observers are included, because they may have entries too.
+ * Asks all peers of this lineage to agree to a recovery, which continues the log as a new lineage after the majority is
+ * lost. Observers (members that never vote) are asked as well, because they may also hold log entries.
  */
 function askSurvivors(s: State): void {
   const parent = s.lineage?.id
@@ -140,8 +143,8 @@ function askSurvivors(s: State): void {
 }
 
 /**
- * Handles a peer's request for consent to a recovery. The peer wants to continue this lineage as a child lineage,
- * because the majority is lost.
+ * Handles a peer's request for consent to a recovery. The peer believes that this lineage (one history of the group)
+ * has lost its majority, and wants to start a new lineage that continues it.
  */
 export function onRecoveryRequest(s: State, peer: Peer, m: BootstrapRequest): void {
   const { peerId } = peer.id
@@ -176,9 +179,9 @@ export function onRecoveryResponse(s: State, peer: Peer, m: BootstrapResponse): 
 }
 
 /**
- * Continues a recovery once every peer has responded or the request has timed out (`isLate`). The member first fetches
- * all entries that any peer knows to be committed, then those of any more advanced log. Only then does it fork the
- * child lineage with the consenting peers.
+ * Continues the recovery from a lost majority, once every peer has responded or the request has timed out (`isLate`).
+ * This member first fetches all entries that any peer knows to be committed. Next it fetches the entries of any log
+ * that is more up to date than its own. Only then does it start a child lineage with the peers that have agreed.
  */
 function concludeRecovery(s: State, isLate: boolean): void {
   const { ask, contradicted } = s.recovery
@@ -196,9 +199,10 @@ function concludeRecovery(s: State, isLate: boolean): void {
   const answers = present.filter(([, answer]) => answer.granted)
   const ahead = present.filter(([peerId, { last }]) => !contradicted.has(peerId) && !isUpToDate(s.log.last, last))
   const best = ahead.sort(([, a], [, b]) => (isUpToDate(a.last, b.last) ? -1 : 1))[0]
-  // A peer has declined the recovery. It may know voters that this member's log does not list yet, so fetch any newer
-  // entries before retrying. A peer declines if it sees a leader or a majority, has granted another request, or still
-  // waits for missing voters.
+  // At least one peer has declined the recovery. That peer may know voters that this member's log does not list yet, so
+  // fetch any newer entries before retrying.
+  //
+  // A peer declines if it sees a leader or a majority, has granted another request, or still waits for missing voters.
   if (answers.length < present.length) {
     s.recovery.retryAt = s.now + s.options.timing.electionTimeout
     return best === undefined ? undefined : fetchFrom(s, best[0])
@@ -210,8 +214,8 @@ function concludeRecovery(s: State, isLate: boolean): void {
   }
   if (best !== undefined) return fetchFrom(s, best[0])
   if (s.log.lastIndex === 0) {
-    // No reachable member has a log. Members that have one may be only temporarily unreachable, so wait for
-    // `memberGrace` before abandoning the lineage.
+    // No reachable member has a log. A member that has one may be only temporarily unreachable, so wait for the grace
+    // period `memberGrace` before abandoning the lineage.
     if (s.now - (s.recovery.since ?? s.now) >= s.options.timing.memberGrace) abandonEmptyLineage(s)
     else s.recovery.retryAt = s.now + s.options.timing.electionTimeout
     return
@@ -233,8 +237,8 @@ function has(s: State, cursor: Cursor): boolean {
 }
 
 /**
- * Whether peer `a` has priority over peer `b` for creating the child lineage in a recovery. The order is the same as in
- * `comesBefore`, and all members agree on it.
+ * Whether peer `a` has priority over peer `b` for restarting the group in a new lineage, after it has lost its
+ * majority. The order is the same as in `comesBefore`, and all members agree on it.
  */
 function precedes(a: Peer, b: Peer): boolean {
   const hasLog = (peer: Peer): boolean => (peer.introduction?.last.index ?? 0) > 0

@@ -25,8 +25,8 @@ const OFFER_TIMEOUT = 3
 
 /**
  * Tries to join another lineage that has a leader, by requesting its snapshot. Called on each tick while this member's
- * own lineage needs recovery. Returns true while the attempt is under way, during which no child lineage may be
- * created.
+ * own lineage needs recovery. Returns true while the attempt is under way. The caller must then not recover by starting
+ * a new (child) lineage from this member's own.
  */
 export function tickRejoin(s: State): boolean {
   const living = [...s.peers.values()].filter((peer) => isOfLiveLineage(s, peer))
@@ -62,8 +62,9 @@ export function onRejoinOffer(s: State, peer: Peer, { line, terms, snapshot }: S
   rejoin.awaitsUntil = s.now + OFFER_TIMEOUT * s.options.timing.electionTimeout
   const isDescendant = [...target.ancestors, ...target.took].includes(s.lineage.id)
   const isLastChance = s.holdings?.isClosing === true && !s.options.durable
-  // Missing durable voters are normally awaited forever. Here the wait ends after `recoveryTimeout`, because this
-  // member can join another lineage without losing a write. If those voters return later, the two lineages merge.
+  // A member normally waits forever for missing voters that keep their log on disk. If it can join the other lineage
+  // without losing a write (`isLossless`), it waits only for `recoveryTimeout`. Should those voters return later, the
+  // two lineages merge.
   const isOverdue = isLossless && s.now - (s.recovery.since ?? s.now) >= s.options.timing.recoveryTimeout
   if (!isDescendant && !isLastChance && !isOverdue && !isRecoveryDue(s, 0)) return
   rejoin.isMoving = true
@@ -71,8 +72,9 @@ export function onRejoinOffer(s: State, peer: Peer, { line, terms, snapshot }: S
 }
 
 /**
- * Whether this member can join the lineage `target` without losing a command. It can if `target` already has all of its
- * commands. It also can if it is able to add the missing ones, by merging its state or by resubmitting them.
+ * Whether this member can join the lineage `target` without losing a command. That is true in either of these cases:
+ * - `target` already has all of this member's commands.
+ * - This member can add the missing commands to `target`, by merging its state or by resubmitting them.
  */
 function losesNothing(s: State, target: Ancestry): boolean {
   const { log, holdings, lineage } = s
@@ -85,8 +87,8 @@ function losesNothing(s: State, target: Ancestry): boolean {
 }
 
 /**
- * Whether this member or a bonded peer could continue this lineage as a child lineage. The child's leader could then
- * negotiate a regular merge with the other lineage.
+ * Whether this member or a connected peer could recover this lineage by starting a child lineage that continues its
+ * log. The child would have a leader, which could negotiate a regular merge with the other lineage.
  */
 function canContinueAlone(s: State): boolean {
   if (!reachesEnoughMembers(s)) return false
@@ -117,7 +119,7 @@ function longerLineage(s: State): Lineage | undefined {
 
 /**
  * Leaves this lineage for `next`. A member that has no term and no log switches directly. Any other member halts and
- * restarts as a new incarnation, which resubmits the old commands once its new lineage has a leader.
+ * restarts under a new member id. It then resubmits the commands of its old log once its new lineage has a leader.
  */
 function abandonLineage(s: State, next: Lineage): true {
   if (s.term === 0 && s.log.lastIndex === 0) {

@@ -9,17 +9,17 @@ import type { LineageId } from '../types.ts'
 import { STAMPS_VERSION } from '../versions.ts'
 
 /**
- * Time that a newly bonded peer has to announce its protocol version and capabilities, in heartbeat intervals. A peer
- * that stays silent for longer counts as version 1.
+ * Time within which a newly connected peer must announce its protocol version and capabilities, in heartbeat intervals.
+ * A peer that stays silent for longer is assumed to speak version 1.
  */
 const ANNOUNCEMENT = 2
 
 /**
- * Switches on stamps for the group, if no member has them yet. A stamp identifies a write by its client session and
- * sequence number. Stamps are needed to merge the states of two lineages.
+ * Makes the group start recording stamps, if no member has any yet. A stamp is the id of a write: its client session
+ * and sequence number. Stamps are needed to merge the states of two lineages.
  *
- * The leader appends an entry that resets all stamps when it is applied, so that every member gets the same ones. If
- * some member already has stamps, the leader appends nothing. The members without stamps then fetch them from a peer.
+ * The leader appends a log entry that resets all stamps, so every member has the same stamps after applying it. If some
+ * member already has stamps, the leader appends nothing, and the members that lack them fetch them from a peer.
  */
 export function beginStamps(s: State): void {
   const { leading, holdings } = s
@@ -43,8 +43,8 @@ export function hasAnnounced({ now, options }: Readonly<State>, peer: Peer): boo
 }
 
 /**
- * Whether every voter is bonded and has stamps, the per-write metadata for merging states. Only then does the leader
- * accept a state that is contributed from another lineage.
+ * Whether every voter is connected and has stamps. Stamps record which write created each entry of the state, and are
+ * needed to merge states. The leader accepts another lineage's state for merging only if this is true.
  */
 export function everyVoterHasStamps(s: State): boolean {
   return s.log.configuration.voters.every((voter) => {
@@ -54,7 +54,10 @@ export function everyVoterHasStamps(s: State): boolean {
   })
 }
 
-/** Whether the given lineage has a bonded voter, or potential voter, whose software is too old to merge states. */
+/**
+ * Whether a connected peer in the given lineage runs software that is too old to merge states. Only voters and peers
+ * that could become voters count.
+ */
 export function hasOlderVoter(s: Readonly<State>, lineage: LineageId): boolean {
   return s.peers
     .values()

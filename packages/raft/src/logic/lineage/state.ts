@@ -2,11 +2,17 @@ import type { PeerId } from '@mosaik/core'
 import type { BootstrapResponse } from '../messages.ts'
 import type { Cursor, Index, LineageId } from '../types.ts'
 
-/** The progress of a member without a lineage towards creating one. */
+/**
+ * The progress of a member's attempt to start the group, by creating a lineage (a history of the group). It applies
+ * while the member belongs to no lineage.
+ */
 export interface BootstrapState {
   /** When this member joined the group, or stopped being an observer. */
   startedAt: number
-  /** This member's pending bootstrap request and the responses so far. */
+  /**
+   * This member's pending request for its peers' consent to create a lineage (a bootstrap request), and their responses
+   * so far.
+   */
   ask:
     | { readonly lineageToBe: LineageId; readonly at: number; readonly asked: readonly PeerId[]; readonly answers: Map<PeerId, boolean> }
     | undefined
@@ -14,13 +20,14 @@ export interface BootstrapState {
   granted: { readonly peerId: PeerId; readonly at: number } | undefined
   retryAt: number
   /**
-   * Whether a peer has declined this member's bootstrap request. From then on, this member's higher rank is no longer a
-   * reason to refuse other members' requests.
+   * Whether a peer has declined this member's request to create the group's first lineage (a bootstrap request).
+   * Normally this member declines such requests from peers of lower rank. Once this flag is set, it no longer declines
+   * them because of rank.
    */
   wasDeclined: boolean
   /**
-   * Whether this node was still waiting for a first response at the last tick. It waits for bootstrap nodes and for
-   * group members listed in the catalog, because these may already have a lineage.
+   * Whether, at the last tick, this node was still trying to reach a peer that may know an existing lineage of the
+   * group. Such peers are the bootstrap nodes and the group members that discovery has found.
    */
   isContactPending: boolean
 }
@@ -54,16 +61,19 @@ export interface RecoveryState {
   isForced: boolean
   retryAt: number
   /**
-   * This member's attempt to join another lineage instead of creating a child lineage. Set while it has a bond with a
-   * member of another lineage that has a leader.
+   * This member's attempt to recover by joining another lineage, instead of starting a new (child) lineage from its
+   * own. It is set while this member is connected to a member of another lineage that has a leader.
    */
   rejoin?: Rejoin | undefined
 }
 
 interface Rejoin {
-  /** Earliest time at which this member asks the other lineage for its snapshot again. */
+  /** Earliest time at which this member repeats its request for a snapshot of the lineage that it wants to join. */
   askAt: number
-  /** Deadline for the other lineage to offer its snapshot. Until then, this member does not create a child lineage. */
+  /**
+   * Deadline for the other lineage to offer its snapshot. Until then, this member waits for the offer instead of
+   * recovering by starting a new (child) lineage.
+   */
   awaitsUntil: number
   /** Whether the driver is fetching the snapshot of the lineage that this member wants to join. */
   isMoving: boolean
@@ -103,15 +113,16 @@ export interface MergeState {
   /** The other lineages from which a message arrived recently, most recent last. */
   readonly heard: Map<LineageId, KnownLineage>
   /**
-   * The random nonce that this leader currently sends in `merge` messages. It lets the leader recognize stale offers to
-   * absorb this lineage. A valid offer must echo this nonce or the previous one (`formerRound`).
+   * The random nonce that this leader currently sends in `merge` messages. When another lineage offers to absorb this
+   * one, its offer must echo this nonce or the previous one (`formerRound`). Any other offer is stale.
    */
   round: number
   formerRound: number
   sentAt: number
   /**
-   * Set while this lineage has promised to absorb another one. `at` is when this leader first saw the committed
-   * promise, and `offerMs` is how long it keeps offering the merge to the other lineage.
+   * The timing of this lineage's promise to absorb another lineage in a merge, or undefined if there is no such
+   * promise. `at` is when this leader first saw the promise committed in the log. `offerMs` is how long the leader
+   * keeps offering the merge to the other lineage.
    */
   bound: { readonly at: number; readonly offerMs: number } | undefined
   /** Members of other lineages that are waiting for a snapshot of this one. */
@@ -119,8 +130,8 @@ export interface MergeState {
   /** When this member last triggered a snapshot so that members of another lineage can join this one. */
   markedAt: number
   /**
-   * When this follower last asked to become the leader. It does so if it is bonded with members that the leader cannot
-   * reach.
+   * When this follower last asked to become the leader. A follower asks for that if it is connected to members that the
+   * current leader cannot reach.
    */
   bridgedAt: number
   /**
@@ -129,8 +140,8 @@ export interface MergeState {
    */
   readonly postponed: Set<LineageId>
   /**
-   * Deadline for an absorbed lineage to send its whole state. Until then, this leader refuses individual commands that
-   * are resubmitted from that lineage.
+   * The time until which this leader expects to receive the whole state of a lineage that it has absorbed. While it
+   * waits, the leader refuses individual commands that are resubmitted from that lineage.
    */
   expectsStateUntil: number
 }
@@ -138,11 +149,14 @@ export interface MergeState {
 export interface KnownLineage {
   /**
    * The peer through which messages reach the other lineage. It is either a member of that lineage, or a follower in
-   * this lineage that has a bond with such a member.
+   * this lineage that is connected to such a member.
    */
   readonly via: PeerId
   readonly at: number
-  /** The latest nonce (`round`) received in a `merge` message from that lineage's leader, or 0 if none has arrived. */
+  /**
+   * The latest nonce that the other lineage's leader has sent in a `merge` message, or 0 if none has arrived. `merge`
+   * messages to that leader echo the nonce, to prove that they are recent.
+   */
   readonly round: number
 }
 
@@ -180,19 +194,22 @@ export interface EndedLineage {
 }
 
 /**
- * Describes a member's ability to carry its writes over to another lineage. A member can do so by merging its state, or
- * by resubmitting logged commands. The driver reports these facts.
+ * Describes whether a member can carry its writes over to another lineage. There are two ways: it can merge its state
+ * into that lineage, or resubmit the commands in its log. The driver reports this information to the Raft core.
  */
 export interface Holdings {
   /** Whether the state machine can merge states. */
   readonly mergesStates: boolean
-  /** Whether the state records which command made each write (its stamps). Merging states requires this. */
+  /**
+   * Whether the state records, for each write, the id of the command that made it. These ids are called stamps. Two
+   * states cannot be merged without them.
+   */
   readonly hasStamps: boolean
   /** Whether the member resubmits the commands of its old lineage to the lineage that it joins after a merge. */
   readonly resubmits: boolean
   /**
-   * Whether the member is about to leave the group, and is first trying to get its unmerged writes into a surviving
-   * lineage.
+   * Whether the member is about to leave the group. Before it leaves, it tries to get its writes that have not been
+   * merged yet into a lineage that will continue.
    */
   readonly isClosing: boolean
   /** The oldest log index from which the store still has all commands. */

@@ -4,7 +4,7 @@ import type { Index, LineageId } from '../types.ts'
 import { everyVoterKnows, STAMPS_VERSION } from '../versions.ts'
 import type { LineageSummary, Lineage } from './lineage.ts'
 
-/** The part of a lineage's ancestry that determines which of its commands another lineage lacks. */
+/** The facts about a lineage's origin that are needed to work out which of its commands another lineage lacks. */
 export interface Ancestry extends Pick<LineageSummary, 'id' | 'ancestors' | 'took'> {
   readonly forks: readonly Index[]
 }
@@ -19,15 +19,18 @@ export function lineageSummaryOf(s: State, id: LineageId): LineageSummary {
   return { ...claim, handover: { mergesStates: holdings.hasStamps && everyVoterKnows(s, STAMPS_VERSION), first: holdings.first, forks } }
 }
 
-/** Returns the ancestry of lineage `id`. `line` lists the lineages whose entries are in its log, oldest first. */
+/**
+ * Returns the ancestry of lineage `id`. `line` lists the lineages whose entries are in the log of `id`, oldest first.
+ * `took` lists the lineages that `id` has absorbed in merges.
+ */
 export function ancestryOf(id: LineageId, line: readonly Lineage[], took: readonly LineageId[]): Ancestry {
   const ancestors = line.map((each) => each.id).filter((each) => each !== id)
   return { id, ancestors, took, forks: ancestors.map((_, i) => line[i + 1]?.shared ?? 0) }
 }
 
 /**
- * Returns the index in lineage `a`'s log up to which lineage `b` is known to have all commands too. `b` may have them
- * from a common ancestor or from an earlier merge.
+ * Returns the highest index in lineage `a`'s log such that lineage `b` is known to have every command up to it. `b` may
+ * have received those commands from a common ancestor or through an earlier merge.
  */
 export function sharedIndex(a: Ancestry, b: Ancestry): Index {
   const shared = [...a.ancestors, a.id].map((lineage, i) => {

@@ -20,8 +20,9 @@ export interface UnmergedCommands {
 }
 
 /**
- * Returns the commands of an absorbed lineage that the surviving lineage `by` lacks. `entries` is the retained log of
- * the absorbed lineage, and `own` lists its ancestors followed by the lineage itself.
+ * Returns the commands that a merge would lose: those in the log of the absorbed lineage that the surviving lineage
+ * lacks. `by` describes the surviving lineage's log. `entries` is what remains of the absorbed lineage's log. `own`
+ * lists the absorbed lineage's ancestors, followed by that lineage itself.
  */
 export function unmergedCommandsOf(own: readonly Lineage[], by: LogOutline, entries: readonly Entry[]): UnmergedCommands {
   const isNative = containmentTestOf(by)
@@ -52,15 +53,17 @@ export function unmergedCommandsOf(own: readonly Lineage[], by: LogOutline, entr
 }
 
 /**
- * The session and number under which a batch of commands is resubmitted to another lineage. They are derived from the
- * batch's log position, so every member computes the same values.
+ * The id of a batch of commands that is resubmitted to another lineage: a client session name and a sequence number.
+ * Both are derived from the batch's position in its original log, so every member computes the same id.
  */
 export type BatchName = Pick<CommandsData, 'session' | 'number'>
 
 /**
- * Returns an id for the last log entry that changed the state. A lineage whose log contains that entry already has this
- * whole state, and needs no merge. The id is derived from the entry's lineage, term and index. `line` lists the state's
- * lineage and its ancestors, oldest first.
+ * Returns an id for the last log entry that changed the state. If another lineage's log contains that entry, that
+ * lineage already has the whole state and need not merge it.
+ *
+ * The id is derived from the entry's lineage, term and index. `line` lists the lineage that the state comes from and
+ * its ancestors, oldest first.
  */
 export function lastWriteOf(line: readonly Lineage[], entries: readonly Entry[]): BatchName | undefined {
   const last = entries.findLast(({ data }) => data.kind === 'commands' || data.kind === 'piece') ?? entries[0]
@@ -70,30 +73,31 @@ export function lastWriteOf(line: readonly Lineage[], entries: readonly Entry[])
 const NAME = /^[0-9a-f]{64}$/
 
 /**
- * Whether a batch is itself a resubmission from an earlier merge. Resubmitted batches have a derived session name of 64
- * hex digits, which an ordinary client session never has.
+ * Whether a batch of commands was already resubmitted in an earlier merge of lineages. The session name shows this: a
+ * resubmitted batch has a name of 64 hex digits, which an ordinary client session never has.
  */
 export function hasMergeName({ session }: BatchName): boolean {
   return NAME.test(session)
 }
 
 /**
- * Maximum number of command batches that a member has in flight while it resubmits them after a merge. Further batches
- * wait.
+ * Maximum number of resubmitted command batches that a member has in flight. Further batches wait. After two lineages
+ * merge, members resubmit the commands of the ended lineage to the surviving one.
  */
 export const MAX_AWAITED = 256
 
 /**
- * Derives the session name under which the batches of one term are resubmitted after a merge. Together with the log
- * index, it identifies a batch on every member.
+ * Derives the client session name for resubmitting one term's command batches after a merge. Every member derives the
+ * same name, so the name and a log index identify the same batch everywhere.
  */
 function nameOf(lineage: LineageId, term: Term): string {
   return deriveId(lineage, `term ${term}`)
 }
 
 /**
- * Returns the lineage in which the entries of `term` were written: one of the ancestors in `line`, or the lineage
- * itself. A child lineage's own terms are higher than all the terms that it inherited.
+ * Returns the id of the lineage in which the entries of `term` were written. `line` lists a lineage and its ancestors.
+ * The term is enough to tell them apart, because a child lineage's own terms are higher than all the terms that it
+ * inherited.
  */
 function ownerOf(line: readonly Lineage[], term: Term): LineageId {
   const owner = line.findLast(({ fork }) => fork === undefined || fork.term < term)?.id
@@ -124,9 +128,11 @@ class BatchNamer {
   }
 
   /**
-   * Returns the `lowWater` value for a resubmitted batch: the group may discard the cached results below it. At most
-   * `MAX_AWAITED` batches are in flight at once. The value is therefore the log index of the batch that many places
-   * earlier in the same term, or 0 if there is none.
+   * Returns the `lowWater` value for a resubmitted batch. The group may discard the cached results of batches numbered
+   * below this value.
+   *
+   * At most `MAX_AWAITED` batches are in flight at once, so older batches have already finished. The value is therefore
+   * the log index of the batch `MAX_AWAITED` places earlier in the same term, or 0 if there is none.
    */
   settledBefore({ number }: BatchName): Index {
     this.#numbers.push(number)
@@ -135,14 +141,17 @@ class BatchNamer {
 }
 
 /**
- * A sliding window of the last `MAX_AWAITED` resubmitted batches. These may be in flight together, and be applied out
- * of order.
+ * A sliding window of the last `MAX_AWAITED` command batches that were resubmitted after a merge. The batches in the
+ * window may all be in flight at once, and may be applied out of order.
  */
 class RecentBatches {
   readonly #bySession = new Map<string, { readonly at: number; readonly number: number }[]>()
   #at = 0
 
-  /** Adds a batch to the window. Returns the lowest sequence number among the window's batches of the same session. */
+  /**
+   * Adds a batch to the window of recent batches. Returns the lowest sequence number that the batch's session has in
+   * that window.
+   */
   lowest({ session, number }: BatchName): number {
     const at = this.#at++
     const own = this.#bySession.get(session) ?? []
@@ -156,26 +165,25 @@ class RecentBatches {
 }
 
 /**
- * Number of unlisted older terms that `containmentTestOf` still recognises as part of another lineage's log. A
- * `LogOutline` lists only recent terms, and these terms come just before them.
+ * The outline of another lineage's log (`LogOutline`) lists only its recent terms. `containmentTestOf` assumes that
+ * this many terms before the oldest listed one also belong to that log.
  */
 const MAX_EARLIER = 1_024
 
 /**
- * Returns a function that checks whether another lineage's log already contains a batch of commands. Such a batch needs
- * no resubmission. The argument is that log's outline.
+ * Takes the outline of another lineage's log, and returns a function that checks whether that log already contains a
+ * batch of commands. If it does, the batch need not be resubmitted to that lineage.
  *
- * Callers must check every batch. That includes batches that were resubmitted earlier to a lineage that has since
- * ended.
+ * Callers must check every batch, even one that was already resubmitted to an earlier lineage that has since ended.
  */
 export function containmentTestOf({ line, terms }: LogOutline): (name: BatchName) => boolean {
   const natives = new Map<string, readonly [from: Index, to: Index]>()
   const [oldest] = terms
   if (oldest !== undefined && oldest.index > 1) {
     for (let term = Math.max(0, oldest.term - MAX_EARLIER); term < oldest.term; term++) {
-      // The outline does not list these old terms, so their index ranges are unknown. Assume that each term ends at the
-      // next fork of a child lineage, at the latest. The parent may have written more entries in that term, but the
-      // child did not inherit them.
+      // The summary of the other log (`LogOutline`) does not list these old terms, so their index ranges are unknown.
+      // If a child lineage forked in or after such a term, assume that the term ends no later than the first such fork.
+      // The parent may have written more entries in that term, but the child did not inherit them.
       const fork = line.find((each) => each.fork !== undefined && each.fork.term >= term)?.fork
       natives.set(nameOf(ownerOf(line, term), term), [0, Math.min(oldest.index - 1, fork?.index ?? Infinity)])
     }

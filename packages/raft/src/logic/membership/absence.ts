@@ -16,8 +16,9 @@ export function noteAbsences(s: State): void {
     const peer = s.peers.get(voter.peerId)
     if (voter.peerId === s.options.me.peerId || sameMember(peer?.id, voter)) continue
     const absence = absenceOf(s, voter)
-    // The voter is gone for good if its node is now bonded as a different incarnation. That bond must have been active
-    // after the voter went missing. Otherwise it may be a dead bond with an earlier incarnation.
+    // The voter is gone for good if its node has come back as a new incarnation, that is, without the voter's log. A
+    // connection to a different incarnation proves this only if it was active after the voter went missing. Otherwise
+    // it may be a dead connection to an earlier incarnation.
     if (peer !== undefined && (peer.since >= absence.notedAt || peer.lastContactAt > absence.notedAt)) prove(s, absence)
     for (const { reports } of s.peers.values()) {
       const report = reports.get(voter.peerId)
@@ -76,8 +77,8 @@ export function sendAbsences(s: State, to: PeerId): void {
 }
 
 /**
- * Stores a peer's absence reports, replacing its earlier ones. They are kept per peer, because a new member may not
- * know the voters yet.
+ * Stores a peer's reports about absent voters, replacing that peer's earlier reports. The reports are stored with the
+ * peer that sent them, because a new member may not know yet who the voters are.
  */
 export function onAbsences(s: State, peer: Peer, { voters }: AbsencesMessage): void {
   peer.reports.clear()

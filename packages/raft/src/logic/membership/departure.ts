@@ -47,8 +47,9 @@ function mustStay(s: State): boolean {
   if (peersBehind(s).length > 0) return true
   if (!reachesEnoughMembers(s) && s.options.preference !== 'observer') return false
   const leader = s.leader === undefined ? undefined : s.peers.get(s.leader)
-  // Wait for the leader's permission to leave, even as a non-voter: a promotion may be in flight, or the leader may be
-  // dead. Leaders before protocol version 3 never send that permission.
+  // Wait for the leader's permission to leave. Even a non-voter waits, because the leader may be promoting it right
+  // now, or may be dead. Leaders before protocol version 3 never send that permission, so with such a leader only a
+  // voter waits.
   if (leader !== undefined) return leader.version >= STAMPS_VERSION || holdsVote(s, s.options.me)
   // This member's vote may be needed to elect the leader that will remove it.
   return holdsVote(s, s.options.me) && reachesQuorum(s) && (s.options.durable ? leaderSuccessors(s) : stayingPeers(s)).length > 0
@@ -67,8 +68,8 @@ export function peersBehind(s: State): Peer[] {
 }
 
 /**
- * Takes over the log of a peer that is leaving while it has no leader. This member sends its own last index to the
- * peer, and fetches any entries that it lacks.
+ * Saves the log entries of a peer that is leaving and knows no leader. This member tells the peer its own last log
+ * index, and fetches from the peer any entries that it lacks.
  */
 function helpLeaver(s: State, { id, introduction }: Peer): void {
   if (introduction === undefined || introduction.led || introduction.lineage !== s.lineage?.id) return
@@ -77,7 +78,7 @@ function helpLeaver(s: State, { id, introduction }: Peer): void {
   if (isFree && s.ended === undefined && !isUpToDate(s.log.last, introduction.last)) fetchFrom(s, id.peerId)
 }
 
-/** Whether the member is a voter, or its removal is not committed yet. */
+/** Whether the member is still a voter. A removed voter counts as one until its removal is committed. */
 function holdsVote({ log, commit }: State, member: MemberId): boolean {
   return isVoter(log.configuration, member) || (log.configurationIndex > commit && isVoter(log.formerConfiguration, member))
 }
@@ -94,13 +95,16 @@ export function laggingPeers(s: State): Peer[] {
 
 /**
  * Whether a leaving peer's disk may end up holding the only copy of the log. This can happen if the leader keeps its
- * own log only in memory, since the leader may be closing too.
+ * log only in memory: the leader may be closing too, and its copy is then lost.
  */
 function outlivesLeader(s: State, { introduction, progress }: Peer): boolean {
   return !s.options.durable && introduction?.durable === true && progress !== undefined
 }
 
-/** Whether this member is still a voter as it leaves, so that the remaining members may miss its vote. */
+/**
+ * Whether this member is leaving while it still counts as a voter. The remaining members may then lack its vote for a
+ * majority.
+ */
 export function leavesVoteBehind(s: State): boolean {
   return !s.isReleased && standingOf(s) === 'voter' && leaderSuccessors(s).length > 0
 }
@@ -147,7 +151,10 @@ export function onDepartureResponse(s: State): void {
   s.isReleased = s.closing !== undefined
 }
 
-/** Handles a peer's announcement that it is leaving (`isLeaving`), or its final goodbye. */
+/**
+ * Handles a message that a peer sends when it leaves the group. `isLeaving` is true for the announcement that it wants
+ * to leave, and false for its final goodbye.
+ */
 export function onDeparture(s: State, peer: Peer, isLeaving: boolean): void {
   if (!isLeaving) return onPeerGone(s, peer.id, true)
   peer.isReleased = false

@@ -5,7 +5,10 @@ import type { State } from '../state.ts'
 
 // This file holds the leader's checks of whether a follower is responsive and up to date.
 
-/** Returns the bonded peer that is this exact incarnation of the voter, if there is one. */
+/**
+ * Returns the connected peer that is this voter, if there is one. Both the peer id and the incarnation must match,
+ * because a node that has lost its log counts as a different member.
+ */
 export function peerOfVoter(s: State, voter: Voter): Peer | undefined {
   const peer = s.peers.get(voter.peerId)
   return sameMember(peer?.id, voter) ? peer : undefined
@@ -17,8 +20,8 @@ export function peerOfVoter(s: State, voter: Voter): Peer | undefined {
  */
 export function isSilent(s: State, peer: Peer): boolean {
   const { electionTimeout, heartbeatInterval } = s.options.timing
-  // A new leader may not have had any contact with the peer yet. It then also uses the time since the peer's bond was
-  // last active, from `s.heard`.
+  // A new leader may not have had any contact with the peer yet. In that case, also check how long the link to the peer
+  // has been silent (`s.heard`).
   const ofBond = peer.progress?.match === 0 && peer.isProbed ? (s.heard?.get(peer.id.peerId) ?? 0) : 0
   return Math.max(s.now - peer.lastContactAt, ofBond) >= Math.max(0.75 * electionTimeout, 3 * heartbeatInterval)
 }

@@ -53,8 +53,8 @@ export function reachesEnoughMembers(s: State): boolean {
 }
 
 /**
- * Whether this incarnation of the voter can never vote again: it has ended, been replaced, become an observer or joined
- * another lineage.
+ * Whether this voter can never vote again under its current identity (incarnation). That is the case if the incarnation
+ * has ended, has been replaced by a new one, has become an observer, or has joined another lineage.
  */
 export function isGoneForGood(s: State, voter: Voter): boolean {
   if (observes(s, voter)) return true

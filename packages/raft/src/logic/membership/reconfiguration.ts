@@ -23,7 +23,10 @@ export function mayReconfigure({ leading, commit, log }: State): boolean {
   return commit >= leading.start && log.configurationIndex <= commit && log.yieldIndex === undefined
 }
 
-/** Whether a voter is leaving, absent or to be replaced. The leader then reviews the voters after every event, and not only on ticks. */
+/**
+ * Whether a voter is leaving, is absent or is about to be replaced. While that is so, the leader checks after every
+ * event whether to change the voters, instead of only on ticks.
+ */
 export function isInTransition(s: State): boolean {
   if (s.closing !== undefined || s.vacancy !== undefined || s.absences.size > 0) return true
   for (const peer of s.peers.values()) if (peer.isLeaving) return true
@@ -62,9 +65,9 @@ export function areAllVoters(s: State): boolean {
 }
 
 /**
- * Whether the leader must wait for a response from a learner before promoting it. A sole voter promotes a learner only
- * right after such a response, because a dead second voter would stop the group. `responder` is the peer that has just
- * responded, if any.
+ * Whether the leader must wait for a response from a learner before promoting it. A leader that is the only voter
+ * promotes a learner only right after the learner has responded. Promoting a dead learner would stop the group, because
+ * a majority of two voters needs both. `responder` is the peer that has just responded, if any.
  */
 function awaitsResponse(s: State, next: Configuration, responder: Peer | undefined): boolean {
   if (s.log.configuration.voters.length > 1 || s.isQuiescent || isInTransition(s)) return false
@@ -90,8 +93,8 @@ export function nextConfiguration(s: State): Configuration | undefined {
   const eligible = eligibleMembers(s, learners)
   const electorate = selectVoters(eligible, s.options.maxVoters)
   const missing = s.closing === undefined ? electorate.find((member) => !member.isVoter) : missingSuccessor(s, learners)
-  // Remove the first leaving voter before adding any. Its removal frees a seat that a newly joined member may take
-  // without waiting for `newcomerDelay`.
+  // If voters are leaving, remove one of them before adding a voter. The removal frees a seat (`s.vacancy`), which a
+  // newly joined member may take without waiting for `newcomerDelay`.
   const mayAdd = leavers.length === 0 || s.vacancy !== undefined || s.closing !== undefined
   if (missing !== undefined && mayAdd && voters.length < MAX_NAMED) {
     const { peerId, incarnation, durable } = missing
@@ -105,7 +108,10 @@ export function nextConfiguration(s: State): Configuration | undefined {
   return removed === undefined ? undefined : withoutVoter(configuration, removed.peerId)
 }
 
-/** Whether a voter is gone for good, or has had no bond for `memberGrace`. */
+/**
+ * Whether a voter counts as gone: either it is known that it will not return, or it has been disconnected for at least
+ * `memberGrace`.
+ */
 function isGone(s: State, voter: Voter): boolean {
   if (isGoneForGood(s, voter)) return true
   const absence = s.absences.get(voter.peerId)
@@ -126,8 +132,8 @@ function leavingSince(s: State, voter: Voter): number | undefined {
 }
 
 /**
- * Whether a durable voter has only just announced its departure. It keeps its vote for half a heartbeat interval,
- * because the whole group may be shutting down and the announcements arrive one by one.
+ * Whether a durable voter announced its departure less than half a heartbeat interval ago. Such a voter is not removed
+ * yet, because the whole group may be shutting down. The other members' announcements would then still be on their way.
  */
 function mayBeShuttingDown(s: State, voter: Voter): boolean {
   return voter.durable && s.now - (leavingSince(s, voter) as number) < s.options.timing.heartbeatInterval / 2
@@ -159,14 +165,16 @@ function eligibleMembers(s: State, learners: readonly Peer[]): Candidate[] {
       delayFactor: isLeader ? electionDelayFactor(preference) : delayFactorOf(s.peers.get(voter.peerId)),
     }
   })
-  // A short-lived program must not be able to block the group. A newly joined member therefore waits for
-  // `newcomerDelay` before it may vote, unless it can take the seat of a recently removed voter.
+  // A newly joined member waits for `newcomerDelay` before it may vote. Otherwise a short-lived program could become a
+  // voter, exit, and leave the group without a majority. The wait is skipped if the member can replace a recently
+  // removed voter.
   const isNew = (peer: Peer): boolean => peer.isNewcomer(s.now, timing.newcomerDelay)
   const stayed = learners.filter((peer) => !isNew(peer)).map(candidateOf)
   const newcomers = learners.filter(isNew).map(candidateOf)
   const early = fillVacancy(s, stayed, newcomers)
-  // A sole voter promotes newly joined members only in pairs, because with two voters either one can block the other.
-  // `coming` counts the newcomers that could get a seat, including the seats of voters that are leaving.
+  // Promote newcomers early only if the group can reach three voters that way. A sole voter thus promotes them in
+  // pairs, because with two voters either one can block the other. `coming` counts the newcomers that could become
+  // voters, including those that could replace a leaving voter.
   const coming = Math.min(newcomers.length, early.length + s.log.configuration.voters.length - voters.length)
   return [...voters, ...stayed, ...(voters.length + stayed.length + coming < 3 ? [] : early)]
 }

@@ -5,8 +5,9 @@ import { isSilent } from './follower-health.ts'
 import { isOfOtherLineage, reachesEnoughMembers } from './reachability.ts'
 
 /**
- * Returns the peers that stay in the group and belong to this lineage, or are about to join it. A leader leaves out
- * unresponsive voters. It still includes unresponsive learners, because catching up may delay their responses.
+ * Returns the peers that are not leaving the group, and that belong to this lineage or are about to join it. On a
+ * leader, the result omits unresponsive voters. Unresponsive learners are included, because a learner may respond late
+ * while it catches up.
  */
 export function stayingPeers(s: State): Peer[] {
   return [...s.peers.values()].filter((peer) => {
@@ -17,8 +18,8 @@ export function stayingPeers(s: State): Peer[] {
 }
 
 /**
- * Whether a peer is expected to move from the parent lineage to this member's new child lineage. A peer moves within a
- * round trip, unless it has entries that the child did not inherit.
+ * Whether a peer that is still in the parent lineage is expected to join the child lineage that this member now leads.
+ * A peer normally joins within a round trip, unless it has log entries that the child did not inherit.
  */
 function isAboutToFollow(s: State, { introduction, since }: Peer): boolean {
   if (s.leading === undefined || introduction?.led !== false || introduction.lineage !== s.lineage?.parent) return false

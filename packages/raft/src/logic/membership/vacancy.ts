@@ -29,8 +29,9 @@ export function ageVacancy(s: State, elapsed: number): void {
 }
 
 /**
- * Returns the newly joined members (`newcomers`) that may take a vacant voter seat at once. Learners that have been
- * present for longer (`stayed`) get seats first. The seat of a durable voter is reserved for a durable member.
+ * Returns the newly joined members (`newcomers`) that may become voters at once, because a voter has recently been
+ * removed. Learners that have been present for longer (`stayed`) have priority. Only a member with a durable store may
+ * replace a voter that had one.
  */
 export function fillVacancy<T extends { readonly durable: boolean }>(s: State, stayed: readonly T[], newcomers: readonly T[]): T[] {
   if (s.vacancy === undefined) return []

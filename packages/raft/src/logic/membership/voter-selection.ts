@@ -29,8 +29,10 @@ export function voterTarget(eligible: number, maxVoters: number): number {
 /**
  * Returns the members that should vote, in the order of `byVotingPriority`.
  *
- * In-memory members, which are typically clients, do not vote if there are three or more durable members. In a group of
- * one durable and one in-memory member, the in-memory member does not vote either, since it could only block the other.
+ * In-memory members, which are typically clients, do not vote in two cases:
+ * - There are three or more durable members.
+ * - There is just one durable and one in-memory member. With two voters, the durable member could not commit while the
+ *   other is down.
  */
 export function selectVoters<T extends VoterCandidate>(eligible: readonly T[], maxVoters: number): T[] {
   const durable = eligible.filter((member) => member.durable)
@@ -40,8 +42,8 @@ export function selectVoters<T extends VoterCandidate>(eligible: readonly T[], m
 }
 
 /**
- * Orders members by their priority for a vote: durable members, then the leader, then current voters (so that none is
- * replaced needlessly), then the higher preference, then the lower peer id.
+ * Sorts members so that the best choices for voter come first. The criteria are, in order: having a durable log, being
+ * the leader, being a voter already (to avoid needless replacements), a higher preference, and a lower peer id.
  */
 export function byVotingPriority(a: VoterCandidate, b: VoterCandidate): number {
   const first = (holds: (member: VoterCandidate) => boolean): number => Number(holds(b)) - Number(holds(a))

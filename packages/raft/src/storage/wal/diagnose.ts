@@ -74,8 +74,8 @@ export function diagnoseSegment(raw: Buffer, expected: number): Diagnosis {
  * Decides whether an unreadable segment header or frame header is torn (partly written before a crash) or corrupt.
  * `marks` holds the last byte of each disk sector, which is non-zero once the sector is completely written.
  *
- * A header is always followed by more data. A non-zero byte later in the same sector therefore proves that the header
- * was written completely. In that case the header is corrupt.
+ * More data is always written after a header. If a non-zero byte follows the header in the same sector, the write got
+ * past the header. The header is then corrupt, not torn.
  */
 function diagnoseHead(bytes: Buffer, marks: Uint8Array, at: number, length: number): Diagnosis {
   const cut = torn('the file ends within a header')

@@ -128,8 +128,8 @@ export interface FramePosition {
    */
   readonly end: number
   /**
-   * Seed for the checksum of the frame's header. Ignored for a segment's first frame, because the seed is derived from
-   * that frame.
+   * Seed for the checksum of the frame's header. Ignored when the frame is the first of its segment: the segment's seed
+   * is then computed from that frame's content.
    */
   readonly salt: number
 }
@@ -142,7 +142,10 @@ export interface EncodedFrame {
   readonly end: number
 }
 
-/** Receives the offset of each entry's record in the segment, not counting the sectors' marker bytes. */
+/**
+ * Receives the offset of each entry's record in the segment. The offset does not count the marker byte that ends each
+ * disk sector.
+ */
 export type EntryOffsetListener = (at: number) => void
 
 /** Encodes a frame into a buffer obtained from `allocate`. */

@@ -90,7 +90,7 @@ export class Journal {
 
   /**
    * Queues a write, and resolves when it is durable and applied to the in-memory state. `payload` is the write's size
-   * in bytes. Writes that share a frame get the same promise.
+   * in bytes. Writes that go to disk together in one frame get the same promise.
    */
   submit(part: FramePart, payload: number): Promise<void> {
     if (this.failure !== undefined) throw this.failure

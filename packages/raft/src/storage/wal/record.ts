@@ -220,7 +220,7 @@ export interface ArchivedLineage {
   readonly snapshot: number
   readonly first: Index
   readonly last: Cursor
-  /** True once the lineage has no commands left to resubmit to the current lineage. */
+  /** True once this ended lineage has no commands left that must be resubmitted to the current lineage. */
   readonly isHandedOver: boolean
 }
 

@@ -12,7 +12,9 @@ import type { LogState } from './state.ts'
 /** The result of reading all segments of a log. */
 export interface Recovered {
   readonly segments: Segment[]
-  /** Offset at which the frames of the last segment end, not counting the sectors' marker bytes. */
+  /**
+   * Offset at which the frames of the last segment end, not counting the marker byte at the end of each disk sector.
+   */
   readonly end: number
   /** File size of the last segment. */
   readonly size: number
@@ -24,8 +26,8 @@ export interface Recovered {
 
 export interface RecoverOptions {
   /**
-   * True if the directory holds an archived lineage. Recovery then changes no file, and treats a partly written frame
-   * as corruption.
+   * True if the directory holds the archived log of a lineage that has ended. Recovery then changes no file, and treats
+   * an incomplete write as corruption.
    */
   readonly isEnded?: boolean
   /**

@@ -6,9 +6,9 @@ const SECTOR_BYTES = 512
  */
 const LOG_BYTES = SECTOR_BYTES - 1
 /**
- * Last byte of every completely written sector. It lets recovery tell an unfinished sector from a corrupted one,
- * whatever the entries contain. An unfinished sector ends with a zero, because preallocated space is zero. No single
- * flipped bit turns this value into zero or back.
+ * Value of the last byte of every completely written sector. An unfinished sector ends with a zero instead, because
+ * preallocated space is filled with zeros. Recovery can therefore tell an unfinished sector from a corrupted one,
+ * whatever the entries contain. No single flipped bit turns this value into zero, or zero into this value.
  */
 export const SECTOR_MARK = 0xa5
 

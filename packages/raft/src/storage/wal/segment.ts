@@ -7,8 +7,8 @@ export interface Segment {
   /** Number of entries in the segment that have not been pruned, truncated or replaced. */
   live: number
   /**
-   * True if this segment can be deleted, because all its entries had already left the log when the next segment was
-   * started. The next segment repeats all other state.
+   * Whether this segment can be deleted. It is set if none of the segment's entries was still in the log when the next
+   * segment was started. Everything that the segment stores besides entries is repeated in the next segment.
    */
   isObsolete: boolean
 }

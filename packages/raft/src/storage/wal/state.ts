@@ -117,10 +117,12 @@ export class LogState {
   }
 
   /**
-   * Applies a segment's start record, which holds the store's state from when the segment was started. The entries
-   * replayed so far may not match that state, because earlier segments may have been deleted since. The replayed log is
-   * therefore adjusted to end at the record's `last` index. Extra entries are dropped, and missing entries count as
-   * pruned.
+   * Applies a segment's start record during replay. The record holds the store's state at the time when the segment was
+   * created.
+   *
+   * Earlier segments may have been deleted since then, so the entries replayed so far may not match the record. The
+   * replayed log is therefore adjusted to end at the record's `last` index: extra entries are dropped, and missing
+   * entries count as pruned.
    */
   #begin({ owner, group, since, ended, hardState, snapshot, boundary, last }: SegmentStart): void {
     this.owner = owner

@@ -34,8 +34,8 @@ export function unsettledReasons<M extends SimMachine>(members: readonly Cluster
       if (!isDurable && standings.get(id) === 'voter') lacks.push(`${name} is a voter, but only members with a durable store should be`)
     }
   }
-  // A new leader may hold uncommitted entries from earlier terms. They are known to be committed only once it has
-  // applied an entry of its own term.
+  // A new leader may hold entries from earlier terms that are not committed yet. Only when the leader has applied an
+  // entry of its own term is it certain that those earlier entries are committed.
   if (group.position.value.term !== group.term) lacks.push(`${leader.name} has not yet applied an entry of its term ${group.term}`)
   for (const member of members) {
     const { lineage, position, committed } = member.group

@@ -26,8 +26,8 @@ export interface StateMachineBuilder<M extends SimMachine> {
   /** Returns a random query. Without this method, the test cases for queries are skipped. */
   query?(prng: Prng): QueryOf<M>
   /**
-   * Whether the machine reads its `ApplyContext`. If so, the suite allows commands to behave differently in different
-   * batches.
+   * Whether the machine reads its `ApplyContext`, such as a command's log index. If so, the suite accepts that the same
+   * commands may behave differently when they are batched differently.
    */
   readonly usesContext?: boolean
 }

@@ -66,8 +66,8 @@ function problemOf({ run, at }: ChangeReader, model: Model, change: Change): str
 }
 
 /**
- * Checks that version `next` directly follows version `after`. If it does not, describes the write that was skipped, or
- * why `next` cannot come after `after`.
+ * Checks that version `next` directly follows version `after`, and returns undefined if it does. Otherwise returns a
+ * description of what was expected instead of `next`, such as a write that was skipped.
  */
 function missing({ oracle }: CollectionRun, after: Version, next: Version): string | undefined {
   if (next.index <= after.index) return 'a higher index'

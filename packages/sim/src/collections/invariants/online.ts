@@ -3,9 +3,9 @@ import type { CollectionInvariant } from '../world/collections-sim.ts'
 import { inWords, isPast } from './states.ts'
 
 /**
- * Checks that a handle is up to date when it comes online. It must have every write that succeeded before it went
- * offline. Later writes may be missing, because the handle asks for the group's progress some time before it comes
- * online.
+ * Checks that a handle is up to date when it comes online. The handle must have every write that succeeded before it
+ * went offline. Later writes may be missing: the handle catches up to a log position that it requested earlier, and the
+ * group may have moved on since.
  */
 export const onlineIsCurrent: CollectionInvariant = {
   name: 'online-is-current',

@@ -5,9 +5,9 @@
 export interface Model {
   /** The write methods by name. Each changes the model like the real method, and returns its result. */
   readonly methods: Readonly<Record<string, (...args: never[]) => unknown>>
-  /** Returns the state as a JSON value, in the form in which a handle shows it. */
+  /** Returns the state as a JSON value, in the same form in which a handle of the real collection shows its state. */
   shown(): unknown
-  /** Replaces the state with one in the form that `shown` returns. */
+  /** Replaces the state. The argument has the same form as the result of the `shown` method. */
   load(shown: never): void
 }
 

@@ -12,7 +12,7 @@ import type { CollectionPlan, CollectionsPlan } from '../plan/types.ts'
 import { jsonOf } from './text.ts'
 import { type NumberedWrite, type Stamp, watched, type CollectionObserver, type WriteReply } from './watched.ts'
 
-/** One consumer of a handle's `changes()`, with the state from which it started. */
+/** A test client that reads a collection handle's `changes()`. `from` is the handle's state when the reading began. */
 export interface ChangeReader {
   readonly run: CollectionRun
   readonly from: HandleReading
@@ -52,7 +52,7 @@ export interface HandleReading {
   readonly run: CollectionRun
   readonly version: Version
   readonly shown: string
-  /** The member's peer id and incarnation at that moment. */
+  /** The identity of the handle's member when the reading was taken: its peer id and its incarnation id. */
   readonly member: string
 }
 
@@ -64,14 +64,15 @@ export class CollectionRun extends MemberRun implements CollectionObserver {
   /** The background tasks that observe the handle until it closes. */
   readonly following: Promise<void>[] = []
   /**
-   * True while the member's state cannot be checked, because it corresponds to no version. This happens just before a
-   * merge moves the member to another lineage. The member then applies its uncommitted entries, or state left over from
-   * an earlier merge, without advancing in the log. The flag is cleared when the member's log position changes.
+   * True while the member is leaving its lineage in a merge, during which its state cannot be checked. Just before it
+   * moves to the other lineage, the member applies its uncommitted entries, or state left over from an earlier merge.
+   * Its log position does not advance meanwhile, so its state matches no version. The flag is cleared when the log
+   * position changes.
    */
   isLeaving = false
   /**
-   * The uncommitted writes that the member applied while leaving its lineage. Each is a string of lineage id and log
-   * index.
+   * The uncommitted writes that the member applied just before a merge moved it to another lineage. Each write is
+   * identified by a string that holds its lineage id and log index.
    */
   readonly tail = new Set<string>()
   readonly #sim: CollectionsSim
@@ -134,8 +135,8 @@ export class CollectionRun extends MemberRun implements CollectionObserver {
 
   merged(isCovered: (stamp: Stamp) => boolean): void {
     this.#isCovered = isCovered
-    // Suspend the checks of this member's state. If a committed log entry caused this merge (the `end` entry of a state
-    // transfer), they resume at once.
+    // Suspend the checks of this member's state until its log position changes. That happens at once if the merge was
+    // caused by a committed log entry (the `end` entry of a state transfer).
     this.isLeaving = true
   }
 
@@ -198,7 +199,7 @@ function followHandle(sim: CollectionsSim, run: CollectionRun, isRead: boolean):
   if (isRead) readChanges(sim, run)
 }
 
-/** Reads a handle's changes from now on, until it ends. */
+/** Starts consuming the `changes()` of a collection handle, from its current version until the iteration ends. */
 export function readChanges(sim: CollectionsSim, run: CollectionRun): void {
   const from = run.read()
   const reader = { run, from, at: from.version }

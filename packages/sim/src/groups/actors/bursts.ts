@@ -9,8 +9,8 @@ import { CALL_MS } from './calling.ts'
  */
 const EVERY_MS = 2_000
 /**
- * Sizes of large commands, in bytes. Each size just exceeds one limit: a follower's initial send window, the size of a
- * frame fragment on a bond, or the size of an append message.
+ * Sizes of large commands, in bytes. Each size just exceeds one of three limits: a follower's initial send window, the
+ * size at which frames between members are fragmented, or the size of an append message.
  */
 const LARGE_BYTES = [17_000, 17_000, 17_000, 70_000, 70_000, 270_000]
 /**
@@ -70,7 +70,8 @@ export class Bursts<Run extends MemberRun> {
    */
   async last(timeout: number): Promise<void> {
     const sim = this.#sim
-    // A member's first call may end with an unknown outcome, so pick a member that has written before.
+    // Every write of this burst must succeed, but a member's first call may end with an unknown outcome. So pick a
+    // member that has written before.
     const writers = new Set(sim.calls.filter(({ state }) => state === 'done').map(({ run }) => run))
     const runs = this.#running().filter((run) => writers.has(run))
     if (!sim.plan.hasBursts || runs.length === 0) return
@@ -102,14 +103,14 @@ export class Bursts<Run extends MemberRun> {
     const readShare = run.mayWrite ? draw.pick([0, 0.1, 0.1, 0.5]) : 1
     sim.log(`burst of ${size} calls at ${run.name}`)
     sim.seen.bursts += 1
-    // Pick a member to make two strong reads: one during the burst of calls, and one as soon as a write has ended. The
-    // second read must get its own confirmation from the leader, and not reuse that of the first.
+    // Pick a member that makes linearizable reads during the burst of calls, and again as soon as a write has ended.
+    // The read after the write must get its own confirmation from the leader, and not reuse that of an earlier read.
     const reader = draw.pick(this.#running().filter(({ plan }) => plan === run.plan))
     const read = async (): Promise<void> => {
       if (reader.proc.state === 'running') await readStrongly(reader, draw, { timeout, signal: undefined })
     }
     const call = async (limits: CallConditions, isOrdinary: boolean): Promise<void> => {
-      // A query has no command that could be unencodable.
+      // The `unencodable` flaw applies only to commands. A read has no command, so skip the read in that case.
       if (draw.chance(readShare)) return limits.flaw === 'unencodable' ? undefined : readStrongly(run, draw, limits)
       await write(isOrdinary ? client : CLIENT, run, draw, limits)
       if (draw.chance(3 / size)) await read()

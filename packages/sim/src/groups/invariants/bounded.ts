@@ -1,8 +1,8 @@
 import type { MemberInvariant, MemberRun, MembersSim } from '../world/members-sim.ts'
 
 /**
- * Size of the extra log that a member keeps beyond its retention, in bytes. If its lineage ends in a merge, the member
- * resubmits the commands from there.
+ * Size of the extra log that a member keeps beyond its configured retention, in bytes. The member needs these entries
+ * to resubmit their commands if another lineage absorbs its own.
  */
 const KEPT_BYTES = 64 * 1024 * 1024
 /**

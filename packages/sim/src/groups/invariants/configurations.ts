@@ -22,12 +22,13 @@ export const configurations: MemberInvariant = {
           `${run.name} appends a configuration at index ${entry.index}, while the previous one at index ${before.index} is not committed`,
         )
       const opening = entries.find(({ term }) => term === entry.term)
-      // A leader must commit an entry of its own term before it changes the configuration. Two cases prove that it has:
-      // earlier entries of this term have been pruned, or the previous configuration is from this term.
+      // A leader must commit an entry of its own term before it changes the configuration. Skip that check in two
+      // cases, each of which proves such a commit: earlier entries of this term have been pruned from the log, or the
+      // previous configuration is from this term.
       if (opening?.previousTerm === entry.term || before.term === entry.term) return
-      // The term's first entry (`opening`) counts as committed if a majority of any configuration in the log stored it.
-      // The current configuration is not enough, because voters added later may have received the entry only in a
-      // snapshot.
+      // Treat the term's first entry (`opening`) as committed if a majority of any configuration in the log has stored
+      // it. Checking only the current configuration could raise a false alarm: voters added later may have received the
+      // entry only in a snapshot, and so do not count as having stored it.
       const choices = entries.flatMap((one) => configurationOf(one) ?? [])
       if (opening !== undefined && !isOf(opening) && !choices.some((choice) => hasMajority(choice, opening.holders)))
         fail(`${run.name} appends a configuration at index ${entry.index}, before any entry of term ${entry.term} is committed`)

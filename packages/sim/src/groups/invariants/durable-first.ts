@@ -41,8 +41,8 @@ function possible({ durable, pending }: MemberRun): StoreContents[] {
 }
 
 /**
- * Whether the reopened store (`asked`) matches the expected content. The start of the log is ignored, because members
- * do not wait for pruning to finish.
+ * Whether the store that a member reopened after a restart (`asked`) matches the expected content. The log's first
+ * index is not compared, because members do not wait for pruning to finish.
  */
 function isSame({ log, state, snapshot }: StoreContents, { asked }: MemberRun): boolean {
   const { last } = asked.log

@@ -14,9 +14,9 @@ interface LineageSwitch {
   readonly upTo: Index
   /** Ids of the commands that the `superseded` event listed. */
   readonly told: ReadonlySet<number>
-  /** Whether the event included the state machine's whole state. */
+  /** Whether the `superseded` event included the state machine's whole state. */
   readonly hasState: boolean
-  /** How often the member's disk had been replaced at that time. */
+  /** The number of times that the member's disk had been replaced when the member switched lineages. */
   readonly wiped: number
 }
 
@@ -24,7 +24,8 @@ interface LineageSwitch {
  * Checks that every acknowledged change is applied in the lineage that survives a merge. A change may be lost only if
  * all processes and disks that held it are gone.
  *
- * If a member does not resubmit the commands of its ended lineage, it must report them all to its application instead.
+ * A member normally resubmits the commands of its ended lineage to the surviving one. If resubmission is turned off,
+ * the member must report all those commands to its application instead.
  */
 export const nothingLost: MemberInvariant = {
   name: 'no-silent-loss',
@@ -63,8 +64,8 @@ export const nothingLost: MemberInvariant = {
 }
 
 /**
- * The `nothingLost` check as a condition that must hold eventually, since resubmitting the commands of an ended lineage
- * takes time.
+ * A version of the `nothingLost` check that only has to pass eventually. It allows for the time that members need to
+ * resubmit the commands of an ended lineage.
  */
 export const allArrives: Goal = { name: nothingLost.name, rule: RULE, missing: (sim) => sim.ask((probe) => probe.lacking?.()) }
 
@@ -75,7 +76,8 @@ function problemOf(sim: MembersSim, { oracle, plan }: MemberRun, id: number, pas
   for (const passage of passages) {
     const { run, from, to, upTo, told, hasState } = passage
     if (run.oracle !== oracle) continue
-    // The change reached the next lineage, so that lineage's members are responsible for it now.
+    // If the lineage that this member moved to has the change, this member did not lose it. That lineage's members are
+    // now responsible for keeping it.
     if (oracle.includes(to, id)) continue
     const hadIt = places.some(({ entry }) => entry.index <= upTo && oracle.isCommittedIn(from, entry))
     if (!hadIt || (hasState && !told.has(id))) continue
@@ -88,8 +90,8 @@ function problemOf(sim: MembersSim, { oracle, plan }: MemberRun, id: number, pas
 }
 
 /**
- * Whether the data of a member that switched lineages still exists. Either its process is still running, or a later
- * process runs on the same disk. `wiped` is the number of disk replacements at the time of the switch.
+ * Whether a member that switched lineages still has its data. It does if its process is still running, or if a later
+ * process runs on the same disk. `wiped` is how often the machine's disk had been replaced at the time of the switch.
  */
 function isThere({ run: { proc }, wiped }: LineageSwitch): boolean {
   const { machine }: { readonly machine: MemberMachine } = proc

@@ -9,15 +9,17 @@ export const reads: RegisterInvariant = {
   watch: (sim, fail) => {
     const newest = new WeakMap<MemberRun, { readonly member: string; readonly index: number }>()
     return {
-      // On every event, check that the member's state matches the log position that it reports. A weak query could
-      // return the two at any moment. Checking only real queries would rarely cover the time right after a restart.
+      // On every event, check that the member's state is not ahead of the log position that it reports. A weak query
+      // could run at any moment, and would return that state with that position. Checking only the queries that
+      // actually run would mostly miss the time right after a restart.
       onEvent: (run) => {
         const { index } = run.group.position.value
         if (run.isOpen && !run.mayFail && index < run.applied.index)
           fail(`${run.name} reports log position ${index}, but its state is that of index ${run.applied.index}`)
       },
       onRead: ({ run, index, seen, member, lineage }) => {
-        // Between two incarnations, a member still shows the state of the previous one.
+        // Skip reads made while the member is in no lineage. The member is then between two identities (incarnations),
+        // and still shows the state of the previous one.
         if (lineage === undefined) return
         const before = newest.get(run)
         if (before !== undefined && before.member === member && index < before.index)
@@ -40,7 +42,7 @@ export const reads: RegisterInvariant = {
   },
 }
 
-/** Returns the register of a key after the given changes. */
+/** Returns the value and count that `key` has after the changes in `line` are applied. */
 function registerAt(line: Iterable<Applied>, key: number): Register {
   let register: Register = EMPTY
   for (const { change, reply } of line) if ((change as RegisterChange).key === key) register = reply as RegisterReply

@@ -2,7 +2,7 @@ import type { LineageId } from '@mosaik/raft'
 import type { MemberInvariant, MemberRun, MembersSim } from '../world/members-sim.ts'
 import { configurationOf } from '../world/oracle.ts'
 
-/** Time within which members notice that their bond with a killed process is dead, in ms. */
+/** Time within which members notice that their connection (bond) to a killed process is dead, in ms. */
 const NOTICED_MS = 1_500
 
 export const recovery: MemberInvariant = {
@@ -12,8 +12,9 @@ export const recovery: MemberInvariant = {
     onAppend: (run, entry) => {
       if (entry.data.kind !== 'founding' || entry.data.parent === undefined || entry.data.founder.peerId !== run.proc.peerId) return
       const { parent, lineage } = entry.data
-      // A member must normally wait for stopped durable voters before it starts a child lineage. That does not apply if
-      // the parent lineage already has another child.
+      // A member may start a child lineage to continue a lineage that has lost its majority. It must normally first
+      // wait for stopped voters that have their log on disk. Skip this check if the parent already has another child,
+      // because the member need not wait then.
       if ([...run.oracle.lineages.values()].some((one) => one.parent === parent && one.id !== lineage)) return
       const { entries } = run.asked.log
       const before = entries.findLast((one) => one.index < entry.index && configurationOf(one) !== undefined)
@@ -33,8 +34,8 @@ export const recovery: MemberInvariant = {
 }
 
 /**
- * Whether the voter `member` is running and belongs to `lineage`. A running voter can be in another lineage, if it
- * bootstrapped its own while it was being added. It then never joins this one.
+ * Whether the voter `member` is running and belongs to `lineage`. Running is not enough: a node may have bootstrapped a
+ * lineage of its own while it was being added as a voter. Such a node never joins `lineage`.
  */
 function isOpen(sim: MembersSim, { plan }: MemberRun, member: string, lineage: LineageId): boolean {
   return sim.machines.some(({ proc, before }) => {

@@ -17,7 +17,8 @@ export const snapshots: RegisterInvariant = {
       onTaken: (run, state) => void taken.set(run, [...(taken.get(run) ?? []).slice(-63), state]),
       onSnapshot: (run, { lineage: named, index, root }) => {
         // Choose the lineage in which to look up the expected state. A snapshot from before a fork is labelled with the
-        // parent lineage. Its entries may have been committed only in the member's own lineage, so use that one.
+        // parent lineage, but the parent may never have committed the entries that it covers. For such a snapshot, use
+        // the member's own lineage.
         const isOfParent = run.lineage !== undefined && run.oracle.ownerOf(run.lineage, index) === named.id
         const lineage = isOfParent ? { id: run.lineage } : named
         const key = `${run.plan.index} ${run.oracle.ownerOf(lineage.id, index)} ${index}`
@@ -38,7 +39,8 @@ export const snapshots: RegisterInvariant = {
       onInstall: (run, state) => {
         const { snapshot } = run.asked
         if (run.lineage === undefined) return // the member is restarting as a new incarnation
-        // A state fetched from another member is installed before it is saved, so remember it until then.
+        // A member installs a state fetched from another member before it saves that state as a snapshot. Remember the
+        // state, so that `onSnapshot` can check it when it is saved.
         if (snapshot === undefined || problemOf(lastApplied(run.oracle, snapshot.lineage.id, snapshot.index), state) !== undefined)
           installed.set(run, state)
       },

@@ -1,9 +1,9 @@
 import type { MemberInvariant } from '../world/members-sim.ts'
 
 /**
- * In a merge, one lineage yields and the other absorbs it. Checks that the absorbing lineage first promises to do so,
- * by writing a `meet` entry. Without that promise, two leaders could each yield to the other, if they disagree on which
- * lineage has more commands.
+ * Checks that a lineage gives itself up in a merge (yields) only after the other lineage has promised to absorb it. The
+ * promise is a `meet` entry in the absorbing lineage's log. Without it, two leaders that disagree on which lineage has
+ * more commands could each yield to the other.
  */
 export const yielding: MemberInvariant = {
   name: 'yields-to-a-bound-lineage',

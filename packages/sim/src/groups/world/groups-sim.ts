@@ -12,7 +12,7 @@ import { consensusOf } from './consensus.ts'
 import { diskLog, followGroup } from './lifecycle.ts'
 import { type MemberCall, type MemberProcess, type MemberProbe, MemberRun, MembersSim } from './members-sim.ts'
 
-/** The callbacks through which an invariant observes members that hold registers. */
+/** The callbacks through which an invariant observes members that run the simulation's register state machine. */
 export interface RegisterProbe extends MemberProbe {
   /** A state machine has captured its state for a snapshot. */
   onTaken?(run: RegisterRun, state: RegistersState): void

@@ -129,8 +129,8 @@ export function rot(sim: MembersSim, machine: MemberMachine, draw: Draw): boolea
 }
 
 /**
- * Time allowed for a graceful leave, in ms. It covers two election timeouts and one second. If peers do not respond,
- * closing the group's links takes another 2 s, and so does closing the node's.
+ * Time allowed for a member to leave gracefully, in ms. Leaving may take two election timeouts plus one second. If
+ * peers do not respond, closing the group's links takes another 2 s, and closing the node's links takes 2 s more.
  */
 export const LEAVE_MS = 6_000
 

@@ -30,7 +30,7 @@ export interface MemberMachine {
   proc: MemberProcess | undefined
   /** Whether the disk has been corrupted and not replaced since. */
   isCorrupt: boolean
-  /** How often the disk has been replaced with an empty one. */
+  /** Number of times that the disk has been replaced with an empty one. */
   wiped: number
   /** The member that last opened each group's store on this machine, keyed by group number. */
   readonly before: Map<number, MemberRun>
@@ -151,7 +151,10 @@ export interface MemberProbe {
    * index, if any.
    */
   onCommit?(run: MemberRun, entry: SeenEntry, known: SeenEntry | undefined): void
-  /** A change was applied. `first` is its first application on any member, or undefined if this is the first. */
+  /**
+   * Called when a member has applied a change. `first` is the record of the first time that any member applied the same
+   * change. It is undefined if no member has applied the change before.
+   */
   onApply?(run: MemberRun, applied: Applied, first: Applied | undefined): void
   /** The commit index that a handle reports has changed. */
   onCommitted?(run: MemberRun, index: number): void
@@ -160,7 +163,10 @@ export interface MemberProbe {
   onCalled?(call: MemberCall): void
   onStrongRead?(read: StrongRead): void
   onCrash?(proc: MemberProcess): void
-  /** Describes an acknowledged change that is still missing after healing, if there is one. */
+  /**
+   * Describes a change that the group acknowledged, but that is still missing after all simulated faults have ended.
+   * Returns undefined if no change is missing.
+   */
   lacking?(): string | undefined
   /** The run is over: all faults have healed, and all members have the same state. */
   end?(): void
@@ -185,7 +191,10 @@ export interface Pending {
   readonly change: (holding: StoreContents) => void
 }
 
-/** One process's membership in one group. It observes that member's store, state machine and handle from outside. */
+/**
+ * One process's membership in one group. It observes the member's log store, state machine and `Group` object from
+ * outside.
+ */
 export abstract class MemberRun {
   readonly proc: MemberProcess
   readonly plan: MembershipPlan
@@ -329,8 +338,8 @@ export abstract class MemberRun {
     const { oracle } = this
     oracle.learn(snapshot.lineage)
     const lineage = oracle.ownerOf(snapshot.lineage.id, snapshot.index)
-    // Saving a snapshot together with a hard state means that the member moves to another lineage, as a new
-    // incarnation.
+    // If a hard state is saved together with the snapshot, the member is moving to another lineage. It does so under a
+    // new identity (incarnation).
     const state = also?.hardState === undefined ? undefined : readStoredState(also.hardState)
     if (state !== undefined) this.#moveOn(state)
     this.#sim.notify((probe) => probe.onSnapshot?.(this, snapshot))
@@ -416,8 +425,8 @@ export abstract class MemberRun {
  */
 function boundaryOf(oracle: GroupOracle, left: LogMirror | undefined, state: StoredState | undefined, index: Index): Boundary {
   const lineage = state?.lineage === undefined ? undefined : oracle.ownerOf(state.lineage.id, index)
-  // Use the term from before the restart only if it belongs to the same lineage. The member may have switched lineages
-  // just before it stopped.
+  // `left` is the log as it was before the restart. Use the term of its entry only if that entry belongs to `lineage`,
+  // because the member may have switched lineages just before it stopped.
   const last = left?.boundary.index === index ? left.boundary : left?.at(index)
   return { index, term: last?.lineage === lineage ? (last?.term ?? 0) : 0, lineage }
 }

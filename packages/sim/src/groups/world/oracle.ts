@@ -24,11 +24,14 @@ export interface Applied {
   readonly offset: number
 }
 
-/** The record of a merge of another lineage's state, made when the first member applied it. */
+/**
+ * The record of one merge, in which a lineage absorbed the state of another. It is created when the first member
+ * applies the merge.
+ */
 export interface Merge {
   /** Digest of the state after the merge. */
   readonly chain: string
-  /** Ids of the commands that the other lineage's state included. */
+  /** Ids of the commands that were included in the incoming state, the one from the other lineage. */
   readonly changes: ReadonlySet<number>
   /** The value of each key after the merge, if the state machine has keys. */
   readonly values: ReadonlyMap<unknown, unknown>
@@ -43,7 +46,9 @@ export interface SeenEntry {
   readonly data: EntryData
   /** Term of the preceding entry in the log where this one was first seen, or undefined if it followed a snapshot. */
   readonly previousTerm: Term | undefined
-  /** The members whose stores have confirmed the entry, including stores that have since been lost. */
+  /**
+   * The members whose stores have confirmed writing this entry. A member stays listed even if its store is later lost.
+   */
   readonly holders: Set<string>
   /** The peers whose stores were asked to append the entry. */
   readonly askedOf: Set<string>
@@ -54,7 +59,10 @@ export interface SeenEntry {
 export interface LineageRecord extends Lineage {
   /** Every entry of this lineage that has appeared in any log, by index. */
   readonly entries: Map<Index, SeenEntry[]>
-  /** The entries that its members consider committed, by index, including those inherited from its parent. */
+  /**
+   * The entries that this lineage's members consider committed, by index. It includes the entries inherited from the
+   * parent lineage.
+   */
   readonly committed: Map<Index, SeenEntry>
 }
 
@@ -64,8 +72,8 @@ export class GroupOracle {
   /** For each command id, every log position at which the command was applied. */
   readonly places = new Map<number, Applied[]>()
   /**
-   * The records of all merges. Another lineage's state arrives in a series of log entries, and the last of them is the
-   * key.
+   * The record of each merge, keyed by the log entry that completes it. That entry is the last of the series that
+   * carries the other lineage's state.
    */
   readonly merges = new Map<SeenEntry, Merge>()
   /**
@@ -114,8 +122,8 @@ export class GroupOracle {
   }
 
   /**
-   * Records an entry that a store was given, and returns its shared object. `before` and `previousTerm` are the lineage
-   * and term of the preceding entry.
+   * Records a log entry that a member has passed to its store. Returns the simulator's record of the entry, which is
+   * the same object for all members. `before` and `previousTerm` are the lineage and term of the preceding entry.
    */
   see(
     raw: LogEntry,

@@ -46,7 +46,10 @@ export async function injectCatalogFaults(sim: NetworkSim, proc: NodeProcess, dr
   }
 }
 
-/** Removes the manually inserted entries, which would otherwise stay forever. */
+/**
+ * Removes the unsigned entries that the simulation has inserted into the process's catalog. They would otherwise stay
+ * forever.
+ */
 export function undoCatalogFaults(proc: NodeProcess): void {
   proc.network.discovery.clearUnsigned()
   proc.inserted.clear()
@@ -90,8 +93,8 @@ async function sync(sim: NetworkSim, proc: NodeProcess, other: NodeProcess): Pro
     if (MosaikError.is(error)) return
     throw error
   }
-  // The call may take seconds. Skip the check if the peer stopped or a clock jumped during that time. The peer may then
-  // have lost entries, or replaced one with a version dated too far ahead.
+  // Skip the check if the peer stopped or a clock jumped during `syncWith`, which may take seconds. In those cases the
+  // peer may have lost entries, or replaced an entry with a version dated too far in the future.
   if (!other.isOpen || offsets().some((offset, i) => Math.abs(offset - (before[i] ?? 0)) > LEAP_MS)) return
   const { catalog, me } = other.network.discovery
   const latest = began + sim.plan.discovery.maxTimeDrift

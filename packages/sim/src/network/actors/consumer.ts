@@ -8,7 +8,10 @@ import type { ConsumerRun, NodeProcess } from '../world/records.ts'
 import { FILTERS } from './filters.ts'
 import { type StreamItem, observingCodec } from './item.ts'
 
-/** Time allowed for closing a consumer, which gives its producers 2 s to disconnect. */
+/**
+ * Time allowed for closing a consumer, ms. It is just over the 2 s that a closing consumer waits for its producers to
+ * disconnect.
+ */
 const CLOSE_CONSUMER_MS = 2_100
 
 /** Runs one consumer while its node runs: opens it, reads from it, and occasionally closes and reopens it. */

@@ -22,8 +22,9 @@ export const bounds: NetworkInvariant = {
       if (served.length > (run.plan.maxConsumers ?? served.length)) {
         fail(`producer ${run.id} on ${run.proc.name} serves ${served.length} consumers, but maxConsumers is ${run.plan.maxConsumers}`)
       }
-      // Check that no node has more subscriptions than distinct filters. Subscriptions kept for a disconnected consumer
-      // count too, because a new subscription must replace them.
+      // Check that no node has more subscriptions to this producer than it has distinct `where` filters. Also count the
+      // subscriptions that are kept for a disconnected consumer: a new subscription must replace such a one, not add to
+      // it.
       const { consumers } = run.producer
       for (const info of consumers) {
         const ofPeer = consumers.filter((other) => other.peerId === info.peerId).length
@@ -45,8 +46,8 @@ function criteriaOf(sim: NetworkSim, peer: PeerId, stream: number): number {
 
 /**
  * Returns the maximum number of items that may be queued for a consumer. Consumers on one node can share a
- * subscription, so the largest of their buffers applies. That is because flow-control credit is never revoked, and the
- * others may have granted it before this consumer joined.
+ * subscription, and the limit is then the largest of their buffer sizes. A consumer with a larger buffer may have
+ * granted the producer flow-control credit before this one joined, and credit is never revoked.
  *
  * `left` is the number of items still queued from this consumer's earlier channels.
  */

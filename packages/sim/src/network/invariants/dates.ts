@@ -7,8 +7,9 @@ export const dates: NetworkInvariant = {
   rule: 'no entry is admitted that is dated more than maxTimeDrift ahead of the local clock or purgeAfter behind it (DiscoveryOptions)',
   watch: (sim, fail) => {
     /**
-     * For each process, the date (`updatedAt`) of the last entry that it accepted from each peer. An event with the
-     * same date only marks the peer as unreachable. It brings no new entry, so the check skips it.
+     * For each process, the date (`updatedAt`) of the last catalog entry that it accepted from each peer. The check
+     * uses it to skip events that repeat this date. Such an event brings no new entry; it only marks the peer as
+     * unreachable.
      */
     const taken = new WeakMap<NodeProcess, Map<PeerId, number>>()
     return {

@@ -13,9 +13,9 @@ interface Memory {
 }
 
 /**
- * Checks that a process does not reappear in a catalog after announcing its departure. Announcements are observed as
- * `departed` events. An expiring entry emits that event too, so the check counts it only if the entry was too recent to
- * expire.
+ * Checks that a process does not reappear in a catalog after announcing its departure. The check learns of
+ * announcements from `departed` events, but a catalog entry that expires emits the same event. An event is therefore
+ * treated as an announcement only if the entry was too recent to have expired.
  */
 export const departures: NetworkInvariant = {
   name: 'departed-stay-away',

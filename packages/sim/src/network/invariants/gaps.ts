@@ -26,8 +26,8 @@ export const gaps: NetworkInvariant = {
 }
 
 /**
- * Whether a `send` shortly before sequence number `before` is still pending. If so, it is not yet known whether its
- * item counts as missed.
+ * Whether one of the `send` calls just before sequence number `before` is still pending. Until such a call settles, it
+ * is unknown whether the consumer has missed that call's item.
  */
 function hasPending(sendings: readonly SendRecord[], before: number): boolean {
   for (let at = before - 1; at >= 0 && at > before - 64; at--) if (sendings[at]?.state === 'pending') return true

@@ -47,7 +47,10 @@ function reality(sim: NetworkSim, proc: NodeProcess): Map<string, number> {
   return expected
 }
 
-/** The values of all series by name and labels, the labels sorted. */
+/**
+ * Returns the current value of each metric series of a process. The keys have the form `name{labels}`, with the labels
+ * sorted.
+ */
 function series(proc: NodeProcess): Map<string, number> {
   const lines = proc.network.discovery.endpoint.metrics.text().matchAll(/^(\w+)(?:\{([^}]*)\})? (\S+)$/gm)
   return new Map(

@@ -51,15 +51,16 @@ function differs(shown: PeerEntry | undefined, { network, clock }: NodeProcess):
   const own = [me.tags, me.streams, new Set(me.tickets.map(({ id }) => id)), new Set(me.addresses)] as readonly Set<string>[]
   const isOld = sets.some((set, i) => set.symmetricDifference(own[i] as Set<string>).size > 0)
   // Tolerate outdated content if the node changed its entry in the last three seconds, because that change may still be
-  // in flight. The catalog must still have the node's previous periodic ticket renewal.
+  // in flight. Even then, the catalog's copy must be recent: at most three seconds plus one ticket renewal interval
+  // old.
   const lately = clock.now() - 3_000
   const isUnderWay = me.updatedAt >= lately && shown.updatedAt >= lately - RENEW_EVERY_MS
   return isOld && !isUnderWay ? `has outdated content (version ${shown.updatedAt}, but the current version is ${me.updatedAt})` : undefined
 }
 
 /**
- * The goal that every node has renewed its entry. After a clock has been set forward, the old entry may expire before
- * its next renewal.
+ * Returns a goal that is met once every open node has renewed its catalog entry since this call. It is needed after a
+ * clock has been set forward, because an entry from before the jump may expire before its next renewal.
  */
 export function entriesRenewed(sim: NetworkSim): NetworkGoal {
   const since = sim.open.map((proc) => ({ proc, at: proc.clock.now() }))
@@ -131,8 +132,8 @@ function complete(sim: NetworkSim, producer: ProducerRun, mine: readonly Consume
 }
 
 /**
- * The goal that every connected consumer has received a new item. `since` holds the sequence number from which each
- * producer's items count as new.
+ * Returns the liveness goal that every connected consumer has received a new item. For each producer, `since` gives the
+ * first sequence number that counts as new.
  */
 export function itemsFlow(since: ReadonlyMap<ProducerRun, number>): NetworkGoal {
   return {
@@ -154,7 +155,10 @@ export function itemsFlow(since: ReadonlyMap<ProducerRun, number>): NetworkGoal 
   }
 }
 
-/** The goal that no channel to a closed peer remains. A close message may be delayed behind the items before it. */
+/**
+ * A liveness goal: every subscription (channel) to a peer that has closed eventually ends. That can take time, because
+ * the close message waits behind the items sent before it.
+ */
 export const partingsEnd: NetworkGoal = {
   name: 'partings-end',
   rule: 'a channel ends with its producer, after what was sent before (Producer.close)',
@@ -168,8 +172,8 @@ export const partingsEnd: NetworkGoal = {
       if (left !== undefined)
         return `consumer ${consumer.id} on ${consumer.proc.name} is still connected to ${sim.nameOf(left.info.peerId)}, which has closed its producer`
     }
-    // Under the `wait` policy, a producer reserves a slot for a disconnected consumer, even one that has closed
-    // meanwhile.
+    // Check that no producer still keeps a slot for a disconnected consumer. Under the `wait` policy, a producer
+    // reserves such a slot even if the consumer has closed since it was disconnected.
     for (const { id, proc, channels } of sim.open.flatMap(({ producers }) => [...producers])) {
       const away = [...channels.values()].find(({ info }) => info.state === 'connecting')
       if (away !== undefined)

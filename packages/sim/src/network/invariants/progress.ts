@@ -36,7 +36,10 @@ export const progress: NetworkInvariant = {
   },
 }
 
-/** Whether every consumer has read all of this producer's items, and no recent fault has separated them. */
+/**
+ * Whether every consumer has read all of this producer's items, and no recent fault has separated any consumer from the
+ * producer.
+ */
 function everythingWasRead(sim: NetworkSim, run: ProducerRun): boolean {
   return connectedConsumers(sim, run).every(({ info }) => {
     const machine = sim.machineOf(info.peerId)

@@ -48,8 +48,8 @@ export function channelTo(sim: NetworkSim, run: ConsumerRun, peer: PeerId): Cons
 }
 
 /**
- * Reads every process's catalog and channels. This records short-lived channels, and triggers work that the library
- * does lazily on access.
+ * Reads every process's catalog and stream subscriptions (channels). Reading lets the simulator record even short-lived
+ * channels. It also triggers work that the library does only on access.
  */
 export function seeAll(sim: NetworkSim): void {
   for (const proc of sim.running) {

@@ -18,7 +18,10 @@ export class NetworkNemesis {
   readonly #sim: NetworkSim
   readonly #draw: Draw
   readonly #faults: ActiveFaults
-  /** The furthest that any clock was set ahead, in ms. Entries dated that far ahead may still circulate. */
+  /**
+   * The largest amount by which any clock has been set ahead, in ms. Catalog entries that are dated that far in the
+   * future may still circulate.
+   */
   leapMs = 0
 
   constructor(sim: NetworkSim) {

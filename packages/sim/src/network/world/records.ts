@@ -147,10 +147,13 @@ export interface ConsumerChannel extends ChannelRecord {
   /** Number of items that should have arrived but did not, according to the simulator's records. */
   missed: number
   /**
-   * Two counts at the time when the channel's first item arrived. `dropped` is the library's statistic, and `missed` is
-   * the simulator's own count.
+   * The counts of lost items at the time when the channel's first item arrived. `dropped` is the library's statistic,
+   * and `missed` is the simulator's own count.
    */
   first: { readonly dropped: number; readonly missed: number } | undefined
-  /** The accepted items that were sent while the channel was connected and have not arrived yet, by `seq`. */
+  /**
+   * The items that should still arrive on this channel, by `seq`. Each was sent while the channel was connected, and
+   * the producer accepted it.
+   */
   readonly owed: Map<number, SendRecord>
 }

@@ -5,14 +5,17 @@ import type { DrawnWrite } from '../writes.ts'
 import { writeText, versionText } from './calls.ts'
 import { ensure } from './ensure.ts'
 
-/** A write with its version and result, as a call returned them or as `changes()` reported them. */
+/** A write with its version and result. The values come either from the write call itself or from `changes()`. */
 interface Outcome {
   readonly write: Pick<DrawnWrite, 'method' | 'args'>
   readonly version: Version
   readonly result: unknown
 }
 
-/** Checks that each call of one replica gets its own version and its own result, in the order of the calls. */
+/**
+ * Checks the calls made on one replica. Each call must return the version and result of its own write, and the versions
+ * must follow the order of the calls.
+ */
 export class CallResults {
   readonly #reporter: RunReporter
   readonly #name: string

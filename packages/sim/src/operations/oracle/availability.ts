@@ -6,8 +6,8 @@ import { ensure } from './ensure.ts'
 const GRACEFUL_PAUSE_MS = 1_000
 const KILL_PAUSE_MS = 3_000
 /**
- * Time window for detecting that two lineages accept writes simultaneously, in ms. They do if, within the window, one
- * acknowledges a write, then the other, then the first again.
+ * Time window for detecting that two lineages accept writes simultaneously, in ms. Lineages A and B count as
+ * simultaneous if writes are acknowledged by A, then by B, and then by A again, all within this window.
  */
 const SIMULTANEOUS_MS = 2_000
 
@@ -59,7 +59,11 @@ export class Availability {
     this.#settledAt = this.#reporter.now
   }
 
-  /** Records a lineage that has accepted a write, or that a replica has entered as the child of another. */
+  /**
+   * Records that a lineage (one history of a collection) is in use, and reports a violation if it is an additional one
+   * that no fault or operation explains. A lineage is in use once it has accepted a write, or once a replica has moved
+   * to it from its parent lineage.
+   */
   sawLineage(collection: string, lineage: string): void {
     const known = ensure(this.#lineages, collection, () => new Set())
     if (known.has(lineage)) return
@@ -95,8 +99,9 @@ export class Availability {
     turn.lastEndedAt = call.endedAt
     turn.lastCalledAt = Math.max(turn.lastCalledAt, call.at)
     const [before, other] = [turns.at(-3), turns.at(-2)]
-    // Continue only if the two lineages really took turns: this one, the other, then this one again. Results can arrive
-    // late, so their order proves nothing. Each call must have begun after the previous lineage's result arrived.
+    // Continue only if two lineages took turns serving calls: this one, the other, then this one again. The order of
+    // the results does not prove that, because results can arrive late. So also require that each later turn has a call
+    // that began after the previous turn's first result arrived.
     if (before?.lineage !== lineage || other === undefined) return
     if (other.lastCalledAt <= before.firstEndedAt || call.at <= other.firstEndedAt) return
     const pair = `${collection}: the lineages ${[lineage, other.lineage]

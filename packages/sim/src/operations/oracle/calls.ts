@@ -10,7 +10,10 @@ export interface RecordedCall extends DrawnWrite {
   state: 'pending' | 'acknowledged' | 'refused' | 'unsent' | 'unknown'
   endedAt: number
   version?: Version
-  /** The caller's lineage or term changed during the call, so the call may have been in flight at a fork. */
+  /**
+   * Whether the caller's lineage or term changed during the call. If so, the call may have been in flight while the
+   * group split into separate lineages.
+   */
   spansLeaders: boolean
 }
 
@@ -50,7 +53,10 @@ export class CallLog {
     this.#of(call).calls.push(call)
   }
 
-  /** Records an execution. Returns false if another replica has reported it already. */
+  /**
+   * Records that a replica has executed `write` at `version`. Returns false if another replica has already reported
+   * that execution.
+   */
   ran(write: Pick<DrawnWrite, 'method' | 'args'>, version: Version, removed: readonly number[]): boolean {
     const [{ runs }, key] = [this.#of(write), versionText(version)]
     if (runs.has(key)) return false
@@ -59,11 +65,12 @@ export class CallLog {
   }
 
   /**
-   * Returns how many of the `missing` entries are really lost. An entry does not count if an unobserved call may have
-   * removed it. `isBounded` is true if the collection has a capacity, so that an insertion can evict an entry.
+   * Returns how many of the `missing` entries are really lost. An entry is not lost if it may have been removed by a
+   * call whose execution the simulator never saw. `isBounded` is true if the collection has a capacity, so that an
+   * insertion can evict an entry.
    *
-   * A call can go unobserved because a closing process no longer reports `changes()`. A call that began before
-   * `blindUntil` may have run only on such a process. Its effect may then have reached the other replicas in a
+   * The simulator sees executions through `changes()`, which a closing process no longer reports. A call that began
+   * before `blindUntil` may have run only on such a process, and its effect may have reached the other replicas in a
    * snapshot.
    */
   unexplained(missing: readonly { readonly key: number; readonly at: number }[], blindUntil: number, isBounded: boolean): number {

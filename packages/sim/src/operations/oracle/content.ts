@@ -20,7 +20,10 @@ export interface Content {
   apply(method: string, args: readonly unknown[]): WriteEffect
 }
 
-/** Returns the number that identifies a value. A large value is that number as a string with padding. */
+/**
+ * Returns the number that identifies a simulated value. A value is either that number itself or, if it is meant to be
+ * large, a string with that number and padding.
+ */
 export const valueNumberOf = (value: unknown): number => (typeof value === 'number' ? value : Number.parseInt(value as string, 10))
 
 /** Creates a `Content` from the result of a handle's `snapshot()`. */

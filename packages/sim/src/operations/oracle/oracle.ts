@@ -9,7 +9,7 @@ import { ensure } from './ensure.ts'
 
 /**
  * An event in the life of a value, as a signed number: `v` means that value v was stored; `-v` means that it was
- * removed, overwritten or displaced.
+ * removed, overwritten or lost in a merge.
  */
 type Fact = number
 
@@ -26,12 +26,12 @@ interface Value {
   /** The calls that wrote this value. There are several only if a Set's element is inserted again. */
   readonly calls: RecordedCall[]
   key: number | undefined
-  /** When any replica last removed the value, or reported it as displaced. */
+  /** The last time that any replica removed the value, or reported it as lost in a merge (displaced). */
   droppedAt: number | undefined
   wasShown: boolean
-  /** Whether the value was swapped, or its priority was updated. */
+  /** Whether a write has swapped this value's position in a Vec, or updated its priority in a queue. */
   wasTouched: boolean
-  /** The earlier values of the same key that this value has overwritten in some lineage. */
+  /** The earlier values of the same key that this value has overwritten, in any lineage. */
   readonly successorOf: Set<number>
 }
 
@@ -55,7 +55,10 @@ export class Oracle {
   readonly #values = new Map<number, Value>()
   readonly #valuesOfKey = new Map<number, number[]>()
   readonly #copies: DataCopy[] = []
-  /** For each lineage and each insertion or removal, a log index from which the lineage's state reflects it. */
+  /**
+   * Records which insertions and removals (`Fact`s) each lineage's state reflects. For each lineage, it maps a fact to
+   * a log index. The state reflects the fact at that index and all later ones.
+   */
   readonly #lineages = new Map<string, Map<Fact, number>>()
   /**
    * All insertions and removals that any copy of the data has seen. Those that were lost when their last copy was
@@ -89,8 +92,8 @@ export class Oracle {
   }
 
   /**
-   * Records that a replica has applied a write. `copy` is the record of the replica's data. `isCurrent` is true if the
-   * replica is online. Its lineage has then seen the same insertions and removals as the replica.
+   * Records that a replica has applied a write. `copy` tracks which insertions and removals the replica has seen.
+   * `isCurrent` is true if the replica is online; in that case, the write's changes are also recorded for its lineage.
    */
   applied(copy: DataCopy, write: Pick<DrawnWrite, 'method' | 'args'>, version: Version, effect: WriteEffect, isCurrent: boolean): void {
     const { added, removed, touched } = effect
@@ -135,16 +138,17 @@ export class Oracle {
   }
 
   /**
-   * Forgets the most recent insertions and removals of a copy on disk, because its process was killed and may not have
-   * synced them.
+   * Removes the most recent insertions and removals from the record of a replica's on-disk data (`copy`). Called when
+   * the replica's process is killed, because those changes may not have been synced to disk.
    */
   dropUnsynced(copy: DataCopy): void {
     for (const [fact, at] of copy.facts) if (at > this.#reporter.now - UNSYNCED_MS) copy.facts.delete(fact)
   }
 
   /**
-   * Tells the check to tolerate the loss of insertions and removals that no surviving copy of the data has seen. Called
-   * when a copy is destroyed, unless a majority or a handover preserves its data.
+   * Makes the checker tolerate the loss of insertions and removals that no surviving copy of the data has seen. Called
+   * when a copy is destroyed. It is not called if that copy's data is preserved by a majority or by a handover to
+   * another member.
    */
   forfeitOrphans(): void {
     const alive = this.#copies.filter(({ isAlive }) => isAlive)
@@ -153,13 +157,14 @@ export class Oracle {
   }
 
   /**
-   * Checks the final state, on which all replicas have converged, against the insertions and removals seen anywhere.
+   * Checks the final state, on which all replicas have converged. It must reflect the insertions and removals that any
+   * replica saw during the run.
    */
   checkEnd(content: Content): void {
     const present = new Set(content.entries().map(([, value]) => value))
-    // The final state must reflect every insertion and removal, except those marked as lost (`#forfeited`). Even those
-    // are required if a surviving copy has seen them. For a removal, such a copy is the only proof that it was
-    // committed.
+    // The final state must reflect every insertion and removal that was not lost. `#forfeited` lists those that were
+    // lost with their last copy of the data. A listed one is still required if a surviving copy turns out to have seen
+    // it. For a removal, a copy that has seen it is the only proof that it was committed.
     const alive = this.#copies.filter(({ isAlive }) => isAlive)
     const owed = [...this.#facts].filter((fact) => !this.#forfeited.has(fact) || alive.some(({ facts }) => facts.has(fact)))
     this.#check(new Set(owed), content, 'the final state')
@@ -198,8 +203,9 @@ export class Oracle {
 
   #checkLoss(missing: readonly number[], where: string): void {
     const entries = missing.map((number) => {
-      // If no replica ever showed the value, its key is unknown and is taken from the call that wrote it. That call
-      // always exists, because only acknowledged values count as missing.
+      // The key of a value is unknown if no replica ever showed that value. In that case, take the key from the call
+      // that wrote the value. Such a call always exists, because a value counts as missing only if its write was
+      // acknowledged.
       const { key, calls } = this.#value(number)
       const call = calls[0] as RecordedCall
       return { key: key ?? this.#keyOf(call, number), at: call.at }

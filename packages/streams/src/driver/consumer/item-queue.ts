@@ -68,9 +68,9 @@ export class ItemQueue {
   }
 
   /**
-   * Implements `next()` for the async iterator that `iteration` identifies. Resolves to the next item, or to `END` once
-   * the queue is closed or `leave` has ended this read. It takes no abort signal, to avoid adding a listener for every
-   * wait.
+   * Implements `next()` for an async iterator, which `iteration` identifies. Resolves to the next item. Resolves to
+   * `END` instead if the queue is closed, or if `leave(iteration)` is called during the wait. This method takes no
+   * abort signal, because that would add a listener for every wait.
    */
   step(iteration: object): Promise<IteratorResult<unknown, undefined>> {
     if (this.#closed !== undefined) return Promise.resolve(END)

@@ -7,8 +7,8 @@ const HIGH_WATER_BYTES = 256 * 1024
 
 /**
  * Creates both ends of an in-process byte stream from this node to itself. Bytes arrive in a later event-loop
- * iteration, as they do from the network. Otherwise a producer and a consumer that feed each other could starve the
- * event loop.
+ * iteration, as they do from the network. With immediate delivery, a producer and a consumer that feed each other could
+ * starve the event loop.
  */
 export function localPair(self: PeerId, clock: Clock): { readonly dialer: ByteStream; readonly acceptor: ByteStream } {
   const dialer = new LocalStream(self, 'outbound', clock)

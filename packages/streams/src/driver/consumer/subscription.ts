@@ -71,9 +71,10 @@ interface Ending {
 const EMPTY: Uint8Array = new Uint8Array(0)
 
 /**
- * The consumer node's end of one subscription, shared by all local consumers that request the same items. An instance
- * is never reused, so late messages of an earlier subscription cannot reach a new one. It does resume after a lost
- * connection, if the producer has kept the subscription.
+ * The consumer node's end of one subscription, shared by all local consumers that request the same items.
+ *
+ * Each new subscription gets a new instance, so late messages of an earlier subscription cannot reach it. A lost
+ * connection need not end the subscription: if the producer has kept it, the same instance resumes.
  */
 export class Subscription {
   readonly #options: SubscriptionOptions
@@ -227,8 +228,9 @@ export class Subscription {
   }
 
   /**
-   * Called after items were read or the subscribers changed. If the producer is running low on credit, schedules a new
-   * grant for the end of this event-loop iteration.
+   * Called when the free space in the consumers' queues may have changed: items were read, or the set of consumers
+   * changed. If the producer is running low on flow-control credit, schedules a grant of more credit for the end of
+   * this event-loop iteration.
    */
   roomChanged(): void {
     this.#owing = true
@@ -238,8 +240,8 @@ export class Subscription {
   #subscribe(producer: PeerId): Uint8Array {
     const { context, stream, where } = this.#options
     const { endpoint, discovery } = context
-    // Grant only as much credit as the fullest consumer queue has room for. This node may not yet know whether the
-    // producer waits for slow consumers.
+    // Grant only as much credit as the fullest consumer queue has room for. That is the right amount if the producer
+    // waits for slow consumers, and this node may not know yet whether it does.
     const credit = commonCapacity(
       this.#subscribers.map(({ room }) => room),
       true,

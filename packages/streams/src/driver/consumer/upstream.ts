@@ -80,9 +80,9 @@ export class Upstream implements Subscriber {
   /** Whether this consumer was disconnected as `TooSlow`, and has not yet been told how many items it missed. */
   #wasCutOff = false
   /**
-   * Used to count the items that this consumer misses after a full queue has forced it out of a shared subscription.
-   * `received` is the subscription's item count just before the first missed item. On rejoining, the consumer subtracts
-   * that from the current count.
+   * The shared subscription that this consumer had to leave because its queue was full. `received` is the
+   * subscription's item count just before the first item that the consumer missed. On rejoining, the consumer subtracts
+   * `received` from the current count to learn how many items it missed.
    */
   #left: { readonly subscription: Subscription; readonly received: number } | undefined
   #cancelRetry: () => void = () => {}
@@ -133,7 +133,7 @@ export class Upstream implements Subscriber {
   connected(): void {
     this.#subscription?.reachable()
     if (!this.#lost) return
-    this.#retry.reset() // restart the backoff, so that a later refusal does not inherit the outage's long delays
+    this.#retry.reset() // Reset the backoff, whose delay has grown during the outage. If the producer refuses the next attempt, the retries then start with a short delay.
     if (this.#phase !== 'waiting' && this.#phase !== 'dormant') return
     this.#consider(false)
     if (this.#phase === 'waiting' || this.#phase === 'dormant') this.#connect()
@@ -148,8 +148,9 @@ export class Upstream implements Subscriber {
   }
 
   /**
-   * Called when the application has emptied the queue while there is no subscription. A consumer that gave up retrying
-   * after being disconnected as too slow has now caught up, so it reconnects.
+   * Called when the application has emptied the queue while there is no subscription. Reconnects if the producer had
+   * disconnected this consumer as too slow and the consumer had given up retrying. The empty queue shows that the
+   * consumer has caught up.
    */
   #drained(): void {
     if (this.#phase === 'dormant' && this.#slow) {
@@ -172,7 +173,7 @@ export class Upstream implements Subscriber {
   }
 
   onItem(bytes: Uint8Array, lagging: Lagging, isOwned: boolean): void {
-    if (this.#subscription === undefined) return // an earlier consumer's callback for this same item has caused this consumer to unsubscribe
+    if (this.#subscription === undefined) return // this consumer was unsubscribed by another consumer's callback, which received the same item first
     const isFull = this.#queued >= this.bufferSize || this.#queuedBytes >= WINDOW_BYTES
     if (isFull && lagging === 'drop') return this.onDropped(1, lagging)
     if (isFull && lagging === 'disconnect') return this.#leaveTooSlow(this.#subscription)
@@ -195,8 +196,9 @@ export class Upstream implements Subscriber {
   }
 
   onDropped(count: number, lagging: Lagging): void {
-    // With `lagging: 'disconnect'`, the count tells a consumer what it missed while disconnected for being slow. Other
-    // local consumers may share the new subscription, and they must ignore the count.
+    // With `lagging: 'disconnect'`, `count` is the number of items that a consumer missed while it was disconnected for
+    // being slow. Several local consumers may share the new subscription, so ignore the count unless this consumer was
+    // the one disconnected.
     if (lagging === 'disconnect' && !this.#wasCutOff) return
     this.#wasCutOff = false
     if (lagging !== 'disconnect' && this.channel !== undefined) this.channel.dropped += count
@@ -289,8 +291,9 @@ export class Upstream implements Subscriber {
   }
 
   /**
-   * Cleans up after a channel has ended, and plans a retry if the producer still offers the stream. `reason` decides
-   * how to retry. `held` is the final close reason that the channel reports, which may not be known yet.
+   * Cleans up after a channel has ended, and plans a retry if the producer still offers the stream. `reason` determines
+   * how to retry. `held` is the close reason that the channel itself will report. It is a promise if that final reason
+   * is not known yet.
    */
   #afterEnd(reason: CloseReason, held: CloseReason | Promise<CloseReason>): void {
     const { context } = this.#host
@@ -304,8 +307,8 @@ export class Upstream implements Subscriber {
     channel?.terminate(held)
     this.#host.onFault(reason, this.peerId)
     context.logger.debug('channel to %s ended: %s %s', this.peerId, reason.name, reason.detail ?? '')
-    // A long-lived connection normally resets the retry backoff. Prevent that if it delivered no items and ended as too
-    // slow, which means that the local queue was still full.
+    // A long-lived connection normally resets the retry backoff. Do not reset it if the connection delivered no items
+    // and was closed with `TooSlow`. In that case this consumer's queue was still full.
     const proven = this.#slow && channel?.datums === 0 ? undefined : channel?.connectedAt
     if (this.#entry?.streams.has(this.#host.stream) === true) this.#planNext(reason, proven)
     else this.#cancelExpiry()
@@ -336,9 +339,9 @@ export class Upstream implements Subscriber {
   }
 
   /**
-   * Whether the consumer was disconnected for being slow, but has since emptied its queue. Such a consumer must not
-   * give up retrying. After giving up, it would reconnect only when the application reads a queued item, and none is
-   * left.
+   * Whether the consumer was disconnected for being slow, but has since emptied its queue. Such a consumer must keep
+   * trying to reconnect. A slow consumer that has given up tries again only when the application reads a queued item.
+   * With an empty queue, that would never happen.
    */
   get #hasCaughtUp(): boolean {
     return this.#slow && this.#queued === 0

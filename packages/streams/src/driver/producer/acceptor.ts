@@ -112,8 +112,9 @@ export class SubscriptionAcceptor {
   }
 
   /**
-   * Whether syncing catalogs might get the peer admitted. This requires two things. The peer's known catalog entry
-   * fails the `require` rules or ticket checks, and its request shows that a newer entry exists.
+   * Whether the peer may be failing admission only because this node's copy of its catalog entry is outdated. If so, a
+   * catalog sync might get it admitted. True if the copy fails the `require` rules or ticket checks, and the peer's
+   * request shows that a newer entry exists.
    */
   #isOutdated(peerId: PeerId, { version }: Subscribe, rules: PeerRules): boolean {
     const entry = this.#known(peerId)

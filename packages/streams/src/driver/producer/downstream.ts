@@ -120,8 +120,9 @@ export class Downstream implements Countable {
     this.grace = new GracePeriod({
       clock: context.clock,
       sent: this.channel,
-      // After a consumer was disconnected as too slow, sends do not wait for it for the first `STABLE_CONNECTION_MS` of
-      // its new subscription. Otherwise it would delay the other consumers each time it reconnects.
+      // If the consumer was disconnected for being too slow, the producer does not wait for it during the first
+      // `STABLE_CONNECTION_MS` of its new subscription. Otherwise it would delay the other consumers each time it
+      // reconnects.
       from: context.clock.monotonic() + (options.missed > 0 ? STABLE_CONNECTION_MS : 0),
       rtt: () => context.rttOf(entry.peerId),
       onSpent: () => this.#host.onRoom(),
@@ -140,7 +141,10 @@ export class Downstream implements Countable {
     return waiting < this.#bufferSize || (this.#link === undefined && waiting < SUSPENDED_ITEMS && bytes < WINDOW_BYTES)
   }
 
-  /** False while the connection is lost. The consumer may have crashed, so it must not count towards `onlineWhen`. */
+  /**
+   * Whether the consumer is connected. A consumer whose connection is lost may have crashed, so it must not count
+   * towards the producer's `onlineWhen` condition.
+   */
   get connected(): boolean {
     return !this.#over && this.#link !== undefined
   }
@@ -170,7 +174,10 @@ export class Downstream implements Countable {
     return !this.#over && id === this.#id
   }
 
-  /** Resumes the subscription on a new link. Returns false if the id or the count of received items does not match. */
+  /**
+   * Resumes the subscription on a new link. Returns false if `id` is not this subscription's id, or if sending cannot
+   * continue from `received`, the number of items that the consumer has received.
+   */
   resume(link: Link, { id, received }: Resume, credit: Credit): boolean {
     const oldest = this.#backlog.size > 0 ? this.#backlog.firstNumber() : this.#next
     if (!this.isKeptAs(id) || received < oldest || received > this.#expected) return false
@@ -308,9 +315,9 @@ export class Downstream implements Countable {
     const { items, bytes } = this.#window
     if (items > MAX_CREDIT_ITEMS || bytes > WINDOW_BYTES)
       throw protocolViolation('the consumer granted more flow-control credit than the protocol allows')
-    // Bound the producer's memory use, by limiting the unused credit plus the sent items that are not yet acknowledged.
-    // Allow twice the usual limit, because a correct consumer node may send one grant that acknowledges nothing. That
-    // happens before it has received the id for resuming the subscription.
+    // Bound the producer's memory use: limit the sum of unused credit and sent but unacknowledged items. The limit is
+    // twice the maximum credit, because a correct consumer node may grant credit once without acknowledging any items.
+    // It does so if it has not yet received the id for resuming the subscription.
     if (items + sent > 2 * MAX_CREDIT_ITEMS || bytes + sentBytes > 2 * WINDOW_BYTES)
       throw protocolViolation('the consumer keeps granting credit without acknowledging the items it received')
   }

@@ -155,7 +155,7 @@ export class Fanout {
     // once, and let all of them share that copy.
     const item = this.#options.lagging === 'wait' ? this.#slabs.adopt(bytes) : bytes
     for (const downstream of matching) if (!downstream.push(item)) this.#lag(downstream)
-    this.missedItems.count(datum) // count after the loop above, so that slow consumers that it has just disconnected also count this datum as missed
+    this.missedItems.count(datum) // this must follow the loop above, so that the datum also counts as missed for slow consumers that the loop has just disconnected
     this.datums += 1
     this.bytes += bytes.length
     return true
@@ -216,8 +216,9 @@ export class Fanout {
   }
 
   /**
-   * Keeps stalled consumers from blocking the producer forever, with `lagging: 'disconnect'`. A timer runs while a send
-   * is waiting for queue space, and disconnects those consumers after `STALL_MS`.
+   * Keeps stalled consumers from blocking the producer forever. Applies only with `lagging: 'disconnect'`. A timer runs
+   * while a send is waiting for queue space. After `STALL_MS`, it disconnects the consumers whose full queues block the
+   * send.
    */
   #watchStall(): void {
     const blocked = this.#options.lagging === 'disconnect' && this.#waiting.size > 0 && this.#options.isOnline()

@@ -6,8 +6,8 @@ import type { Clock } from '@mosaik/core'
  */
 export const GRACE_MS = 500
 /**
- * Sends may wait only a limited time for a consumer with a full queue. That allowance is renewed whenever the consumer
- * has been sent this many items or bytes.
+ * Amount of sent data that renews a consumer's grace period: either this many items or this many bytes. The grace
+ * period is the limited time for which sends may wait while the consumer's queue is full.
  */
 const RENEWAL = { datums: 1_024, bytes: 1024 * 1024 }
 
@@ -40,7 +40,10 @@ export class GracePeriod {
     this.#options = options
   }
 
-  /** Starts or continues a send's wait for the consumer. Returns false if the consumer has no grace period left. */
+  /**
+   * Lets a send wait until the consumer has room, and starts the timer that limits this wait unless it is already
+   * running. Returns false if the consumer has no waiting time (grace period) left.
+   */
   wait(): boolean {
     if (this.#waiting !== undefined) return true
     const { clock, sent, from, rtt, onSpent } = this.#options

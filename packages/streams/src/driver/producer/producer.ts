@@ -54,8 +54,8 @@ export class StreamProducer implements Producer<unknown> {
   #writable: WritableStream<unknown> | undefined
   readonly #closing = createClosing()
   /**
-   * Cancels the warning that a send has waited too long for consumers. Undefined unless that warning is scheduled or
-   * was logged.
+   * A function that cancels the scheduled warning about a send that waits too long for consumers. It stays set after
+   * the warning is logged. Undefined if no such warning is scheduled or was logged.
    */
   #cancelLateWarning: (() => void) | undefined
   /** Whether the warning about a consumer with a different stream definition has already been logged. */
@@ -220,8 +220,8 @@ export class StreamProducer implements Producer<unknown> {
   }
 
   /**
-   * Ends a peer's suspended subscription, because the peer's new subscribe request has failed a rule or ticket check.
-   * Only a subscription with the same filter as that request is ended.
+   * Ends a subscription that is being kept for a peer after a lost connection. Called when a new subscribe request from
+   * that peer fails a rule or ticket check. Only a subscription with the same filter as the request is ended.
    */
   dismiss(peerId: PeerId, subscribe: Subscribe, reason: CloseReason): void {
     const key = subscriptionKey(peerId, subscribe)
@@ -253,7 +253,10 @@ export class StreamProducer implements Producer<unknown> {
     if (changed) this.#changed()
   }
 
-  /** Checks the rules again for the consumers whose round-trip time has changed. */
+  /**
+   * Checks each consumer whose round-trip time has changed against this producer's `require` rules. Disconnects the
+   * consumers that no longer meet them.
+   */
   reviewRtts(): void {
     if (this.settings.rules.require.length === 0) return
     for (const downstream of this.#fanout.downstreams) {

@@ -20,8 +20,8 @@ export function isKrpcResponse(packet: string): boolean {
     const message = new Reader(packet).read(0)
     if (!(message instanceof Map)) return false
     const response: Value | undefined = message.get('r')
-    // Some nodes include the response field `r` in an error message. The library reads it there too, so it must be
-    // valid.
+    // Some nodes include the response field `r` in an error message. The DHT library reads `r` even in an error
+    // message, so the field must be valid if it is present.
     if (message.get('y') === 'e') return Array.isArray(message.get('e')) && (response === undefined || isResponse(response))
     return message.get('y') === 'r' && isResponse(response)
   } catch {

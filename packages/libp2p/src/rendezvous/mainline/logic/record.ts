@@ -20,8 +20,8 @@ export interface MainlineRecord {
 }
 
 /**
- * Encodes a record as lines: the time, the peer id and the addresses, padded with line feeds. Addresses after the
- * eighth, or that do not fit, are left out.
+ * Encodes a record as text, with one line each for the time, the peer id and every address. The text is padded to a
+ * fixed length with line feeds. Only the first eight addresses are considered, and any that do not fit are left out.
  */
 export function encodeRecord({ peer, at, addresses }: MainlineRecord): string {
   let text = `${at}\n${peer}`
