@@ -63,7 +63,7 @@ export function finely(section: Section): Section {
   return { ...section, run: (context) => section.run({ ...context, runs: 2 * context.runs + 1, ms: context.ms / 2 }) }
 }
 
-/** Shortens a section's measurements. Its ratios are far from their floors, so they need less precision. */
+/** Shortens a section's turns, so that the whole run stays under 8 minutes. Its ratios become less precise. */
 export function briefly(section: Section): Section {
   return { ...section, run: (context) => section.run({ ...context, ms: 0.6 * context.ms }) }
 }

@@ -89,8 +89,8 @@ export class BatchScheduler {
 }
 
 /**
- * Runs and removes the tasks that are in the list now, up to `most`. Tasks that are added meanwhile stay for the next iteration. If a
- * task throws, the tasks after it stay too.
+ * Runs and removes the tasks that are in the list now, up to `most`. Tasks that are added meanwhile stay for the
+ * next iteration. If a task throws, the tasks after it stay too.
  */
 function runAll(tasks: Task[], most: number = Number.POSITIVE_INFINITY): void {
   let done = 0
