@@ -30,7 +30,7 @@ const LEAVE_MS = 3_000
 const TUNED: EtcdTiming = { heartbeatMs: 10, electionMs: 100 }
 /** Default timing. The group waits for three members before it bootstraps, as etcd does. */
 export const DEFAULT: JoinOptions['consensus'] = { minMembers: MEMBERS }
-export const FAST: JoinOptions['consensus'] = { preset: 'fast', minMembers: MEMBERS }
+const FAST: JoinOptions['consensus'] = { preset: 'fast', minMembers: MEMBERS }
 /** The same timing as the tuned etcd: a heartbeat every 10 ms, and an election timeout of 100 ms. */
 const QUICK: JoinOptions['consensus'] = {
   ...{ minMembers: MEMBERS, heartbeatInterval: '10ms', heartbeatJitter: 3, maxMissedHeartbeats: 10 },
