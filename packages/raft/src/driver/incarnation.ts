@@ -9,6 +9,8 @@ import type { AppendRequest, ForwardRequest, Message } from '../logic/messages.t
 import type { Preference } from '../logic/options.ts'
 import { LostProposals } from '../logic/proposals.ts'
 import { canQuiesce } from '../logic/quiescence.ts'
+import { allocateSingleUse } from '../wire/frame-pool.ts'
+import { encodeAppend } from '../wire/replication-codec.ts'
 import { encodeMessage, isBulk, readMessage } from '../wire/message-codec.ts'
 import { incarnationShape, struct } from '../wire/shape.ts'
 import { isSnapshotFrame } from '../wire/snapshot-frames.ts'
@@ -352,12 +354,14 @@ class RunningIncarnation implements Incarnation {
 
   /**
    * Encodes an append. Up-to-date followers all receive the same frame, so the last encoding is cached until the next
-   * tick.
+   * tick. An append of entries that are already committed goes to one follower that is catching up, and is not cached.
    */
   #encodeAppend(message: Message & AppendRequest): Uint8Array {
+    const last = message.entries.at(-1)
+    if (last !== undefined && lastIndexOf(last) <= message.commit) return encodeAppend(message, allocateSingleUse)
     const known = this.#lastAppend
     if (known !== undefined && isSameAppend(known.message, message)) return known.bytes
-    const bytes = encodeMessage(message)
+    const bytes = encodeAppend(message)
     this.#lastAppend = { message, bytes }
     return bytes
   }

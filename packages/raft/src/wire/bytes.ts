@@ -20,6 +20,8 @@ export function unpooledCopy(bytes: Uint8Array): Buffer {
   return copy
 }
 
+export type Allocate = (size: number) => Buffer
+
 /** Writes a frame field by field. If `size` is large enough, the frame needs only one allocation. */
 export class FieldWriter {
   // The buffer is uninitialised, and a small one comes from Node's shared pool. `done` exposes only the written part.
@@ -30,7 +32,7 @@ export class FieldWriter {
    * Starts a frame with its `kind` byte. For a long-lived frame, pass its exact `size` and an `allocate` function that
    * bypasses Node's shared buffer pool.
    */
-  constructor(kind: number, size: number = SMALLEST, allocate: (size: number) => Buffer = Buffer.allocUnsafe) {
+  constructor(kind: number, size: number = SMALLEST, allocate: Allocate = Buffer.allocUnsafe) {
     this.#memory = allocate(size)
     this.u8(kind)
   }

@@ -1,6 +1,7 @@
 import { hash } from 'node:crypto'
 import { MosaikError } from '@mosaik/core'
 import type { SnapshotItem, SnapshotSource } from '../types.ts'
+import { unpooledCopy } from './bytes.ts'
 import { malformed } from './shape.ts'
 
 /** Maximum size of a snapshot chunk in bytes. A state is encoded, hashed, sent and installed one chunk at a time. */
@@ -67,6 +68,12 @@ export class Chunker {
 
   /** Returns the next chunk, or undefined at the end. Throws `ERR_GROUP_FAILED` if the items are not sorted by key. */
   next(): Chunk | undefined {
+    const chunk = this.nextTransient()
+    return chunk !== undefined && chunk.bytes.buffer === packing?.buffer ? { start: chunk.start, bytes: unpooledCopy(chunk.bytes) } : chunk
+  }
+
+  /** Like `next`, but the chunk's bytes may lie in a shared buffer, which the next call on any `Chunker` overwrites. */
+  nextTransient(): Chunk | undefined {
     while (this.#item === undefined) {
       if (this.#section >= this.#sections.length - 1) return undefined
       this.#section++
@@ -87,14 +94,12 @@ export class Chunker {
   #packed(from: Uint8Array): Uint8Array | undefined {
     const source = this.#sections[this.#section] as SnapshotSource
     if (source.packItems === undefined) return undefined
-    packing ??= Buffer.allocUnsafeSlow(SNAPSHOT_CHUNK_BYTES - HEAD_BYTES)
-    const { length, next } = source.packItems(from, packing, this.#maxItems)
-    const bytes = Buffer.allocUnsafeSlow(HEAD_BYTES + length)
-    bytes[0] = this.#section
-    packing.copy(bytes, HEAD_BYTES, 0, length)
+    packing ??= Buffer.allocUnsafeSlow(SNAPSHOT_CHUNK_BYTES)
+    packing[0] = this.#section
+    const { length, next } = source.packItems(from, packing.subarray(HEAD_BYTES), this.#maxItems)
     if (next !== undefined) this.#items = this.#open(next)
     this.#item = next && this.#pull()
-    return bytes
+    return packing.subarray(0, HEAD_BYTES + length)
   }
 
   #whole(): Uint8Array {

@@ -11,7 +11,7 @@ import type {
   Proposal,
 } from '../logic/messages.ts'
 import type { Index, Term } from '../logic/types.ts'
-import { DecodeCache, FieldReader, FieldWriter, unpooledCopy } from './bytes.ts'
+import { type Allocate, DecodeCache, FieldReader, FieldWriter, unpooledCopy } from './bytes.ts'
 import { encodeEntryData, isTooLong, unsupportedKind, viewEntryData } from './entry-codec.ts'
 import { countAt, ENTRY_HEADER_BYTES, type ListLayout, setCount, viewRun } from './run-codec.ts'
 import { count, malformed } from './shape.ts'
@@ -141,20 +141,24 @@ export function decodeReplication(frame: Uint8Array): Message {
   return message
 }
 
-function begin({ type, lineage, incarnation, term }: Envelope & { readonly type: ReplicationType }, size: number): FieldWriter {
+function begin(
+  { type, lineage, incarnation, term }: Envelope & { readonly type: ReplicationType },
+  size: number,
+  allocate?: Allocate,
+): FieldWriter {
   let sender = encodedSenders.get(incarnation)
   if (sender === undefined || sender.lineage !== lineage) {
     if (encodedSenders.size === MAX_ENCODED_SENDERS) encodedSenders.clear()
     sender = { lineage, bytes: new Uint8Array(Buffer.from((lineage ?? NO_LINEAGE) + incarnation, 'hex')) }
     encodedSenders.set(incarnation, sender)
   }
-  return new FieldWriter(KINDS[type], HEADER_BYTES + size).bytes(sender.bytes).count(term)
+  return new FieldWriter(KINDS[type], HEADER_BYTES + size, allocate).bytes(sender.bytes).count(term)
 }
 
-function encodeAppend(message: Envelope & AppendRequest): Uint8Array {
+export function encodeAppend(message: Envelope & AppendRequest, allocate?: Allocate): Uint8Array {
   const { previous, entries, commit } = message
   const { length, size } = measure(entries, ENTRY_HEADER_BYTES)
-  const to = begin(message, 3 * 8 + 4 + size)
+  const to = begin(message, 3 * 8 + 4 + size, allocate)
   to.count(previous.term).count(previous.index).count(commit).u32(length)
   for (const { term, data } of entries) {
     if (data.kind === 'run' && data.bounds[2] === (data.bounds[1] as number) + ENTRY_HEADER_BYTES) copyRun(to, term, data)

@@ -1,6 +1,7 @@
 import { FieldReader, FieldWriter, unpooledCopy } from './bytes.ts'
 import type { Index } from '../logic/types.ts'
 import { SNAPSHOT_CHUNK_BYTES } from './chunks.ts'
+import { allocateSingleUse } from './frame-pool.ts'
 import { count, malformed } from './shape.ts'
 
 // Snapshot transfer uses the frame kinds 10 to 12, after those of the Raft core (1 to 9). Kinds 13 to 15 are the same
@@ -8,6 +9,8 @@ import { count, malformed } from './shape.ts'
 const ASK = 10
 const TYPES = ['ask', 'part', 'gone'] as const
 const ANNEX_ASK = ASK + TYPES.length
+/** Size of the fields that every frame has: its kind, the snapshot's index and the part number. */
+const HEADER_BYTES = 1 + 8 + 4
 
 /**
  * Size of a chunk's hash in bytes. A snapshot is transferred in parts. Part 0 lists the hashes of all chunks, and its
@@ -33,9 +36,11 @@ export type SnapshotFrame =
   /** The sender cannot serve this part now, so the requester should ask another member. */
   | (PartName & { readonly type: 'gone' })
 
+/** Encodes a frame that must be sent only once; see `allocateSingleUse`. */
 export function encodeSnapshotFrame(frame: SnapshotFrame): Uint8Array {
   const { annexOf } = frame
-  const writer = new FieldWriter((annexOf === undefined ? ASK : ANNEX_ASK) + TYPES.indexOf(frame.type))
+  const size = HEADER_BYTES + (annexOf === undefined ? 0 : HASH_BYTES) + (frame.type === 'part' ? frame.bytes.length : 0)
+  const writer = new FieldWriter((annexOf === undefined ? ASK : ANNEX_ASK) + TYPES.indexOf(frame.type), size, allocateSingleUse)
   writer.u64(BigInt(frame.index)).u32(frame.part)
   if (annexOf !== undefined) writer.bytes(Buffer.from(annexOf, 'hex'))
   return frame.type === 'part' ? writer.bytes(frame.bytes).done() : writer.done()

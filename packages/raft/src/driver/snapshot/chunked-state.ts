@@ -36,11 +36,14 @@ export class ChunkedState {
     return this.#init.starts.length
   }
 
-  /** Encodes the chunk with this number, counted from 0. Returns undefined if there is no such chunk. */
+  /**
+   * Encodes the chunk with this number, counted from 0. Returns undefined if there is no such chunk. The bytes are
+   * valid only until the process encodes another chunk.
+   */
   chunk(number: number): Uint8Array | undefined {
     const { sections, maxItems, starts } = this.#init
     const start = starts[number]
-    return start === undefined ? undefined : new Chunker(sections, maxItems, start).next()?.bytes
+    return start === undefined ? undefined : new Chunker(sections, maxItems, start).nextTransient()?.bytes
   }
 
   /** Yields all chunks, encoding one per event-loop iteration. */
@@ -75,7 +78,7 @@ export async function chunkState(
   for (;;) {
     await background.next()
     signal?.throwIfAborted()
-    const chunk = chunker.next()
+    const chunk = chunker.nextTransient()
     if (chunk === undefined) return new ChunkedState({ sections, maxItems, starts, hashes: Buffer.concat(hashes) })
     if (starts.length === MAX_CHUNKS) throw tooLarge(maxItems)
     starts.push(chunk.start)

@@ -1,11 +1,12 @@
 import type { PeerId } from '@mosaik/core'
 import type { Index } from '../../logic/types.ts'
+import { unpooledCopy } from '../../wire/bytes.ts'
 import { encodeSnapshotFrame, type PartName } from '../../wire/snapshot-frames.ts'
 import type { DriverContext } from '../context.ts'
 import type { SnapshotCounts } from '../status/metrics.ts'
 import type { ChunkedState } from './chunked-state.ts'
 
-/** Number of recently encoded chunks that are cached, in case another peer requests the same ones. */
+/** Number of recently encoded chunks that are cached while several peers fetch a snapshot at the same time. */
 const CACHED = 16
 /**
  * Maximum number of queued requests for snapshot parts, in total and per peer. Further requests are refused, so the
@@ -82,7 +83,7 @@ export class SnapshotSender {
       if (request === undefined) break
       await this.#context.env.background.next()
       try {
-        if (request.annexOf === undefined) this.#answer(request, this.#part(request.index, request.part))
+        if (request.annexOf === undefined) this.#answer(request, this.#part(request))
         else this.#answer(request, await this.#annexPart(request))
       } catch (error) {
         this.#context.env.logger.error('part %d of the snapshot at index %d could not be encoded: %o', request.part, request.index, error)
@@ -101,11 +102,13 @@ export class SnapshotSender {
     this.#counts.bytesServed += bytes.byteLength
   }
 
-  #part(index: Index, part: number): Uint8Array | undefined {
+  #part({ peer, index, part }: PartRequest): Uint8Array | undefined {
     const state = this.#offered.get(index)?.state
     if (state === undefined || part === 0) return state?.hashes
     const name = `${index} ${part}`
-    const bytes = this.#cache.get(name) ?? state.chunk(part - 1)
+    // If no other peer is waiting for a part, nobody is likely to need this chunk again. It is then not copied.
+    if (this.#waiting.every((other) => other.peer === peer)) return this.#cache.get(name) ?? state.chunk(part - 1)
+    const bytes = this.#cache.get(name) ?? copyOf(state.chunk(part - 1))
     if (bytes === undefined) return undefined
     this.#cache.delete(name)
     this.#cache.set(name, bytes)
@@ -117,7 +120,7 @@ export class SnapshotSender {
     const offered = this.#offered.get(index)
     if (offered === undefined || offered.state.root !== annexOf) return undefined
     const annex = await offered.annex?.()
-    return part === 0 ? (annex?.hashes ?? new Uint8Array()) : annex?.chunk(part - 1)
+    return part === 0 ? (annex?.hashes ?? new Uint8Array()) : copyOf(annex?.chunk(part - 1))
   }
 
   #waitingOf(peer: PeerId): number {
@@ -151,3 +154,5 @@ export class SnapshotSender {
     for (const name of this.#cache.keys()) if (name.startsWith(`${index} `)) this.#cache.delete(name)
   }
 }
+
+const copyOf = (chunk: Uint8Array | undefined): Uint8Array | undefined => chunk && unpooledCopy(chunk)
