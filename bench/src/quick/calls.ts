@@ -181,7 +181,9 @@ export const hundredGroups: Section = section(
     await writeToAll(members, led, WARM_MS) // with this many groups, V8 optimizes for longer
     return async (_, ms, leadInMs) => {
       await writeToAll(members, led, leadInMs)
-      return await writeToAll(members, led, ms)
+      const rate = await writeToAll(members, led, ms)
+      await untilIdle(members.pids)
+      return rate
     }
   }),
   [beside(OLD, 'writes to 100 groups', calls('write', UNDER_WAY), { floor: 2, goal: 4 })],
