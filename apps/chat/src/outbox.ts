@@ -28,8 +28,9 @@ export class MessageSender {
   }
 
   /**
-   * Sends a message after all earlier ones. Resolves at once unless `IN_FLIGHT` messages are pending. Calls `failed` if
-   * the message could not be delivered.
+   * Sends a message after all earlier ones, without waiting for its delivery. If `IN_FLIGHT` messages are pending, the
+   * returned promise waits until one of them has finished; otherwise it resolves at once. Calls `failed` if the message
+   * could not be delivered.
    */
   async say(text: string, failed: (error: Error) => void): Promise<void> {
     const id = `${this.#author.from}/${this.#incarnation}/${this.#said++}`

@@ -95,7 +95,8 @@ export function enterRoom(network: Network, room: string, name: string, notify: 
 }
 
 /**
- * Turns changes of the two collections into room events. Each event is reported once, even across merges and resets.
+ * Turns changes of the room's two collections, `people` and `messages`, into room events. Each event is reported only
+ * once, even if a merge or a reset replaces a collection's content.
  */
 class RoomNotifier {
   readonly #people: People
@@ -130,8 +131,9 @@ class RoomNotifier {
 
   look(): void {
     if (!this.#hasBegun) return
-    // Report the member list only while it is online and includes this node. During a merge of two lineages (diverged
-    // Raft logs), the list temporarily matches neither.
+    // Report changes of the member list only while the list is online and includes this node. While two lineages
+    // (diverged Raft logs) are being merged, the list is temporarily wrong, and people would seem to leave and join
+    // again.
     if (this.#people.isOnline && this.#people.has(this.#me)) this.#notifyPeople()
     this.#notifyMessages()
   }
@@ -151,8 +153,8 @@ class RoomNotifier {
 }
 
 /**
- * Finds the new messages each time the chat history is read. It remembers the last `limit` message ids, or all ids of
- * the latest read if there are more.
+ * Picks out the new messages each time the chat history is read. To do so, it remembers the ids of the last `limit`
+ * messages. If the history holds more messages than that, it remembers the ids of all of them.
  */
 export class SeenMessages {
   readonly #ids = new Set<string>()
@@ -168,8 +170,8 @@ export class SeenMessages {
     for (const message of history) {
       if (!isMessage(message)) continue
       shown++
-      // Delete and re-add the id to move it to the end of the set. Eviction starts at the front, so it never removes an
-      // id that is still in the chat history.
+      // Delete and re-add the id to move it to the end of `#ids`. The loop below trims `#ids` from the front, so it
+      // never removes the id of a message that is still in the chat history.
       const isNew = !this.#ids.delete(message.id)
       this.#ids.add(message.id)
       if (isNew) fresh.push(message)

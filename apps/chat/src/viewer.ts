@@ -84,8 +84,9 @@ function line({ from, name, text, at }: ChatMessage, people: People): string {
 }
 
 /**
- * Matches addresses that cannot be dialled from another machine. A relayed address starts with the relay's address, so
- * the pattern also matches addresses through a relay on loopback.
+ * Matches addresses that cannot be dialled from another machine: loopback, Unix socket and in-memory addresses. It also
+ * matches an address through a relay that listens on loopback, because a relayed address starts with the relay's own
+ * address.
  */
 const HERE = /^\/(?:ip4\/127\.|ip6\/::1\/|unix\/|memory\/)/
 

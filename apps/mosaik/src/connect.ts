@@ -100,8 +100,8 @@ export async function waitForPeers(network: Network, { options, signal }: Pick<R
       signal,
     },
   )
-  // Sync the catalog (the list of known nodes) with a peer, to learn about all other nodes. So far it may contain only
-  // the first peer that was discovered.
+  // Sync the catalog (the list of known nodes) with a few peers, to learn about all other nodes. At this point, the
+  // catalog may contain only the first peer that was discovered. One sync is enough, so wait only for the first to end.
   const compared = [...catalog]
     .slice(0, SYNCED_PEERS)
     .map(({ peerId }) =>

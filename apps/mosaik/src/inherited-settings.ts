@@ -37,8 +37,9 @@ export function inheritedSettings(argv: readonly string[], given: Environment, w
 }
 
 /**
- * Wraps a command so that it can run next to a service that has the same environment variables. If those variables name
- * ports, addresses or keys that the service is already using, the command's node ignores them.
+ * Wraps a command so that it can run next to a service whose environment variables it has inherited. Those variables
+ * may name ports, addresses or keys that the service is already using. In that case, the command's node ignores them.
+ * `inherited` lists the settings that came from such variables.
  */
 export function besideService(command: ProgramCommand, inherited: ReadonlySet<Setting>): ProgramCommand {
   return { ...command, main: (run) => command.main({ ...run, connect: (overrides) => connect(run, inherited, overrides) }) }
@@ -48,8 +49,8 @@ async function connect(run: Run, inherited: ReadonlySet<Setting>, overrides: Par
   const { options, logger } = run
   const identity = inherited.has('secret') && !(await isIdentityFree(run)) && { secretKey: generateSecretKey() }
   if (identity !== false) logger.info('MOSAIK_SECRET may be the identity of a running node; using a new random identity')
-  // Drop inherited announce addresses whenever this node listens on OS-assigned ports. An announced address names a
-  // fixed port, which would not reach this node.
+  // Ignore the announce addresses that come from the environment if this node listens on ports that the OS assigns.
+  // Those addresses name fixed ports, so peers that dial them would not reach this node.
   const unannounced = inherited.has('announce') && { announce: [] }
   try {
     return await run.connect({ ...identity, ...(options.listen.length === 0 && unannounced), ...overrides })

@@ -37,7 +37,10 @@ const CLI_PREFIX = 'MOSAIK_CLI_'
  */
 const DEPRECATED_PREFIX = 'MOSAIK_MOSAIK_'
 
-/** Variables that Kubernetes sets in every pod for each Service, other than `<SERVICE>_PORT`. */
+/**
+ * Matches the names of the environment variables that Kubernetes sets in every pod for each Service, such as
+ * `<SERVICE>_SERVICE_HOST`. The one exception is `<SERVICE>_PORT`, which this pattern does not match.
+ */
 const SERVICE_LINK = /_SERVICE_(?:HOST|PORT)(?:_|$)|_PORT_\d+_(?:TCP|UDP|SCTP)(?:_|$)/
 
 /**
@@ -58,8 +61,8 @@ export function fillFromEnvironment(program: string, command: Command, env: Envi
     const attribute = option.attributeName()
     if (command.getOptionValueSource(attribute) === 'cli') continue
     const variables = variablesOf(program, option).flatMap(spellingsOf)
-    // Empty variables normally count as unset. An empty network secret must not, because any node could then join. Keep
-    // the empty secret, so that it is rejected later.
+    // An empty variable normally counts as unset. The network secret is an exception, because an unset secret would let
+    // any node join. Keep an empty secret as the option's value, so that validation rejects it later.
     const empty = attribute === 'networkSecretText' ? variables.find((name) => env[name] === '') : undefined
     const variable = variables.find((name) => (env[name] ?? '') !== '') ?? empty
     if (variable === undefined) continue

@@ -23,7 +23,10 @@ export interface ConnectionOptions extends OutputOptions {
   readonly secret: string | undefined
   /** Value of `--network-secret`. Undefined: any node that knows the network's name may join. */
   readonly networkSecretText?: string
-  /** Value of `--previous-network-secret`: a second accepted secret, or `none` to admit nodes without one. */
+  /**
+   * Value of `--previous-network-secret`: a second secret that peers may use. The value `none` admits peers that have
+   * no secret.
+   */
   readonly previousNetworkSecretText?: string
   /** Addresses or peer ids of nodes to dial first. */
   readonly peers: readonly string[]

@@ -19,7 +19,10 @@ export interface CommandLine {
    * argument's name.
    */
   readonly operands?: readonly Argument[]
-  /** True for a command that starts no node. Of the shared flags, it has only the output flags. */
+  /**
+   * True for a command that starts no node. Such a command gets the output flags that all programs share, but not the
+   * connection flags.
+   */
   readonly isLocal?: boolean
   /**
    * What `--json` prints. `events` (default): the program's own events and lifecycle events such as `started`.

@@ -13,7 +13,7 @@ export interface Shutdown {
   readonly signal: AbortSignal
   /** The reason for the first request to stop. Undefined until a stop has been requested. */
   readonly reason: EndingReason | undefined
-  /** Writes to stdout, and requests a stop if too much output is unread. */
+  /** Writes to stdout. If the program that reads stdout has fallen too far behind, this program is asked to stop. */
   write(text: string): void
   /**
    * Marks the program as finished and sets its exit code. If something still keeps the process alive, the next signal

@@ -200,9 +200,11 @@ class NodeCollections implements Collections {
   }
 
   /**
-   * Lets handles of the same collection share one replica. Returns this node's existing replica, or undefined if a new
-   * one is needed. An existing replica already has its own handle on the Raft group, so the new handle `group` is
-   * closed in that case.
+   * Lets all handles of one collection on this node share one replica. Returns the existing replica, or undefined if
+   * the caller must create one.
+   *
+   * `group` is the Raft group handle that the caller has just opened. An existing replica already has such a handle, so
+   * in that case `group` is not needed and is closed.
    */
   #share({ types }: Parts, group: Joined): Shared | undefined {
     const shared = this.#shared.get(group.id)
@@ -213,7 +215,7 @@ class NodeCollections implements Collections {
         shared.replica.publicName,
       )
     }
-    void group.close() // The collection already has a handle on this group, so close the new one. The group member keeps running, and keeps the `preference` that this second `join` gave it.
+    void group.close() // The collection is already open on this node, so its existing group handle is used and the new handle is closed. This does not leave the group. The `preference` that was passed when the new handle joined stays in effect.
     return shared
   }
 

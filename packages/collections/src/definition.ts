@@ -97,8 +97,9 @@ export function partsOf<Reader, Writer>(definition: Definition<Reader, Writer>):
 }
 
 /**
- * Returns the error for a `secret` or `requireTicket` option that was passed in the types argument. Other misplaced
- * options only cause a warning, but ignoring these two would leave the collection unprotected.
+ * Returns the error for a `secret` or `requireTicket` option that was passed in the wrong place. A function such as
+ * `defineMap` takes the collection's types as its second argument, and the options as its third. Other options in the
+ * second argument only cause a warning, but ignoring these two would leave the collection unprotected.
  */
 function misplaced(guard: string): MosaikError {
   return new MosaikError(

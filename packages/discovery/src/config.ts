@@ -25,7 +25,10 @@ export interface DiscoveryConfig {
   readonly dht: DhtConfig | undefined
   readonly rttProbeInterval: number
   readonly maxRtt: number | undefined
-  /** Undefined if the node publishes no label, version or names. */
+  /**
+   * Settings for the human-readable information in this node's catalog entry: its label, its version, and the names of
+   * its streams and groups. Undefined if the node publishes none of it.
+   */
   readonly about: AboutConfig | undefined
   readonly hidden: boolean
 }

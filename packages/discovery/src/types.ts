@@ -6,8 +6,8 @@ export interface DhtOptions {
   /** Whether this node stores records for other nodes. Default true. */
   serve?: boolean
   /**
-   * How often this node renews its record and looks up peers. Default 60 s, at least 1 s. A node without peers looks
-   * them up every 5 s.
+   * How often this node renews its own record in the DHT, and searches the DHT for peers. Default 60 s, at least 1 s. A
+   * node that has no peers searches every 5 s.
    */
   interval?: Duration
 }
@@ -103,8 +103,9 @@ export interface PeerEntry {
   readonly streams: ReadonlySet<StreamId>
   readonly groups: ReadonlySet<GroupId>
   /**
-   * For each group that publishes one, a hint derived from its key, as 16 hex digits. Two group ids with the same hint
-   * are probably one group with different configurations. Missing if no group has a hint.
+   * A hint for each of the node's groups: 16 hex digits derived from the group's key. Hints help to detect mismatched
+   * configurations: two group ids with the same hint are probably meant to be one group, but are configured
+   * differently. Groups that publish no hint are left out, and the field is missing if no group publishes one.
    */
   readonly hints?: ReadonlyMap<GroupId, string>
   readonly tickets: readonly Ticket[]
@@ -198,8 +199,11 @@ export interface Discovery extends AsyncDisposable {
   events(options?: WaitOptions): AsyncIterable<DiscoveryEvent>
   /**
    * Connects to these addresses or peer ids and syncs catalogs with them, in the background and on a best-effort basis.
-   * Up to 64 are remembered and dialled again while this node has no peers; a DNS name is resolved periodically, as in
-   * `bootstrap`. Throws `ERR_INVALID_OPTION` or `ERR_CLOSED`.
+   *
+   * The node remembers up to 64 of them, and dials them again whenever it has no peers. A DNS name is resolved again
+   * periodically, like one in the `bootstrap` option.
+   *
+   * Throws `ERR_INVALID_OPTION` or `ERR_CLOSED`.
    */
   dial(...addresses: string[]): void
   /**
@@ -258,15 +262,17 @@ export interface Discovery extends AsyncDisposable {
    */
   rtt(peer: PeerId): number | undefined
   /**
-   * Lists a stream or group in this node's entry, and returns a function that withdraws it. Advertisements are counted,
-   * so the id stays listed until the last one is withdrawn. If a group is advertised several times, the first `hint`
-   * applies.
+   * Lists a stream or group in this node's catalog entry, and returns a function that withdraws this advertisement. The
+   * same id can be advertised several times, and stays listed until all its advertisements are withdrawn. If several
+   * advertisements of a group have a `hint`, the first one applies.
    */
   advertise(what: Advertisement): () => void
   /**
-   * Resolves to the round-trip time to a peer in ms, measuring it now unless a sample exists. Resolves to undefined if
-   * the peer does not reply within 1 s. At most one probe per peer is in flight. Unless `once` is set, the peer is then
-   * probed in the background while it is in the catalog.
+   * Resolves to the round-trip time to a peer, in ms. If no measurement exists yet, it probes the peer now, and
+   * resolves to undefined if there is no reply within 1 s. At most one probe per peer is in flight.
+   *
+   * This node then keeps probing the peer in the background, for as long as the peer is in the catalog. Set
+   * `options.once` to prevent that.
    */
   measureRtt(peer: PeerId, options?: MeasureOptions): Promise<number | undefined>
   /**

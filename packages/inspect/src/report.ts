@@ -98,7 +98,10 @@ export interface ChannelReport {
   readonly isConnected: boolean
   readonly total: Traffic
   readonly rate: Traffic | undefined
-  /** Number of items queued on this node: at a producer for the peer, and at a consumer for the application. */
+  /**
+   * Number of items that are queued on the reporting node. At a producer, they wait to be sent to the peer. At a
+   * consumer, they wait for the application to read them.
+   */
   readonly queued: number
 }
 
@@ -176,8 +179,9 @@ export interface CollectionReport {
 }
 
 /**
- * The settings of a collection. Pass `options` to the define function unchanged, because an omitted option is not
- * equivalent to one that is set to its default value.
+ * The settings with which a collection was defined. To open the same collection, pass `options` unchanged to its define
+ * function, such as `defineMap`. Do not fill in defaults: omitting an option is not equivalent to setting it to its
+ * default value.
  */
 export interface CollectionDefinition {
   readonly options: {
@@ -222,7 +226,8 @@ export interface NodeEventReport {
 
 export interface GroupEventReport {
   /**
-   * Kind of event, as in `GroupTransition`. Every kind except `elected` is about the reporting node's own membership.
+   * Kind of event; `GroupTransition` describes the kinds. `elected` means that the group has elected a leader. The
+   * other kinds mean that the reporting node itself has started or entered a lineage.
    */
   readonly type: GroupTransition['type']
   /** Time from the event to the report, in ms, measured on a monotonic clock. */

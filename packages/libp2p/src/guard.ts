@@ -22,8 +22,8 @@ export function guarded<Args extends unknown[]>(logger: Logger, what: string, ha
 }
 
 /**
- * Returns a clock that catches and logs the exceptions of its tasks. A periodic task must schedule its next run before
- * its work, so that an exception does not stop it.
+ * Returns a clock that catches and logs the exceptions of its tasks. A task that throws is not run again. So a periodic
+ * task must schedule its next run before it does its work; otherwise one exception would stop it for good.
  */
 export function guardedClock(clock: Clock, logger: Logger): Clock {
   return {

@@ -135,8 +135,8 @@ export function withOverrides<T extends object>(component: T, methods: Partial<T
 }
 
 /**
- * Returns the components of a libp2p node, which its type does not declare. They are needed to create services while
- * the node runs.
+ * Returns the `components` property of a libp2p node. The cast is needed because the `Libp2p` type does not declare
+ * that property. Mosaik needs the components to create services after the node has started.
  */
 export function componentsOf(libp2p: Libp2p): NodeComponents {
   return (libp2p as unknown as { readonly components: NodeComponents }).components

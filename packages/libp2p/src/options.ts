@@ -48,8 +48,9 @@ export interface EndpointOptions {
    */
   listen?: readonly string[]
   /**
-   * Further addresses of this node. Needed only where the public port differs from the listening port, behind a load balancer, or for a
-   * DNS name. They are added to `addresses` and never checked. Default: none; at most 32.
+   * Further addresses at which peers can reach this node. They are needed only in three cases: the public port differs
+   * from the listening port, the node is behind a load balancer, or it has a DNS name. They are added to the endpoint's
+   * `addresses`, without a check that they are reachable. Default: none; at most 32.
    */
   announce?: readonly string[]
   /**

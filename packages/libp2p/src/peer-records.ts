@@ -46,7 +46,8 @@ export class PeerRecords {
     datastore.put = (key, value, options) => put(key, new Uint8Array(value), options)
 
     // libp2p rewrites a peer's record for every new handler and stream, only to add the protocol name. Skip those
-    // writes until `recordProtocols` is called. The empty result is safe, because libp2p ignores it.
+    // writes until `recordProtocols` is called, because nothing reads the names before then. A skipped write returns an
+    // empty object instead of the record. That is safe, because libp2p ignores the result.
     const { peerStore } = libp2p
     const merge = peerStore.merge.bind(peerStore)
     peerStore.merge = (peer, data, options) =>
@@ -63,9 +64,11 @@ export class PeerRecords {
   }
 
   /**
-   * Keeps disconnected peers in the peer store, because a DHT reads their addresses from there. Each peer is kept for
-   * the lifetime of a DHT provider record, and after that for as long as `isRouted` returns true for it. Returns a
-   * function that cancels this request to keep peers.
+   * Asks for disconnected peers to be kept in libp2p's peer store, because a DHT reads their addresses from there.
+   * Returns a function that cancels the request.
+   *
+   * Each peer is kept for the lifetime of a DHT provider record. After that, it is kept for as long as it is in the
+   * DHT's routing table, which `isRouted` checks.
    */
   retain(isRouted: IsRouted): () => void {
     this.#tables.add(isRouted)

@@ -77,9 +77,11 @@ function environmentOf({ env = false }: NetworkOptions): Environment | undefined
 }
 
 /**
- * Creates the endpoint. If the `listen` option is not set, the endpoint tries to listen on the port of the first
- * bootstrap address that has the form `host:port`. If another process has that port, the endpoint listens on free ports
- * instead.
+ * Creates the endpoint, and chooses its port if the `listen` option is not set.
+ *
+ * In that case, the endpoint first tries the port of the first bootstrap address that has the form `host:port`. For
+ * example, with the bootstrap address `localhost:4001` it tries to listen on port 4001. If another process has that
+ * port, the endpoint listens on free ports instead.
  */
 async function openEndpoint(name: string, options: NetworkOptions, signal: AbortSignal): Promise<Endpoint> {
   const passed = ENDPOINT_OPTIONS.flatMap((key) => (options[key] === undefined ? [] : [[key, options[key]]]))

@@ -48,7 +48,7 @@ export function quorumVariable(env: Environment): number | undefined {
 
 /**
  * Returns a warning for each environment variable that was probably meant for this node but has no effect. `isRead` is
- * true if the option `env` is on.
+ * true if the node reads environment variables, which the option `env` of `createNetwork` enables.
  */
 export function ignoredVariables(env: Environment, isRead: boolean, hasSecret: boolean): readonly string[] {
   if (!isRead)

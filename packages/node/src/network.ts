@@ -32,9 +32,11 @@ export interface Lifecycle {
 }
 
 /**
- * Builds a network on an endpoint that you have created, as `createNetwork` does on its own. The network takes
- * ownership of the endpoint, so `close` also closes the endpoint. If the call rejects, with a layer's error or with
- * `signal.reason`, you still own the endpoint.
+ * Builds a network on an endpoint that you have created. (`createNetwork` does the same, but creates the endpoint
+ * itself.) The network takes ownership of the endpoint, so `close` also closes the endpoint.
+ *
+ * The call rejects if one of the network's layers, such as discovery, fails to start. On abort, it rejects with
+ * `signal.reason`. In both cases you still own the endpoint.
  */
 export function networkOn(endpoint: Endpoint, options: LayerOptions = {}): Promise<Network> {
   return buildNetwork(endpoint, options)
@@ -52,9 +54,9 @@ export async function buildNetwork(endpoint: Endpoint, options: LayerOptions, li
     ended.abort(new MosaikError('ERR_CLOSED', 'the network was closed'))
     const { clock } = endpoint
     const deadlineAt = clock.monotonic() + timeoutMs
-    // Returns the time left until the deadline for closing, ms. If a layer (such as the groups) is still closing at the
-    // deadline, `close` stops waiting for it. `close` then shuts down discovery and the endpoint, so the slow layer
-    // loses its connections.
+    // Returns the time left until the deadline of `close`, in ms. Each step below waits at most this long. If the
+    // streams, collections or groups are still closing at the deadline, `close` goes on and shuts down discovery and
+    // the endpoint. That cuts off their connections.
     const left = (): number => Math.max(1, deadlineAt - clock.monotonic())
     inspector[Symbol.dispose]()
     const leaving = [streams.close(), collections.close(), groups.close({ timeout: timeoutMs - Math.min(timeoutMs / 5, GOODBYE_MS) })]
@@ -115,8 +117,10 @@ export async function buildNetwork(endpoint: Endpoint, options: LayerOptions, li
 }
 
 /**
- * Returns a promise that rejects with `error`. If the error is `ERR_CLOSED` and the process is about to exit, the
- * promise stays pending instead. A rejected top-level await would crash the process while the node is still closing.
+ * Returns a promise that rejects with `error`, with one exception.
+ *
+ * If the error is `ERR_CLOSED` and the process is about to exit, the promise stays pending. The application may be
+ * awaiting it at the top level, where a rejection would crash the process before the node has finished closing.
  */
 function rejectUnlessExiting(error: unknown, lifecycle: Lifecycle | undefined): Promise<never> {
   return MosaikError.is(error, 'ERR_CLOSED') && lifecycle?.willExit() === true ? new Promise(() => {}) : Promise.reject(error)

@@ -36,9 +36,13 @@ export interface NetworkOptions {
    */
   bootstrap?: string | readonly string[]
   /**
-   * Network secret: only nodes with a secret in common can connect. Pass a string or a byte array that contains at
-   * least 16 random bytes. During a rotation, pass a list of two secrets. `[secret, false]` also admits nodes without a
-   * secret. An empty or `undefined` value is an error. Default: none, so knowing the network's name is enough to join.
+   * The network secret. Two nodes can connect only if they have a secret in common. Pass a string or a byte array that
+   * contains at least 16 random bytes. An empty or `undefined` value is an error.
+   *
+   * To change the secret of a running network, pass a list of the old and the new secret for a while. `[secret, false]`
+   * also admits nodes without a secret.
+   *
+   * Default: no secret, so knowing the network's name is enough to join.
    */
   secret?: NetworkSecret
   /**
@@ -144,8 +148,11 @@ export interface Network extends AsyncDisposable {
    */
   readonly isReady: boolean
   /**
-   * Resolves when `isReady` holds. Open the collections and groups first. Rejects with `signal.reason`, with `ERR_CLOSED`, or with the
-   * error of a group that has failed on this node. Stays pending when `closeOnSignal` ends the process.
+   * Resolves when `isReady` is true. Call it after opening the node's collections and groups, because `isReady` covers
+   * only those that are open.
+   *
+   * Rejects with `signal.reason`, with `ERR_CLOSED`, or with the error of a group that has failed on this node. Stays
+   * pending when `closeOnSignal` ends the process.
    */
   ready(options?: WaitOptions): Promise<void>
   /** Returns the reasons why the node is not ready, one sentence each. The list is empty while `isReady` is true. */

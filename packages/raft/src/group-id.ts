@@ -5,9 +5,11 @@ import { secretOf } from './group-key.ts'
 import type { GroupKey } from './group-key.ts'
 
 /**
- * Consensus settings. All members must use the same ones, because the settings are hashed into the group's id exactly
- * as given. Only `forwardTimeout` and `queryTimeout` may differ. Omitting an option gives a different id than setting
+ * Consensus settings. They are hashed into the group's id, so nodes with different settings end up in different groups.
+ * All members must therefore pass exactly the same options: even omitting an option gives a different id than setting
  * it to its default.
+ *
+ * The exceptions are `forwardTimeout` and `queryTimeout`, which may differ between members.
  */
 export interface ConsensusOptions {
   /** `fast` shortens the defaults of the timings below, for tests and local networks. */
@@ -37,9 +39,13 @@ export interface ConsensusOptions {
   /** Maximum number of voters. Further members replicate as learners. Default 5. */
   maxVoters?: number
   /**
-   * Which members may vote. With `durable`, only members with a durable store can vote, lead or start the group. All
-   * other members are observers. A successful write is then on disk, and the group waits while the durable members are
-   * unavailable. Default `any`. Writing `any` explicitly gives a different group id than omitting the option.
+   * Which members may vote. Default `any`.
+   *
+   * With `durable`, only members with a durable store can vote, lead or start the group. All other members are
+   * observers. A successful write is then on disk, and the group waits while the durable members are unavailable.
+   *
+   * This option is part of the group's id. Writing `any` explicitly gives a different id than omitting the option, so
+   * all members must write it the same way.
    */
   voters?: 'any' | 'durable'
   /** Number of members that must be connected before the group starts. Default 1. */
@@ -49,8 +55,11 @@ export interface ConsensusOptions {
    */
   memberGrace?: Duration
   /**
-   * How long a group waits for missing in-memory voters after it has lost its majority. It then recovers without them.
-   * Default 30 s. The group waits for durable voters indefinitely.
+   * How long a group that has lost its majority waits for the missing voters, before it continues without them. Default
+   * 30 s.
+   *
+   * This applies only to voters that keep their log in memory. The group waits indefinitely for voters with a log on
+   * disk.
    */
   recoveryTimeout?: Duration | 'never'
 }

@@ -30,9 +30,10 @@ export function randomGroupKey(): GroupKey {
 }
 
 /**
- * Derives a group key from a ticket validator's secret, so that everyone who has that secret has the key. Throws
- * `ERR_INVALID_OPTION` if the validator has no secret, because anyone could compute a key that is derived from public
- * values.
+ * Derives a group key from a ticket validator's secret, so that everyone who has that secret has the key.
+ *
+ * Throws `ERR_INVALID_OPTION` if the validator has no secret. Its settings are then all public, so anyone could compute
+ * the key.
  */
 export function groupKeyFrom(validator: TicketValidator): GroupKey {
   if (typeof validator?.signature !== 'string' || validator.secret !== true) {

@@ -34,9 +34,9 @@ export interface MergeCoverages {
    */
   readonly theirs: Pick<Coverage, 'has'>
   /**
-   * The writes that the merged state includes, initially the union of `ours` and `theirs`. Whenever the merge drops an
-   * entry of either state, the state machine must add that entry's stamp (the id of the write that created it) to this
-   * set.
+   * The set of writes that the merged state has seen, initially the union of `ours` and `theirs`. The merge may drop an
+   * entry of either state. The state machine must then add the id of the write that created that entry (its stamp) to
+   * this set, so that a later merge does not restore the entry as a new one.
    */
   readonly merged: Pick<Coverage, 'add'>
 }
@@ -82,26 +82,32 @@ export type Steps<Result> = Generator<void, Result, void>
  */
 export interface StateMerging<Command, Reply> {
   /**
-   * Applies a command, and marks each entry that it writes with a stamp: the command's id, made of `session` and
-   * `number`. Once the state's entries have stamps, this method is called instead of the machine's own `apply`.
+   * Applies a command, and marks each entry that it writes with a stamp. The stamp is the command's id, made of
+   * `session` and `number`. Once the state's entries have stamps, this method is called instead of the machine's own
+   * `apply`.
    *
-   * The machine must also update `coverage`, the set of writes that the state has seen. It adds the command's stamp
-   * first, and then the stamps of any removed or overwritten entries. It adds nothing if it refuses the write.
+   * The method must also update `coverage`, the set of writes that the state has seen, in this order:
+   * 1. Add the command's own stamp.
+   * 2. Add the stamps of any entries that the command removes or overwrites.
+   *
+   * If the machine refuses the write, it must add nothing.
    */
   apply(command: Command, context: ApplyContext, session: string, number: number, coverage: Coverage): Reply
   /**
-   * Gives every entry a new stamp (write id) that is derived from the entry's content. No command is applied until this
-   * finishes.
+   * Gives every entry a new stamp, derived from the entry's content. A stamp normally identifies the command that wrote
+   * the entry. The group applies no commands until all steps of this method have finished.
    */
   restamp(): Steps<void>
   /**
-   * Returns an immutable view of the stamps (write ids) of all entries. The stamps belong to the entries that the state
-   * machine's `source` would return at the time of this call.
+   * Returns an immutable view of the stamps of all entries. An entry's stamp is the id of the write that stored it. The
+   * view covers exactly the entries that a snapshot would hold if it were taken now with the state machine's `source`
+   * method.
    */
   stamps(): SnapshotSource
   /**
-   * Like the machine's `receiver`, but also restores the entries' stamps (write ids). The argument holds the items from
-   * an earlier call of `stamps()`.
+   * Returns a receiver that installs a snapshot, as the state machine's own `receiver` does. This one also restores
+   * each entry's stamp, the id of the write that stored it. The argument holds the snapshot items that `stamps()`
+   * produced for the same snapshot.
    */
   receiver(stamps: readonly SnapshotItem[]): SnapshotReceiver
   /**
@@ -111,14 +117,17 @@ export interface StateMerging<Command, Reply> {
    */
   records(): Iterable<Uint8Array>
   /**
-   * Shortens a record that `records()` returned for another state. It omits each value that the current state already
-   * holds from the same write, as identified by the write's id (its stamp).
+   * Shortens a record of another state before it is sent to be merged into the current state. `record` comes from that
+   * other state's `records()`. A value is omitted if the current state already holds it, stored by the same write (that
+   * is, with the same stamp).
    */
   abridge(record: Uint8Array): Uint8Array
   /**
-   * Merges another state into a copy of the current state. `records` encodes the other state, and may have been
-   * shortened by `abridge`. The returned generator copies the current state in its first step. Its result may be
-   * committed only if no command has been applied since the copy was made.
+   * Merges another state into a copy of the current state. `records` encodes the other state. The records may lack
+   * values that the current state already has (see `abridge`).
+   *
+   * The returned generator does the work in steps, and makes the copy in its first step. The caller may commit the
+   * generator's result only if no command has been applied since that step.
    */
   merge(records: Iterable<Uint8Array>, coverages: MergeCoverages): Steps<PreparedMerge>
 }

@@ -12,7 +12,7 @@ export interface SyncSettings {
   readonly snapshotTtl: number
   /** The member abandons fetching a snapshot if no part of it arrives for this long. */
   readonly snapshotRequestTimeout: number
-  /** Timeout of the request for one chunk. */
+  /** Timeout of the request for one chunk of a snapshot. */
   readonly fetchTimeout: number
 }
 

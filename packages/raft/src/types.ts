@@ -80,8 +80,8 @@ export interface StateMachine<Command, Query, Result, Reply = void, Snapshot = u
  */
 export interface KeyedStateMachine<Command, Query, Result, Reply = void> extends Machine<Command, Query, Result, Reply> {
   /**
-   * Returns a view of the current state, which must not change when later commands change the state. Called every few
-   * thousand commands.
+   * Returns a view of the current state, from which a snapshot is made. The view must stay the same when later commands
+   * change the state. This method is called every few thousand commands.
    */
   source(): SnapshotSource
   /**
@@ -149,9 +149,11 @@ export interface JoinOptions {
     entries?: number
     bytes?: number
     /**
-     * Bytes of old log entries to keep in the store, so that their commands can be resubmitted. Applies only with
-     * `resubmit`. Each entry counts as its size plus 128 bytes. Older commands are not resubmitted. Minimum 0, default
-     * 64 MiB.
+     * Amount of old log entries to keep in the store, in bytes. Applies only with the option `resubmit`. If this
+     * member's lineage is merged into another one, the member proposes the commands of these entries again there. Older
+     * commands are not resubmitted.
+     *
+     * Each entry counts as its size plus 128 bytes. Minimum 0, default 64 MiB.
      */
     resubmitBytes?: number
   }
@@ -314,10 +316,11 @@ export interface CallOptions extends WaitOptions {
 }
 
 /**
- * A handle on this node's member of a group. Calls reject with `ERR_OFFLINE` (nothing was sent; `error.commands` has
- * the commands), `ERR_UNKNOWN` (the commands may or may not be applied), `ERR_SUPERSEDED`, `ERR_CLOSED`,
- * `ERR_GROUP_FAILED`, `ERR_STORAGE`, `ERR_TOO_LARGE` (above 16 MiB; with `error.commands`), or with the signal's
- * reason.
+ * A handle on this node's member of a group. Calls reject with the signal's reason, or with one of these errors:
+ * - `ERR_OFFLINE`: nothing was sent. `error.commands` has the commands.
+ * - `ERR_UNKNOWN`: the commands may or may not be applied.
+ * - `ERR_TOO_LARGE`: the commands exceed 16 MiB. `error.commands` has them.
+ * - `ERR_SUPERSEDED`, `ERR_CLOSED`, `ERR_GROUP_FAILED` or `ERR_STORAGE`.
  */
 export interface Group<Command, Query, Result, Reply> extends AsyncDisposable {
   readonly id: GroupId
@@ -373,9 +376,11 @@ export interface Group<Command, Query, Result, Reply> extends AsyncDisposable {
    */
   recover(): Promise<void>
   /**
-   * Closes this handle. Closing the node's last handle leaves the group. The member then hands over leadership and
-   * state, and waits until it is removed from the voters. After 5 s it gives up, and logs a warning about the
-   * unfinished work. `network.close({ timeout })` allows more time. Idempotent.
+   * Closes this handle. Idempotent.
+   *
+   * Closing the node's last handle of a group makes the node leave that group. The node hands over leadership and state
+   * to other members, and waits until it is removed from the voters. If that takes more than 5 s, it gives up and logs
+   * a warning about the unfinished work. To allow more time, use `network.close({ timeout })`.
    */
   close(): Promise<void>
 }

@@ -54,7 +54,8 @@ export function checkEnd(
   const began = clock.monotonic()
   const onEnd = (hasSucceeded: boolean, error?: unknown): void => {
     const now = clock.monotonic()
-    // `ERR_UNKNOWN` has other causes, too, and only its message tells them apart.
+    // Find out whether the call timed out. A timeout is reported as `ERR_OFFLINE` or `ERR_UNKNOWN`. The latter has
+    // other causes too, so its message must be checked for the word "deadline".
     const isTimedOut = MosaikError.is(error, 'ERR_OFFLINE') || (MosaikError.is(error, 'ERR_UNKNOWN') && error.message.includes('deadline'))
     const reason: unknown = signal?.reason
     if (flaw !== undefined && (hasSucceeded || now > began)) fail(`was ${flaw} from the start, but was not rejected at once`)

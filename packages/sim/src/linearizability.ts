@@ -22,10 +22,13 @@ interface Moment {
 /**
  * Whether the operations are linearizable: some sequential order of them respects real time and explains every result.
  *
- * The order in which the operations are given is tried first, because a search is too slow when many of them never
- * ended. If that order fails, the function searches with the algorithm of Wing and Gong. Lowe's cache ensures that the
- * same set of operations is never tried twice with the same state. `key` returns a string that identifies a state.
- * Returns false after `MAX_TRIED` failed orderings.
+ * 1. The function first tries the order in which the operations are given. This shortcut matters because a search is
+ *    too slow when many operations never ended.
+ * 2. If that order fails, it searches for another with the algorithm of Wing and Gong. It gives up and returns false
+ *    after `MAX_TRIED` failed orderings.
+ *
+ * The search remembers each combination of ordered operations and resulting state, and never tries one twice (Lowe's
+ * cache). For that, `key` must return a string that identifies a state.
  */
 export function isLinearizable<S>(operations: readonly TimedOperation<S>[], initial: S, key: (state: S) => string): boolean {
   if (isInOrder(operations, initial)) return true
@@ -76,7 +79,10 @@ function isInOrder<S>(operations: readonly TimedOperation<S>[], initial: S): boo
   return true
 }
 
-/** Links the starts and ends of all operations in time order. At equal times, ends come first. */
+/**
+ * Builds a linked list of the start and end events of all operations, sorted by time, and returns its first element. If
+ * a start and an end have the same time, the end comes first.
+ */
 function chain<S>(operations: readonly TimedOperation<S>[]): Moment | undefined {
   const all: { readonly at: number; readonly moment: Moment }[] = []
   operations.forEach(({ calledAt, endedAt }, operation) => {

@@ -45,8 +45,8 @@ export interface ConsumerSettings {
 export interface StreamDefinitionParts {
   readonly codec: Codec<unknown>
   /**
-   * A variant of `codec` that does not make defensive copies of the bytes, if the stream's codec sets `zeroCopy`.
-   * Otherwise it is `codec` itself. Pass its `decode` only bytes that nothing else uses.
+   * A variant of `codec` that skips the defensive copies of the bytes. It differs from `codec` only if the stream's
+   * codec sets `zeroCopy`. Its `decode` may modify or keep its input, so pass it only bytes that nothing else uses.
    */
   readonly directCodec: Codec<unknown>
   readonly defaults: StreamDefaults<unknown>

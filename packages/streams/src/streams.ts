@@ -161,9 +161,10 @@ class NodeStreams implements Streams, PeerFollower {
     // Close consumers first, so that local producers need not drain their queues for them.
     const consumers = [...this.#consumers].map((consumer) => consumer.close(CloseReasons.GracefulShutdown))
     for (const producer of this.#producers.values()) void producer.close()
-    // If the node's shutdown times out, discovery closes while producers are still delivering queued items. Stop those
-    // producers when that happens. The wait below only detects that discovery has closed: it never resolves, and
-    // rejects at that moment.
+    // Cut off the producers that are still delivering queued items if discovery closes first. That happens when the
+    // node's shutdown times out.
+    //
+    // `until(() => false)` is used only to detect the close: it never resolves, and it rejects when discovery closes.
     this.#context.discovery.catalog.until(() => false).catch(() => this.#leaving.forEach((_, producer) => producer.cutOff()))
     await Promise.all([...consumers, ...this.#leaving.values()])
     this.#context.endpoint.unhandle(STREAMS_PROTOCOL) // unregister the protocol last, so that consumers can still reconnect while queued items are being delivered

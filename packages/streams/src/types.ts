@@ -37,14 +37,15 @@ export interface BackoffOptions {
   /** Randomizes each delay d, uniformly within d × [1 − jitter, 1 + jitter]. From 0 to 1, default 0.5. */
   jitter?: number
   /**
-   * Time without a stable connection after which the consumer stops retrying. Default 300 s; 0 stops at the first
-   * failure. A producer that has reached `maxConsumers` is retried forever.
+   * Time without a stable connection to a producer after which the consumer stops retrying. Default 300 s; 0 stops at
+   * the first failure. The limit does not apply to a producer that refuses because it has reached `maxConsumers`: such
+   * a producer is retried forever.
    *
    * After giving up, the consumer tries again in three cases:
    *
-   * - The catalog entry of the consumer or of the producer changes.
-   * - A lost or unreachable producer gets a new connection.
-   * - The consumer was too slow, and has now read its whole queue.
+   * - The catalog entry of the consumer's node or of the producer's node changes.
+   * - The producer was lost or unreachable, and a new connection to it has been established.
+   * - The consumer was disconnected for being too slow, and has now read its whole queue.
    */
   giveUpAfter?: Duration
 }
@@ -168,7 +169,10 @@ export interface StreamDef<T, Input = never> {
   readonly name: string
   /** Carries the datum type for the compiler. Absent at run time. */
   readonly '~type'?: T
-  /** Carries the schema's input type, if that differs from its output type. Absent at run time. */
+  /**
+   * A marker that exists only for the type checker, and is absent at run time. It records the schema's input type, if
+   * that differs from the schema's output type.
+   */
   '~input'?(datum: Input): void
 }
 
@@ -206,8 +210,10 @@ export interface ChannelInfo {
   /** The peer's newest entry and round-trip time. */
   readonly peer: PeerView
   /**
-   * The state of the subscription. `connecting` includes the wait before a retry. At a producer, it also includes the
-   * wait for the consumer's node to reconnect. Terminated channels are no longer listed in `consumers` or `producers`.
+   * The state of the subscription.
+   * - `connecting` includes the wait before a retry. On the producer's side, it also includes the wait for the
+   *   consumer's node to reconnect.
+   * - `terminated` means that the subscription has ended. It is then no longer listed in `consumers` or `producers`.
    */
   readonly state: 'connecting' | 'connected' | 'terminated'
   /** Counts of the data that passed through this channel. */

@@ -5,13 +5,13 @@ export interface MachineProfile {
   /** Order in which pages are measured: `two-pass` (QEMU 8) or `interleaved` (QEMU 9 and newer). Default `interleaved`. */
   readonly mrtd?: 'two-pass' | 'interleaved'
   /**
-   * `patched` if QEMU writes into the kernel's header before the firmware measures it, as QEMU 7.2 does. Default
-   * `as-is` (QEMU 10).
+   * Whether QEMU modifies the kernel's header before the firmware measures the kernel. Use `patched` if it does (QEMU
+   * 7.2), and `as-is` if it does not (QEMU 10). Default `as-is`.
    */
   readonly kernel?: 'as-is' | 'patched'
   /**
-   * Whether the firmware hashes a separator event into the register RTMR1, as OVMF (edk2) has done since 2025. Default
-   * true.
+   * Whether the firmware hashes a separator (four zero bytes) into the measurement register RTMR1 during boot. The OVMF
+   * (edk2) firmware has done so since 2025. Default true.
    */
   readonly separator?: boolean
   /** Memory of the guest, in bytes. It affects the measurement only with `kernel: 'patched'`. Default 2 GiB. */

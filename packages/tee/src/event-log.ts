@@ -3,7 +3,10 @@ import { sha384 } from './pki/signature.ts'
 import { readEventLog } from './wire/event-log.ts'
 import { hex } from './wire/hex.ts'
 
-/** An event in the boot log. Its digest was hashed into ("extended") one of the guest's measurement registers. */
+/**
+ * An event in a guest's boot log. When the event happened, its digest was hashed into one of the guest's measurement
+ * registers. This is called extending the register.
+ */
 export interface LoggedEvent {
   /** Number of the register, from 0 for RTMR0 to 3 for RTMR3. */
   readonly register: number

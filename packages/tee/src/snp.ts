@@ -97,7 +97,9 @@ function checkChip({ tcb, chipId, signer }: SnpReport, key: Certificate): void {
       'wrong-collateral',
       `the certificate ${key.name} is for the firmware versions ${tcbText(chip.tcb)}; the report has ${tcbText(tcb)}`,
     )
-  if (signer === 'vlek' || isZero(chipId)) return // Skip the chip id comparison in two cases. A cloud provider's signing key (VLEK) is not bound to one chip. A platform may also hide its id by reporting zeros.
+  if (signer === 'vlek' || isZero(chipId)) return // Skip the comparison of the report's chip id with the certificate's in two cases:
+  // - The report is signed with a cloud provider's key (VLEK), which is not bound to one chip.
+  // - The platform hides its chip id by reporting zeros.
   const { chipId: certified = new Uint8Array() } = chip
   if (certified.length === 0 || compareBytes(certified, chipId.subarray(0, certified.length)) !== 0) {
     refuseSnp('wrong-collateral', `the certificate ${key.name} is for the chip ${hex(certified)}, not for ${hex(chipId)}`)

@@ -66,7 +66,10 @@ export interface SnpMeasurements {
 export interface CcaMeasurements {
   /** Measurement of the realm's initial contents. */
   readonly rim: string
-  /** `rem0` to `rem3` are registers into which the realm can hash further measurements while it runs. */
+  /**
+   * The first of four registers, `rem0` to `rem3`. The realm (the protected virtual machine) can hash further
+   * measurements into them while it runs.
+   */
   readonly rem0: string
   readonly rem1: string
   readonly rem2: string
@@ -196,8 +199,8 @@ export interface TdxCollateral {
   readonly qeIdentityChain: string
   readonly pckCrl: Uint8Array
   /**
-   * Certificate chain of the issuer of `pckCrl`, kept for other verifiers. This package does not use it, and verifies
-   * `pckCrl` with the CA certificate in the quote instead.
+   * Certificate chain of the issuer of the revocation list `pckCrl`. It is included only for other verification
+   * software. This package verifies `pckCrl` with the CA certificate that the quote contains.
    */
   readonly pckCrlChain: string
   readonly rootCrl: Uint8Array
@@ -255,8 +258,8 @@ export interface TdxVerdict {
   /** Ids of the Intel security advisories that still affect the platform, sorted. */
   readonly advisories: readonly string[]
   /**
-   * Revision number (`tcbEvaluationDataNumber`) of Intel's TCB info and quoting enclave identity documents. If they
-   * differ, the lower one.
+   * Revision number (`tcbEvaluationDataNumber`) of the Intel documents that were used for verification. There are two,
+   * the TCB info and the quoting enclave identity. If their revision numbers differ, this is the lower one.
    */
   readonly evaluation: number
   /** Machine type, 12 hex digits. */
@@ -299,8 +302,8 @@ export interface SnpPolicy {
    */
   readonly allow?: readonly ('debug' | 'migration' | 'no-crl')[]
   /**
-   * The highest privilege level number (VMPL) from which the guest may request its report. Higher numbers are less
-   * privileged. Default 0, the most privileged level.
+   * The least privileged level (VMPL) at which the guest may have requested its report. A higher number means less
+   * privilege, so reports with a number above this one are refused. Default 0, the most privileged level.
    */
   readonly vmpl?: number
   /**
@@ -418,13 +421,14 @@ export interface CollateralSource {
 }
 
 /**
- * In-memory cache of collateral, with one entry per machine type. It fetches missing entries, and refreshes an entry
- * halfway through its validity period.
+ * In-memory cache of collateral: the vendor's certificates and lists that are needed to verify evidence. It has one
+ * entry per machine type. It fetches missing entries, and refreshes an entry halfway through its validity period.
  */
 export interface CollateralStore extends CollateralLookup, AsyncDisposable {
   /**
-   * Returns the collateral in memory for this evidence. If there is none, returns undefined, and starts a background
-   * fetch if the store has a source.
+   * Returns the cached collateral (the vendor's certificates and lists) that is needed to verify this evidence. Returns
+   * undefined if none is cached. In that case, a store that has a source starts to fetch the collateral in the
+   * background.
    */
   find(evidence: Evidence): Collateral | undefined
   /**

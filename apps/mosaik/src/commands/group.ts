@@ -132,8 +132,9 @@ async function controlGroup(run: Run<GroupFlags>, client: NetworkClient, state: 
   const to = options.action === 'transfer' && options.node !== undefined ? nodeCalled(options.node, overview) : undefined
   const collection = overview.collections.find((each) => each.group === state.id)
   if (collection === undefined) return askMember(run, client, state, to)
-  // The group holds a collection, so this node can join it as an observer and start the leadership transfer or recovery
-  // itself. Unlike asking a member to do it, this works whichever Mosaik release the members run.
+  // The group holds a collection, whose state machine this program has. This node can therefore join the group as an
+  // observer, and start the leadership transfer or recovery itself. That is better than asking a member to do it,
+  // because it works whichever Mosaik release the members run.
   const wanted = {
     name: state.name ?? options.name,
     kind: collection.kind as CollectionKindName,

@@ -105,10 +105,12 @@ async function* typed({ signal }: Run): AsyncGenerator<unknown> {
  */
 const KNOWN_MS = 5_000
 /**
- * Maximum time to wait for consumers that the nodes' status reports do not reveal, ms. The reports cannot tell how many
- * subscriptions to expect, for two reasons:
+ * Maximum time to wait for subscriptions that cannot be predicted, ms. Before publishing, the command waits for the
+ * stream's consumers to subscribe. It learns of them from the nodes' status reports, but the reports do not give the
+ * exact number of subscriptions:
  * - `mosaik sub` does not list its consumer in a status report.
- * - Consumers on the same node share a subscription only if their `where` filters are equal.
+ * - Several consumers on one node may make one subscription or several. They share one only if their `where` filters
+ *   are equal.
  */
 const UNKNOWN_MS = 1_000
 const POLL_MS = 10

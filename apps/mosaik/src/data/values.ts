@@ -140,8 +140,8 @@ function dateFrom(text: string | null): Date {
 }
 
 /**
- * Maximum number of a collection's existing values that `valueOf` inspects. If all of them are text, it reads a
- * command-line argument as text too.
+ * Maximum number of a collection's existing values that `valueOf` inspects to guess the type of a command-line
+ * argument. If all inspected values are text, an argument such as `7` is read as text rather than as a number.
  */
 const SAMPLE = 100
 
@@ -165,8 +165,8 @@ function jsonOr(word: string): unknown {
   try {
     return parseJson(word)
   } catch (error) {
-    // An argument that starts like an object, array or string must be valid JSON. Others, such as 12:30 and 10.0.0.1,
-    // are text.
+    // The argument is not valid JSON. Report that as an error if it starts like an object, array or string, or if it is
+    // a number that would lose digits. Treat anything else as plain text, for example 12:30 or 10.0.0.1.
     if (/^\s*[[{"]/.test(word) || (error as MosaikError).message.includes('digits')) throw error
     return word
   }

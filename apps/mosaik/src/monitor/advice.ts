@@ -45,9 +45,10 @@ export function groupAdvice(group: GroupState, now: number): readonly string[] {
 }
 
 /**
- * Returns the members that the operator should restart. The result always includes the unreachable voters. If the group
- * has too few voters, it also includes members that the group has already removed. Among those, the most recently lost
- * come first, because members that were lost earlier have been replaced.
+ * Returns the members that the operator should restart. The result always includes the unreachable voters.
+ *
+ * If the group has too few voters, the result also includes unreachable members that the group has already removed. The
+ * most recently lost ones are chosen first, because those lost earlier have been replaced by other members.
  */
 function missingVoters({ health, members, voters }: GroupState): readonly MemberState[] {
   const away = members.filter(({ isReachable }) => !isReachable)

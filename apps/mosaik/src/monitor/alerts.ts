@@ -4,7 +4,10 @@ import { groupAdvice } from './advice.ts'
 import { isDropping } from './streams.ts'
 import type { GroupState, MemberState, NodeState, Overview, StreamEdge, StreamState } from './types.ts'
 
-/** A problem that an operator should know about. Its texts contain names that users chose. */
+/**
+ * A problem that an operator should know about. `title` and `text` may contain names that users chose, so treat them as
+ * untrusted text.
+ */
 export interface Alert {
   /**
    * `critical` means that something does not work. `warning` means that it works, but the next failure will stop it.

@@ -56,9 +56,11 @@ function replicaState({ by: { peerId }, report: { size, version, isCurrent } }: 
 }
 
 /**
- * Sorts the most up-to-date replica first. The order can be wrong if the replicas are in different lineages (diverged
- * Raft logs), whose log indexes are not comparable. The caller therefore prefers the leader's replica, and uses this
- * order only if there is none.
+ * Compares two replicas, so that the most up-to-date one sorts first.
+ *
+ * The order can be wrong if the replicas are in different lineages (diverged Raft logs), because their log indexes are
+ * then not comparable. The caller therefore picks the leader's replica if there is one, and relies on this order only
+ * otherwise.
  */
 function byProgress({ report: a }: Replica, { report: b }: Replica): number {
   return Number(b.isCurrent) - Number(a.isCurrent) || b.version.index - a.version.index

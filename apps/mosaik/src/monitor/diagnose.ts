@@ -97,8 +97,8 @@ function versions(nodes: readonly NodeState[]): Finding {
 }
 
 /**
- * Finds collections and groups that different nodes define with different options. Different options give different
- * group ids, so these nodes wait for each other forever.
+ * Finds collections and groups that have the same name on different nodes, but different options. The options are part
+ * of a group's id, so those nodes are in separate groups. They never connect, and wait for each other forever.
  */
 function options({ collections, groups: all }: Overview): readonly Finding[] {
   const split = Map.groupBy(

@@ -77,8 +77,9 @@ function healthOf(report: GroupReport | undefined): GroupHealth {
 }
 
 /**
- * Detects a group that has split into several lineages (diverged Raft logs), and returns the leader of each. Each
- * lineage contributes only the leader of its highest term, so a deposed leader is ignored.
+ * Detects a group that has split into several lineages (diverged Raft logs), and returns the leader of each. Returns an
+ * empty list if at most one lineage has a leader. If several members of one lineage claim to lead, only the one with
+ * the highest term counts, because the others have been deposed.
  */
 function rivalsAmong(statements: readonly MemberStatement[]): readonly PeerId[] {
   const led = new Map<string | undefined, MemberStatement>()
@@ -103,15 +104,17 @@ function membersOf(
     const missingSince = isReachable ? undefined : (seen.get(peerId)?.unreachableSince ?? silentSince(member, authority))
     return { peerId, name: nameOf(peerId), standing, isLeader, isReachable, missingSince, lag, isDurable: durable.get(peerId) }
   })
-  // Check whether the report lists all members, because long lists are truncated. A node that is missing from a
-  // truncated list may still be a member.
+  // Check whether the group's report lists all members; a long member list is truncated. Only with a complete list is
+  // it safe to conclude, below, that an unlisted node is not a member.
   const isWhole = authority === undefined || authority.report.omittedMembers === 0
   const listed = new Set(members.map(({ peerId }) => peerId))
   const others = claimed.filter(({ peerId, isVisitor }) => isWhole && !isVisitor && !listed.has(peerId))
   for (const { peerId, unreachableSince, problem } of others) {
-    // Decide whether this node is `gone` (unreachable) or `apart` (running, but cut off from the leader). The catalog
-    // can take seconds to mark a node as unreachable. A node that did not respond to the monitor's poll therefore
-    // counts as gone too.
+    // This node advertises the group, but is not in the group's reported member list. It is either `gone` (unreachable)
+    // or `apart` (running, but cut off from the leader).
+    //
+    // It counts as gone if the catalog marks it as unreachable. That mark can take seconds to appear, so the node also
+    // counts as gone if it did not respond to the monitor's poll.
     const isGone = unreachableSince !== undefined || (authority !== undefined && NO_ANSWER.has(problem?.code))
     members.push({
       peerId,

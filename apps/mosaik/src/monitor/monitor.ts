@@ -29,8 +29,9 @@ export interface MonitorOptions {
 
 export interface RefreshOptions extends WaitOptions {
   /**
-   * Time for which each node measures its rates, ms, from 100 to 10 000. By default, rates are calculated by comparing
-   * with the previous polling round, if there was one.
+   * Duration over which each polled node measures its rates (such as items per second), in ms, from 100 to 10 000. By
+   * default, the nodes do not measure. The monitor then calculates the rates from the difference to the previous
+   * polling round, if there was one.
    */
   readonly measure?: number
   /**
@@ -48,8 +49,10 @@ export interface Monitor extends Disposable {
    */
   readonly overview: Watch<Overview>
   /**
-   * Polls all nodes, 24 at a time. Each node has 3 s plus `measure` to respond; a node's failure is recorded in its
-   * `problem`. Rejects with the signal's reason, or with `ERR_CLOSED`.
+   * Polls all nodes, 24 at a time. Each node has 3 s to respond, plus the time given in `options.measure`. If a node
+   * fails to respond, the overview records the reason in that node's `problem` field.
+   *
+   * Rejects with the signal's reason, or with `ERR_CLOSED`.
    */
   refresh(options?: RefreshOptions): Promise<Overview>
   /**

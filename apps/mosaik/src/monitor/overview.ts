@@ -53,11 +53,12 @@ function nodeState(observedNode: ObservedNode, nameOf: NameOf): NodeState {
 const DETECTION_MS = 10_000
 
 /**
- * Maps each unreachable node to the node that has replaced it, if any. This is needed because a restarted process
- * usually has a new peer id, while the catalog keeps the old one for minutes.
+ * Maps each unreachable node to the node that has replaced it, if any. A restarted process usually has a new peer id,
+ * and the catalog keeps the old id for minutes. Without this mapping, a restart would look like one lost node and one
+ * unrelated new node.
  *
- * A replacement must run the same program and have started after the loss, and it replaces only one node. A node that
- * is still a voter of some group never counts as replaced.
+ * A replacement must run the same program, and must have started after the old node was lost. It replaces only one
+ * node. An unreachable node that is still a voter of some group never counts as replaced.
  */
 export function findReplacements(
   observed: readonly ObservedNode[],
@@ -89,14 +90,12 @@ function startOf({ startedAt, drift = 0 }: ObservedNode): number {
 }
 
 /**
- * Returns whether `other` started late enough to be the replacement of the unreachable node `lost`. Two conditions
- * apply:
- *
- * `other` started at most `DETECTION_MS` before `lost` was marked unreachable. This allows for the delay in detecting a
- * failure.
- *
- * `other` started after the midpoint of `lost`'s uptime. This rules out nodes that started together with a short-lived
- * `lost`.
+ * Returns whether `other` started late enough to be the replacement of the unreachable node `lost`. It must have
+ * started after both of these times:
+ * - `DETECTION_MS` before `lost` was marked unreachable. A failure is detected with a delay, so a replacement may start
+ *   before that mark.
+ * - The midpoint of `lost`'s uptime. If `lost` ran only briefly, nodes that started together with it would otherwise
+ *   count as replacements.
  */
 function startedAfterLoss(lost: ObservedNode, other: ObservedNode): boolean {
   const { startedAt, unreachableSince = 0 } = lost
@@ -108,8 +107,9 @@ function hasSameLabel(lost: ObservedNode, other: ObservedNode): boolean {
 }
 
 /**
- * Guesses whether two nodes run the same program. Either of two signs is enough. Their labels differ only in the host
- * name and a trailing number. Or `other` has all the groups and streams of the first node.
+ * Guesses whether two nodes run the same program. Either of these signs is enough:
+ * - Their labels differ only in the host name and a trailing number, as in `shop-1@alpha` and `shop-2@beta`.
+ * - The second node (`other`) has all the groups and streams of the first.
  */
 function runsSameProgram({ label, groups, streams }: ObservedNode, other: ObservedNode): boolean {
   if (stemOf(label) !== '' && stemOf(label) === stemOf(other.label)) return true

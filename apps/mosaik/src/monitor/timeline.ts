@@ -9,8 +9,8 @@ export interface NodeEventLog {
   readonly peerId: PeerId
   readonly label: string | undefined
   /**
-   * Arrival time of the node's report, in ms since the epoch on this machine's clock. The ages of the events count back
-   * from this time.
+   * Arrival time of the node's report, in ms since the epoch on this machine's clock. Each event in `history` carries
+   * an age; subtracting it from this time gives the time of the event.
    */
   readonly receivedAt: number
   readonly history: readonly HistoryEvent[]
@@ -100,8 +100,8 @@ function groupFacts(reported: readonly Fact<GroupEventReport>[]): readonly Fact[
   const begun = new Set<GroupId>()
   for (const report of reported) {
     const { type, group, name, lineage, term } = report.event
-    // The timeline shows a `founded` event (the start of a new Raft log) as a fork of the group. Skip it if it is the
-    // group's first event, because that is just the normal bootstrap.
+    // A `founded` event means that the group has started a new Raft log, which the timeline shows as a fork of the
+    // group. If it is the group's first event, though, it is only the normal bootstrap, so skip it.
     const isFirst = type === 'founded' && !begun.has(group)
     begun.add(group)
     if (isFirst) continue

@@ -150,7 +150,10 @@ export interface MemberState {
   readonly name: string
   readonly standing: MemberRole
   readonly isLeader: boolean
-  /** Whether the leader can reach this member. Without a leader, another member's report is used. */
+  /**
+   * Whether the leader can reach this member. If the group has no leader, the value says whether another member can
+   * reach it.
+   */
   readonly isReachable: boolean
   /** Time since which the member has been unreachable, ms since the epoch. Undefined while it is reachable. */
   readonly missingSince: number | undefined

@@ -3,9 +3,9 @@ import type { NameOf, ObservedNode } from './observed-node.ts'
 import type { NodeWarning } from './types.ts'
 
 /**
- * Patterns of warnings that are expected while nodes start one after another, or while a node is being replaced.
- * Warnings of the first kind are hidden once the node has a peer. Those of the second kind are hidden once all its
- * groups have a leader.
+ * Patterns of warnings that are expected while nodes start one after another, or while a node is being replaced. A
+ * warning that matches `FINDS_NO_PEER` is hidden once the node has a peer. One that matches `HAS_NO_LEADER` is hidden
+ * once all the node's groups have a leader.
  */
 const FINDS_NO_PEER = /^(?:the bootstrap address \S+ cannot be reached|no other node of this network has been found)/
 const HAS_NO_LEADER = /^(?:group|collection) .* waits: /

@@ -104,9 +104,12 @@ const set: Changes<SetWriter<unknown>> = {
 }
 
 /**
- * Implements the page's edits for a vec, which has no conditional write. Each edit first compares the entry with the
- * displayed value, and then writes. A concurrent change can make the write overwrite or remove a different value. In
- * that case the write is undone.
+ * Implements the web page's edits for a vec. A vec has no conditional write, so an edit that replaces or removes an
+ * entry takes three steps:
+ * 1. It checks that the entry still has the value that the page displays.
+ * 2. It makes the write.
+ * 3. It checks which value the write has overwritten or removed. After a concurrent change, that may be a different
+ *    value, and the edit then undoes the write.
  */
 const vec: Changes<VecWriter<unknown>> = {
   typed: ['value'],
@@ -138,9 +141,12 @@ const once: Changes<OnceWriter<unknown>> = {
 }
 
 /**
- * Implements the web page's edits of a priority queue. The queue's conditional write compares only values: it cannot
- * check an entry's priority, or that a key is absent. This node therefore checks both on its own replica. Before
- * checking, it makes a write that changes nothing, to bring the replica up to date.
+ * Implements the web page's edits of a priority queue.
+ *
+ * Some edits must check that a key is absent, or that an entry's priority is unchanged. The queue's
+ * `compareExchangeValue` cannot do that, because it compares only values. Such an edit therefore takes two steps first:
+ * 1. It makes a write that changes nothing, which brings this node's replica up to date.
+ * 2. It checks the condition on that replica.
  */
 const queue: Changes<Queue> = {
   typed: ['priority', 'key', 'value'],
@@ -176,7 +182,7 @@ async function removeEach(
   isAsShown: (entry: Fields) => boolean,
 ): Promise<Committed<unknown>> {
   const [probe = {}] = old
-  await exchange(probe, probe['value']) // a no-op write that brings this replica up to date
+  await exchange(probe, probe['value']) // Write the entry's value back unchanged. Once this write has completed, this replica is up to date.
   if (!old.every(isAsShown)) changed()
   const written = await Promise.all(old.map((entry) => exchange(entry, undefined)))
   const kept = old.filter((_, i) => written[i]?.result !== true).map(({ key }) => textOf(key))

@@ -7,7 +7,10 @@ export interface Trends {
   add(overview: Overview): void
   /** Returns a stream's samples, the oldest first. Without an id, returns the sums over all streams. */
   samples(stream?: StreamId): readonly Sample[]
-  /** Returns the items per second of the latest samples, the oldest first. */
+  /**
+   * Returns the most recent rates of a stream, in items per second, the oldest first. Without an id, returns the sums
+   * over all streams.
+   */
   recent(stream?: StreamId): readonly number[]
 }
 

@@ -105,8 +105,9 @@ function highestFirst(a: PriceTime, b: PriceTime): number {
 export type SortedMap<K, V> = sorted.default<K, V>
 
 /**
- * Gets the B-tree class from `sorted-btree`, a CommonJS package. In Node, its default import is the whole exports
- * object. Some bundlers and test runners give the class itself.
+ * The B-tree class from `sorted-btree`, a CommonJS package. What its default import yields depends on the environment.
+ * In Node, it is the whole exports object, with the class under `default`. With some bundlers and test runners, it is
+ * the class itself. This line handles both.
  */
 const { default: BTree = sorted as unknown as typeof sorted.default } = sorted as Partial<typeof sorted>
 const NODE_SIZE = 64

@@ -151,8 +151,8 @@ function emptyTally(): AccountTotals {
 export class OpenOrders {
   #bySequence = new Map<number, Resting>()
   /**
-   * One more than the highest sequence number ever added. Adding an order with a lower number leaves `#bySequence`
-   * unsorted, so `add` then clears `#isInOrder`.
+   * One more than the highest sequence number ever added. `add` uses it to detect an order that arrives out of
+   * sequence. `#bySequence` is then no longer sorted, and `#isInOrder` becomes false.
    */
   #next = 0
   #isInOrder = true
@@ -178,7 +178,7 @@ export class OpenOrders {
 
   /** Returns up to `limit` orders in sequence order, starting at `sequence`. */
   from(sequence: number, limit: number): Resting[] {
-    if (!this.#isInOrder) this.#sort() // orders are restored from a snapshot in price order, so they may need sorting by sequence number
+    if (!this.#isInOrder) this.#sort() // The orders may not be sorted by sequence number yet, because a snapshot restores them in price order.
     return this.#bySequence
       .values()
       .filter(({ id }) => id.sequence >= sequence)

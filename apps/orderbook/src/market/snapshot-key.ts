@@ -55,9 +55,9 @@ export function placeOfKey(key: Uint8Array): OrderPlace {
 }
 
 /**
- * Brings the key at which a snapshot iteration starts to a fixed length, that of the longest kind of key. A shorter key
- * is padded with zeros, and a longer one is truncated. An iteration from the result still finds every key at or after
- * the original one.
+ * Converts the start key of a snapshot iteration to the fixed length `LONGEST`, the maximum length of any key. A
+ * shorter key is padded with zeros, and a longer one is truncated. An iteration that starts at the converted key still
+ * finds every key at or after the original one.
  */
 export function padKey(key: Uint8Array): Uint8Array {
   const full = new Uint8Array(LONGEST)

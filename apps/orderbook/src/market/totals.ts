@@ -19,7 +19,8 @@ export interface TradingTotals {
   readonly lotsSold: bigint
   readonly lotsCancelled: bigint
   /**
-   * Number of fills. For one trader, a trade with oneself counts twice. For the whole market, each fill counts once.
+   * Number of trades (fills). In one trader's totals, a trade with itself counts twice: once as the buyer and once as
+   * the seller. In the market's totals, each trade counts once.
    */
   readonly fills: number
   /** Total value of the fills: the sum of price times quantity, in price ticks. */

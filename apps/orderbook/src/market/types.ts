@@ -64,8 +64,8 @@ export type MarketCommand = readonly TraderInstruction[] | Refused
  * The reason why an order or cancel was rejected. `no-such-order` means that the order to cancel is not in the book.
  * All other reasons mean that one of `LIMITS` was reached.
  *
- * A rejected instruction is still counted, and uses up its sequence number. This does not apply to `trader-limit`,
- * because the market keeps no state for a refused trader.
+ * A rejected instruction still counts in the market's totals, and uses up its sequence number. The exception is
+ * `trader-limit`: the market keeps no state for a refused trader, so it records nothing.
  */
 export type Rejection = 'no-such-order' | 'trader-limit' | 'pair-limit' | 'account-limit' | 'open-limit' | 'trader-open-limit'
 

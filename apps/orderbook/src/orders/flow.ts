@@ -25,8 +25,9 @@ const REMEMBERED = 64
  */
 const NEARER = 1 / 6
 /**
- * Distance of a generated order's starting price from the mid price, in ticks. A buy starts above the mid price, and a
- * sell starts below it. A random offset (see `NEARER`) then moves the price in the opposite direction.
+ * Initial distance of a generated order's price from the market's mid price, in ticks (price steps). A buy starts this
+ * far above the mid price, and a sell this far below it. A random offset (see `NEARER`) then lowers the buy price, or
+ * raises the sell price.
  */
 const EAGER = 2
 /**
@@ -36,15 +37,18 @@ const EAGER = 2
 const LOTS = [1, 2, 3, 5, 8, 13, 20, 30, 50] as const
 
 /**
- * Generates one trader's instructions without end. Traders are independent, so their flows can be generated on separate
- * machines; `flow` merges the same flows. Only integers and comparisons of uniform random numbers are used, so a seed
- * gives the same flow everywhere.
+ * Generates an endless sequence of one trader's instructions (orders and cancels).
+ *
+ * Traders do not depend on each other, so each sequence can be generated on a separate machine. The function `flow`
+ * merges these same sequences into one. A seed gives the same sequence on every machine, because only integers and
+ * comparisons of uniform random numbers are used.
  *
  * - In each logical ms, an instruction arrives with probability 1 / interval (Poisson arrivals).
  * - 16 % of instructions cancel one of the trader's newest 64 uncancelled orders, chosen uniformly. That order may
  *   already be filled.
- * - The rest are orders with a uniformly chosen pair and side. The price starts 2 ticks across the mid price and moves
- *   back by a geometric number of ticks with mean 5. About 30 % of orders trade at once.
+ * - The rest are orders with a uniformly chosen pair and side. A buy price starts 2 ticks above the mid price, and is
+ *   then lowered by a random number of ticks (geometric, with mean 5). A sell price mirrors this. About 30 % of orders
+ *   trade at once.
  * - The mid price of each pair is a random walk; see `MidPrice`.
  * - The quantity is a value of `LOTS`, plus a random amount below that value.
  */

@@ -65,7 +65,8 @@ function numbered(file: string, { line, text, value }: FileRecord, numbering: Nu
 
 /**
  * A range of consecutive sequence numbers that are renumbered together. `from` is the range's first number as written
- * in the file. `to` is the new value of that first number.
+ * in the file, and `to` is the number that replaces it. For example, `{ from: 7, to: 4, length: 2 }` turns 7 and 8 into
+ * 4 and 5.
  */
 interface Run {
   readonly from: number

@@ -23,8 +23,11 @@ export interface MatcherOptions {
    */
   readonly isChecked?: boolean
   /**
-   * Receives the matcher's events. `leading` and `following` mark a change of role. `status` comes twice a second, and
-   * so does `streams` while this node leads. `state` follows each verification of the book (see `isChecked`).
+   * Receives the matcher's events:
+   * - `leading` and `following`: the matcher's role has changed.
+   * - `status`: twice a second.
+   * - `streams`: twice a second, but only while this node leads.
+   * - `state`: after each verification of the order book (see `isChecked`).
    */
   readonly emit: Emit
 }
@@ -102,8 +105,9 @@ async function emitStatus({ network, book, group, emit, isChecked = false }: Mat
     const members = group.members.value
     const voters = members.filter(({ standing }) => standing === 'voter').length
     emit('status', { leader, isLeader, term, members: members.length, voters, instructions, open: ordersOpen, fills })
-    // Count state changes, to detect when the book is idle. Duplicate and out-of-order instructions count too: they are
-    // not executed, but their counters are part of the state.
+    // Count the changes to the order book's state. The book is idle if this count is the same as in the previous round.
+    // Duplicate and out-of-order (`gaps`) instructions are not executed, but they still change the state, because the
+    // state includes a counter for each kind.
     const changes = instructions + duplicates + gaps
     if (isChecked && changes === before && changes !== checked) {
       emit('state', { ...totals, digest: digestOf(book), broken: book.brokenSums() })

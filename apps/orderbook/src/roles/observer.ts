@@ -31,7 +31,7 @@ export interface ObserverOptions {
 
 const STATUS_MS = 100
 const CHECK_MS = 50
-/** Time before a request for missing fills is repeated, ms. */
+/** Time that the observer waits before it repeats a request for trades (fills) that it has missed, ms. */
 const ASK_MS = 500
 
 /**

@@ -36,20 +36,25 @@ export interface TraderStanding extends TraderProgress {
 export interface Report {
   readonly client: string
   /**
-   * The progress of each trader that appears in the latest batches from the trader process. A trader appears in a batch
-   * by sending an instruction or by requesting a sequence number.
+   * The progress of each trader that is mentioned in the latest batches from the trader process. One process can act
+   * for several traders. A batch mentions a trader if it holds one of the trader's instructions, or a request for the
+   * trader's next sequence number.
    */
   readonly standings: readonly TraderStanding[]
   /**
-   * Whether an instruction was ignored because an earlier one is missing. The process must then resend from the
-   * expected sequence number.
+   * Whether the market ignored an instruction (an order or a cancel) because an earlier one of the same trader is
+   * missing. The trader's process must then resend its instructions, starting at the sequence number that the market
+   * expects.
    */
   readonly isGap: boolean
   /** Traders that were refused because the market has reached its limit of traders. */
   readonly refused: readonly string[]
 }
 
-/** Consecutive fills that the leader publishes. An empty batch only announces how many fills exist. */
+/**
+ * Consecutive trades (fills) that the leader publishes. A batch without trades only announces, through `next`, how many
+ * trades exist.
+ */
 export interface FillBatch {
   readonly fills: readonly Fill[]
   /** Number of the oldest fill that can still be resent. */
@@ -118,8 +123,11 @@ export const Open: Definition<MapReader<string, OpenOrdersView>, MapWriter<strin
 export type Emit = (event: string, fields?: Readonly<Record<string, unknown>>) => void
 
 /**
- * Returns the codec of order batches. A batch is encoded as `[client, asks, command]`, where `command` holds the
- * instructions in the same encoding as the Raft log. Both ends validate the instructions.
+ * Returns the codec of order batches. A batch is encoded as `[client, asks, command]`:
+ * - `asks` lists the traders whose next sequence number the client requests.
+ * - `command` holds the instructions (orders and cancels), in the same encoding as in the Raft log.
+ *
+ * Both the sender and the receiver validate the instructions.
  */
 function sentCodec(): Codec<OrderBatch> {
   const command = commandCodec(MAX_BATCH_ITEMS)

@@ -22,8 +22,8 @@ const MAX_FILLS_PER_BATCH = 256
 const REMINDER_MS = 200
 
 /**
- * Publishes each new trade (fill) until the signal aborts. Fills from before this call are sent only when an observer
- * requests them, even if the previous leader never published them.
+ * Publishes each new trade (fill) until the signal aborts. It does not publish earlier fills, not even those that the
+ * previous leader failed to publish. An observer that lacks such fills must request them.
  */
 export async function publishFills({ clock, group, book, fills, replayRequests }: PublishFills, signal: AbortSignal): Promise<void> {
   let from = book.fillsFrom(Number.MAX_SAFE_INTEGER).next

@@ -6,8 +6,10 @@ export class SendWindow {
   #waiting: TraderInstruction[] = []
   readonly #size: number
   /**
-   * Counts of sent but unacknowledged instructions. `#sent` counts those sent since the last `rewind()`, which resets
-   * it to start a resend. `#sentOnce` counts those sent at least once, and `rewind()` does not reset it.
+   * Two counts of the instructions that have been sent but not acknowledged:
+   * - `#sent` counts those sent in the current pass over the queue. `rewind()` resets it to 0, so that they are all
+   *   sent again.
+   * - `#sentOnce` counts those that have been sent at least once. `rewind()` does not change it.
    */
   #sent = 0
   #sentOnce = 0
@@ -25,8 +27,8 @@ export class SendWindow {
   repeated = 0
   acknowledged = 0
   /**
-   * Number of instructions that were skipped because the market had processed them before this process first tried to
-   * send them.
+   * Number of instructions that this process skipped without ever sending them. The market had already processed an
+   * instruction with the same trader and sequence number.
    */
   takenBefore = 0
 
@@ -72,8 +74,9 @@ export class SendWindow {
   }
 
   /**
-   * Returns up to `most` instructions to send next. Stops at the first instruction whose trader's expected sequence
-   * number is not known yet.
+   * Returns up to `most` instructions to send next. An instruction can be sent only once this process knows which
+   * sequence number the market expects next from its trader. The result ends before the first instruction for which
+   * that is not known yet.
    */
   next(most: number): readonly TraderInstruction[] {
     let batch = this.#waiting.slice(this.#sent, this.#sent + most)
@@ -106,8 +109,8 @@ export class SendWindow {
   }
 
   /**
-   * Starts a resend. All unacknowledged instructions will be sent again, and so will the pending requests for traders'
-   * sequence numbers.
+   * Prepares to resend everything that the market has not answered. That covers all unacknowledged instructions (orders
+   * and cancels), and all unanswered requests for a trader's next sequence number.
    */
   rewind(): void {
     this.#sent = 0

@@ -7,8 +7,8 @@ import { SendWindow } from './send-window.ts'
 
 export interface TraderTotals {
   /**
-   * Number of distinct instructions that this process has sent or is about to send. It excludes those that the market
-   * already had (`takenBefore`).
+   * Number of distinct instructions (orders and cancels) that this process has sent or is about to send. Instructions
+   * that the market already had are not sent, and are counted in `takenBefore` instead.
    */
   readonly sent: number
   /** Number of sent instructions that the market has acknowledged. */
@@ -59,9 +59,10 @@ export class OrderSender {
    */
   #takers = ''
   /**
-   * The last gap (missing instruction) that the leader reported, identified by the sequence numbers that the leader
-   * expected. Batches that are already in flight make the leader report the same gap again. Remembering the gap ensures
-   * that it triggers only one resend.
+   * The last gap that the leader reported. A gap means that an instruction is missing, and makes this sender resend.
+   * Every batch that is already in flight then makes the leader report the same gap again, and those repeats must not
+   * cause more resends. The value is the JSON of the report's `standings`, which hold the sequence numbers that the
+   * leader expected.
    */
   #gap = ''
 
@@ -83,7 +84,7 @@ export class OrderSender {
     const { clock, client, onSend } = this.#options
     const source = new ReadAhead(this.#options.source, WINDOW)
     try {
-      await abortable(source.begun, signal) // an unreadable source fails at once, even if no market is running
+      await abortable(source.begun, signal) // start reading before waiting for the market, so that an unreadable source fails at once, even if no market is running
       this.#progressAt = this.#rewoundAt = this.#now
       this.#hasWork = !source.isOver()
       if (!this.#hasWork) return

@@ -20,8 +20,8 @@ export interface TakeOrders {
 /** Maximum number of commands that have been proposed but not yet applied. */
 const MAX_IN_FLIGHT = 8
 /**
- * Size at which the leader stops adding incoming batches to a Raft command. The size counts instructions, plus requests
- * for a trader's sequence number (`asks`).
+ * Size at which a Raft command counts as full, so that the leader adds no more incoming batches to it. The size is the
+ * number of instructions in the command, plus the number of requests for a trader's sequence number (`asks`).
  */
 const FULL_COMMAND = LIMITS.instructions / 4 - MAX_BATCH_ITEMS
 

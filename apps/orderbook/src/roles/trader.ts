@@ -11,7 +11,8 @@ import { untilOneEnds } from './until-one-ends.ts'
 export interface TraderOptions {
   readonly network: Network
   /**
-   * The instructions to send. The source is read once, up to 2 048 instructions ahead. See `generated` and `fromFile`.
+   * The instructions to send. The trader reads the source only once, and reads up to 2 048 instructions before it needs
+   * them. `generated` and `fromFile` create such sources.
    */
   readonly source: AsyncSource<TraderInstruction>
   /** Instructions per second. Default: as fast as the market accepts them. */
@@ -26,9 +27,11 @@ export interface TraderOptions {
 const STATUS_MS = 500
 
 /**
- * Sends each instruction (an order or a cancel) until the market acknowledges it; the market applies it only once.
- * Resolves when all are acknowledged. If the market already has an instruction with the same trader and sequence
- * number, the new one is not sent, but still counts in the returned totals.
+ * Sends the instructions (orders and cancels) from `options.source` to the market, and resolves when the market has
+ * acknowledged them all. Each instruction is resent until it is acknowledged, but the market applies it only once.
+ *
+ * An instruction is skipped if the market already has one with the same trader and sequence number. A skipped
+ * instruction still counts in the returned totals.
  *
  * Rejects with `ERR_TIMEOUT` after 60 s of waiting without any acknowledgement. Rejects with `ERR_TRADER_LIMIT` if the
  * market cannot take another trader, and with the signal's reason on abort. If `options.source` throws, rejects with

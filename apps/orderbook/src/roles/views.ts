@@ -22,8 +22,8 @@ export interface UpdateViewsOptions {
 
 const EVERY_MS = 100
 /**
- * Maximum number of traders checked in one update round. The check compares a trader's entries in the derived
- * collections with the order book.
+ * Maximum number of traders whose views are checked in one update round. A view is a collection derived from the order
+ * book, such as the traders' positions. The check finds the entries that no longer match the book.
  */
 const TRADERS = 256
 /** Maximum number of open orders listed per trader. */
@@ -96,8 +96,9 @@ function pricesOf(prices: PricesSoFar, views: Views, signal: AbortSignal): Write
 }
 
 /**
- * Tracks the latest trade price of each pair, using the recent fills that the order book keeps. If a pair has no recent
- * fill, its price in the shared prices collection is left unchanged.
+ * Tracks the latest trade price of each trading pair, in order to update the replicated collection of prices. The
+ * prices come from the trades (fills) in the order book, which keeps only recent ones. A pair with no recent trade
+ * keeps the price that the collection already has.
  */
 class PricesSoFar {
   readonly #book: OrderBook

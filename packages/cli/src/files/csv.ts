@@ -23,9 +23,10 @@ export interface Dialect {
 }
 
 /**
- * The parser's state within a cell. The state `quote` follows a quote character inside a quoted cell. That character
- * closes the cell unless a second one follows. The state `skip` discards the rest of a line that was reported as
- * invalid.
+ * The parser's state within a cell. Two of the states need explaining:
+ * - `quote`: the parser has just read a quote character inside a quoted cell. That character closes the cell, unless a
+ *   second quote follows.
+ * - `skip`: the line was reported as invalid, and the parser is discarding the rest of it.
  */
 type State = 'start' | 'plain' | 'quoted' | 'quote' | 'closed' | 'skip'
 
@@ -88,9 +89,11 @@ export class CsvParser {
       if (this.#state === 'skip') continue
       const offset = this.#text.length + i
       const isMismatched = !this.#step(code, offset)
-      // Detect an unclosed quote early: fail a multi-line row once it has twice as many separators (`#cuts`) as the
-      // header has cells (`width`). When such a row fails, all its lines but the first are parsed again. Failing early
-      // limits how many times one line can be parsed.
+      // Detect an unclosed quote early. A row that spans several lines fails once it has twice as many separators
+      // (`#cuts`) as the header has cells (`width`).
+      //
+      // This keeps parsing fast. After such a row has failed, all its lines but the first are parsed again. Ending the
+      // row early limits how often the same line can be parsed again.
       if (!isMismatched && offset < maxLine && (this.#breaks === 0 || this.#cuts.length < 2 * width)) continue
       return this.#fail(piece, i, isMismatched ? MISMATCHED : `the row has more than ${maxLine} characters`)
     }
@@ -159,7 +162,11 @@ export class CsvParser {
     return row
   }
 
-  /** Reports the first line of the current row as an unclosed quote, and queues the other lines to be parsed again. */
+  /**
+   * Recovers from a quote that was never closed, and that has therefore pulled the following lines into the current
+   * row. Returns only the row's first line, marked as invalid. The following lines are put back, to be parsed again as
+   * rows of their own.
+   */
   #unclosed(lineEnd: string): CsvRow {
     const end = this.#text.search(LINE_END)
     const row = {

@@ -68,8 +68,8 @@ function wholeCharacters(bytes: Buffer, encoding: Encoding | undefined): number 
   const lead = bytes[last] ?? 0
   const isCut = lead >= 0xc0 && last + sequenceLength(lead) > bytes.length
   if (!isCut) return bytes.length
-  // While the encoding is unknown, do not let the first byte be decoded on its own. Detecting UTF-16 needs the first
-  // two bytes together.
+  // Return the bytes before the incomplete character, which starts at `last`. If that is only one byte and the encoding
+  // is still unknown, return nothing instead. Detecting UTF-16 needs the first two bytes together.
   return encoding === undefined && last === 1 ? 0 : last
 }
 
@@ -80,7 +80,7 @@ function textIn(encoding: Encoding, bytes: Buffer): string {
     case 'utf-8':
       return isUtf8(bytes) ? bytes.toString('utf8') : bytes.toString('latin1').replaceAll(/[\x80-\xff]+/g, utf8Run)
     case 'windows-1252':
-      // Without `stream`, some releases of Node 24 decode this as Latin-1.
+      // The `stream` option works around a bug: without it, some releases of Node 24 decode Windows-1252 as Latin-1.
       return new TextDecoder(encoding).decode(bytes, { stream: true }).replaceAll(NOT_WINDOWS, UNDECODABLE)
     default:
       if (bytes.length % 2 === 1) return UNDECODABLE

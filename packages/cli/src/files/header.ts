@@ -7,10 +7,11 @@ import type { TextStream } from './text.ts'
 const SEPARATORS = [',', ';', '\t', '|']
 const DECLARATION = /^\s*"?sep=(.)"?[\s,;]*$/i
 /**
- * Number of cells at which a row no longer passes as a title above the header. The search for the header fails at a row
- * that lacks a required column, in two cases:
- * - The row names at least this many required columns. It is reported as an incomplete header.
- * - Otherwise, the row has at least this many non-empty cells. The header is reported as missing.
+ * Threshold for telling a title row from a faulty header. A CSV file may have title rows above its header, and the
+ * search for the header skips them. But a row that lacks a required column is not skipped as a title in two cases, and
+ * the search fails:
+ * - The row names at least this many of the required columns. The error reports an incomplete header.
+ * - Otherwise, the row has at least this many non-empty cells. The error reports that the header is missing.
  */
 const ENOUGH = 4
 const MAX_TITLES = 20

@@ -58,8 +58,8 @@ class Scanner {
   #depth = 0
   #isQuoted = false
   /**
-   * The previous character, used to detect a backslash escape. It is a space if the previous character was itself
-   * escaped.
+   * The previous character, used to detect a backslash escape. A character that was itself escaped is stored as a
+   * space. That way, the second backslash of `\\` does not escape the character after it.
    */
   #last = ' '
 

@@ -50,9 +50,11 @@ async function hasValuePerLine(file: string, first: string, stream: TextStream):
   const isNamedSo = JSON_LINES_NAME.test(file)
   const isCut = first.length >= MAX_START
   if (!first.startsWith('[')) return isCut ? !JSON_NAME.test(file) : isJson(first) || !(CONTINUED.test(first) || JSON_NAME.test(file))
-  // If the file starts with an array of objects, treat each object as a record. Programs write such arrays under any
-  // file name, and paginated output has several arrays in one file. The exception is a file whose name indicates JSON
-  // Lines (`isNamedSo`): there, a whole array may be one record.
+  // A file that starts with an array of objects is not read line by line: each object in the array is a record. That
+  // holds even if more arrays follow, as in paginated output, and programs write such arrays under any file name.
+  //
+  // The exception is a file whose name indicates JSON Lines (`isNamedSo`). There, each line may be one record that
+  // happens to be an array.
   const hasObjects = /^\[\s*(?:\{|\]|$)/.test(first)
   if (hasObjects && !isNamedSo) return false
   if (isCut) return isNamedSo && !hasObjects
@@ -72,7 +74,8 @@ function isJson(text: string): boolean {
 async function peekLines(stream: TextStream, count: number): Promise<readonly string[]> {
   let read = ''
   let lines: string[] = []
-  // Read until there are `count + 1` elements, because the last element of `lines` is an unfinished line.
+  // Read until `lines` has `count + 1` elements. Its last element may be an unfinished line, so only then are `count`
+  // lines complete.
   while (lines.length <= count && read.length < 2 * MAX_START) {
     const piece = await stream.read()
     if (piece === undefined) break

@@ -72,9 +72,10 @@ function valuesOf(
     return isFilled ? invalidRecord(`${counts}; a cell that contains ${JSON.stringify(separator)} must be in quotes`) : values
   }
   if (!isEnded) return invalidRecord(`${counts}, and the file ends within this line; it may have been cut off`)
-  // The row has too few cells. That is usually harmless, because spreadsheets omit empty cells at the end. Accept the
-  // row if its last cell is in a column that the caller reads (`positions`). Otherwise reject it, because an earlier
-  // cell may be missing.
+  // The row has too few cells. That is usually harmless, because spreadsheets omit empty cells at the end of a row. But
+  // a cell could also be missing in the middle, which would shift the later cells into the wrong columns.
+  //
+  // Accept the row only if its last cell is in one of the columns that the caller reads (`positions`).
   return [...positions.values()].includes(cells.length - 1)
     ? values
     : invalidRecord(`${counts}; add the missing cells, even if they are empty`)

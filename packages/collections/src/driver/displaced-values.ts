@@ -45,8 +45,8 @@ export interface DisplacedSummary {
 }
 
 /**
- * Logs a warning when a merge discards (displaces) values, for example in favour of conflicting writes. Also keeps the
- * latest such values for a summary.
+ * Reports the values that are discarded (displaced) when two lineages merge, for example because they lost to a
+ * conflicting write. It logs a warning, and keeps the latest such values in `summary`.
  *
  * Other nodes can read the warning and the summary through the inspect service. Both therefore omit keys and values if
  * the collection is protected by a secret or tickets.
@@ -68,8 +68,9 @@ export class DisplacedLog {
     const shown = this.#isProtected ? [] : displaced.slice(-MAX_SHOWN).map((copy) => textsOf(copy()))
     const { count = 0, latest = [] } = this.summary ?? {}
     this.summary = { count: count + displaced.length, latest: [...latest, ...shown].slice(-MAX_SHOWN) }
-    // Put the keys on the warning's second line, so that they stay private. The inspect service shows only the first
-    // line to other nodes. It shows that line even if this node is configured to hide names.
+    // Put the keys on the warning's second line, so that they stay private. Other nodes can read the first line of a
+    // warning through the inspect service, even if this node is configured to hide names. They never see the second
+    // line.
     const keys = shown.flatMap(({ key }) => key ?? [])
     this.#logger.warn(
       'collection %s: a merge displaced %d of its values, which lost to conflicting writes; the `reset` event of changes() lists them; set `quorum` to prevent conflicting writes%s',

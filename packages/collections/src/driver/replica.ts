@@ -124,8 +124,9 @@ export class CollectionReplica<State> {
     for (;;) {
       await this.until(() => compare() !== 'ahead', wait)
       if (compare() === 'reached') return
-      // The version looks unreachable, but the replica may have just switched to a lineage that continues the old one.
-      // The event that reports this relationship arrives slightly later. Wait for that event before giving up.
+      // The wanted version seems to belong to a lineage that this replica will never reach. That may be a false alarm:
+      // the replica may have just switched to a child lineage, which continues the old one. The event that links the
+      // child to its parent arrives slightly after the switch. Wait for that event, then compare again.
       await sleep(this.#init.clock, 0, wait)
       if (compare() === 'never') throw superseded(version, this.version)
     }
@@ -150,7 +151,7 @@ export class CollectionReplica<State> {
   }
 
   #onApplied(write: () => AppliedWrite, { index }: ApplyContext): void {
-    if (index <= this.group.position.value.index) return // Skip a write that was already published. A write can be applied twice, because a member replays log entries after fetching the metadata that it needs for merges.
+    if (index <= this.group.position.value.index) return // Skip a write that was already published. A write can be applied a second time: a member may rebuild its state from a snapshot, to add the metadata that merges need, and then replay the later log entries.
     this.#publishReset()
     const lineage = this.group.lineage ?? NO_LINEAGE
     this.#changes.publish(() => ({ type: 'write', version: { lineage, index }, ...write() }))

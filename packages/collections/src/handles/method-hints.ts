@@ -2,9 +2,11 @@
 const WRITES = /^(?:add|clear|compareExchange|delete|extend|insert|pop|push|put|remove|set|shift|swap|truncate|unshift|update|write)/
 
 /**
- * Detects attempts to use a write method that a handle does not have, and calls `report` so that advice can be given.
- * Node runs TypeScript without checking types, and its error "is not a function" does not say what to do. The method
- * stays undefined, so programs can still test whether it exists.
+ * Calls `report` when a program accesses a write method that the collection handle does not have, such as `insert` on a
+ * reader. The callback can then give advice. Node runs TypeScript without checking types, so the program would
+ * otherwise get only the error "is not a function".
+ *
+ * The missing method still reads as undefined, so programs can test whether it exists.
  */
 export function watchMissingWrites<Handle>(prototype: object, report: (handle: Handle, method: string) => void): void {
   const get = (target: object, key: string | symbol, handle: Handle): unknown => {
@@ -15,8 +17,9 @@ export function watchMissingWrites<Handle>(prototype: object, report: (handle: H
 }
 
 /**
- * Returns advice for a program that has called a nonexistent write method. The advice can list the valid write methods:
- * these are taken to be all methods declared directly on the writer's class.
+ * Returns advice for a program that has called a nonexistent write method. For a read-only handle, the advice is to
+ * open a writer. For a writer, the advice lists the valid write methods. The list assumes that every method declared
+ * directly on the writer's class is a write method.
  */
 export function missingWriteHint(handle: object, isWriter: boolean): string {
   if (!isWriter) return 'a reader cannot write, so open the collection with collections.writer()'

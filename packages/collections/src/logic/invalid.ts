@@ -1,15 +1,17 @@
 import { MosaikError } from '@mosaik/core'
 
 /**
- * Maps an error to the fixed text that members put in their reply when they refuse a command because of that error. An
- * error is listed only if this text differs from the error's message.
+ * For an error that makes members refuse a command, the text that they reply with. That text is fixed, because the
+ * reply must be identical on every member. An error is listed only if the text differs from its message.
  */
 const codes = new WeakMap<object, string>()
 
 /**
- * Creates an `ERR_INVALID_DATUM` error. If the error makes members refuse a command, they reply with the text
- * `refusal`, which defaults to `message`. That reply must be identical on every member. So pass a fixed text from
- * `REFUSALS` for any error that can cause a refusal.
+ * Creates an `ERR_INVALID_DATUM` error.
+ *
+ * Such an error can make the members of a group refuse a replicated command. Their reply then contains the text
+ * `refusal`, which defaults to `message`. The reply must be identical on every member, even across releases. So if the
+ * error can cause a command to be refused, pass a fixed text from `REFUSALS` as `refusal`.
  */
 export function invalidDatum(message: string, datum: unknown, refusal: string = message): MosaikError {
   const error = new MosaikError('ERR_INVALID_DATUM', message, { datum })

@@ -33,8 +33,10 @@ export class LineageGraph {
   }
 
   /**
-   * Checks whether a replica at the log position `here` includes the version `wanted`. Returns `reached` if it does,
-   * and `ahead` if it may do so later. Returns `never` if the replica's lineage does not continue from that version.
+   * Checks whether a replica at the log position `here` includes the version `wanted`. Returns:
+   * - `reached` if it does.
+   * - `ahead` if that version is still ahead of the replica, which may reach it later.
+   * - `never` if the replica's lineage does not continue from that version.
    */
   compare(wanted: Version, here: { readonly lineage: LineageId | undefined; readonly index: Index }): 'reached' | 'ahead' | 'never' {
     if (wanted.index <= 0) return 'reached'

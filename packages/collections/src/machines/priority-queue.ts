@@ -255,7 +255,10 @@ function entryElement<P, K, V>({
   }
 }
 
-/** One entry of a queue, as both indexes store it. It is immutable, because snapshots share it. */
+/**
+ * One entry of a queue. The same object is stored in both of the queue's trees: the one sorted by key, and the one
+ * sorted by priority. It is immutable, because snapshots share it.
+ */
 interface QueueSlot<P, V> {
   readonly priority: P
   /** The entry's key, encoded as a string by `keyText`. */
@@ -381,8 +384,8 @@ class TreeQueue<P, K, V> implements PriorityQueueState<P, K, V> {
   }
 
   /**
-   * Converts a stored entry to a `[priority, key, value]` tuple. The value is not copied, so the tuple must not be
-   * handed to readers.
+   * Converts a stored entry to a `[priority, key, value]` tuple. The value is not copied. Do not hand the tuple to the
+   * application, which could then modify the replicated state.
    */
   entry(slot: QueueSlot<P, V> | undefined): QueueTuple<P, K, V> | undefined {
     return slot && [slot.priority, this.#key.valueOf(keyOfText(slot.text)), slot.value]

@@ -19,7 +19,7 @@ export function setMachine<T>(options: MachineOptions, type?: Datum<T>): Collect
     draft: () => treeDraft(state.tree, (tree) => (state.tree = tree)),
     encode: () => NO_BYTES,
     decode: (text, _, misfit) => void receiveElement(element, keyOfText(text), misfit),
-    displaced: undefined, // a merge never displaces a value in a set, because elements with equal keys are equal
+    displaced: undefined, // a Set has no merge conflicts to report: each element is its own key, so two entries with the same key are always equal
   }
   return createMachine<SetState<T>>(options, {
     kind: 'set',
@@ -168,8 +168,9 @@ class TreeSet<T> implements SetState<T> {
   }
 
   /**
-   * Returns the distinct elements of `other`, indexed by their encoded form. A value that cannot be encoded as an
-   * element of this set is indexed by a unique placeholder.
+   * Returns the distinct elements of `other` in a map whose keys are their encoded forms. A value that is not valid as
+   * an element of this set has no encoded form. It gets a unique placeholder as its key, which matches no element of
+   * this set.
    */
   #read<U>(other: ReadonlySetLike<U>): Map<string, U> {
     const texts = new Map<string, U>()

@@ -4,8 +4,8 @@ import type { ReportMisfit } from '../logic/values/element.ts'
 import type { Displaced } from '../types/collection.ts'
 
 /**
- * One write: the name of the writer's method and its arguments. The group's `superseded` event reports writes in this
- * form.
+ * One write to a collection: the name of the method that was called, such as `insert`, and its arguments. When the
+ * group's lineage is absorbed in a merge, the group's `superseded` event reports writes in this form.
  */
 export interface CollectionCommand {
   readonly method: string

@@ -156,7 +156,10 @@ class SequenceVec<T> implements VecState<T> {
     return Number.isInteger(index) && index >= 0 && index < this.length
   }
 
-  /** Returns the stored element without copying it, so it must not be handed to readers. */
+  /**
+   * Returns the stored element itself, not a copy. Do not hand it to the application, which could then modify the
+   * replicated state.
+   */
   held(index: number): T | undefined {
     return this.has(index) ? this.sequence.get(index) : undefined
   }

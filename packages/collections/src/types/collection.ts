@@ -66,10 +66,12 @@ export interface CollectionConditions {
   /**
    * Resolves when this replica includes every write up to `version`.
    *
-   * `version` may come from an earlier lineage (an earlier history of the group). It counts as included only if the
-   * current lineage inherited that lineage's log at least up to the version's index. Otherwise the call rejects with
-   * `ERR_SUPERSEDED`. The call also rejects with that error if a merge has absorbed the version's lineage into another
-   * one.
+   * `version` may come from an earlier lineage (an earlier history of the group). The call then resolves only if the
+   * current lineage continues that lineage's log at least up to the version's index.
+   *
+   * The call rejects with `ERR_SUPERSEDED` in two cases:
+   * - The current lineage does not continue that log so far.
+   * - The version's lineage was absorbed by another lineage in a merge.
    */
   reaches(version: Version | Committed<unknown> | Write<unknown>, options?: WaitOptions): Promise<void>
 }

@@ -26,8 +26,8 @@ export interface RecordEntry {
   /** The entry's key, encoded as a string by `keyText`. Undefined in a Vec. */
   readonly key: string | undefined
   /**
-   * The entry's value, in the same encoding as in a snapshot. Undefined if the sender omitted it because the lineage
-   * that receives this record in the merge already has the entry.
+   * The entry's value, in the same encoding as in a snapshot. It is undefined if the sender left it out. The sender
+   * does that when the lineage into which it is merging already has this entry.
    */
   readonly value: Uint8Array | undefined
 }
@@ -126,8 +126,9 @@ class RecordReader {
   }
 
   /**
-   * Skips one key or value in the record's byte string, and returns the position after it. The length to skip is the
-   * next item in the record's list of integers.
+   * Advances past the next key or value, and returns the position after it. A record stores all keys and values back to
+   * back in one byte string, and their lengths in a separate list of integers. The next integer in that list is the
+   * number of bytes to skip.
    */
   #skipBytes(): number {
     return (this.#bytesRead += this.#integer(this.#bytes.length - this.#bytesRead))
@@ -147,8 +148,10 @@ class RecordReader {
 }
 
 /**
- * Computes a *content stamp*: a number that identifies an entry when it is unknown which write stored it. The hash
- * input is the key's length (u32), the key and the value. The number is the first 53 bits of the SHA-256.
+ * Computes a *content stamp*: a number that identifies a collection entry by its key and value. An entry is normally
+ * identified by the write that stored it; this number is used when that write is unknown.
+ *
+ * The number is the first 53 bits of the SHA-256 of the key's length (u32), the key and the value.
  */
 export function contentNumber(key: Uint8Array, value: Uint8Array): number {
   const bytes = Buffer.allocUnsafe(4 + key.length + value.length)

@@ -5,13 +5,14 @@ import { firstIndex, indexKey } from './index-key.ts'
 import { contentNumber, readMergeRecord, type RecordEntry, RecordWriter } from './merge-records.ts'
 
 /**
- * Number of stamps (write ids) per snapshot item; each entry of the collection has one stamp. Such an item usually
- * takes 6 KiB, or 80 KiB if every entry was written by a different client session.
+ * Number of stamps that are packed into one snapshot item. Each entry of the collection has one stamp: the id of the
+ * write that stored it. A full item usually takes 6 KiB, or 80 KiB if every entry was written by a different client
+ * session.
  */
 const STAMPS_PER_ITEM = 1_024
 const RECORD_BYTES = 64 * 1024
 
-/** The entries of a state at one moment, in the order of its snapshot items. */
+/** The entries of a collection at one moment, in the order in which its snapshot lists them. */
 export interface EntryView<V> {
   readonly size: number
   columns(): Iterable<Columns<V>, undefined>
@@ -50,14 +51,15 @@ function entryAt({ stamp, swap }: LeafCursor<unknown>, table: StampTable, key?: 
 }
 
 /**
- * Reads the stamps (write ids) that `stampSource` stored in a snapshot, and returns them one per entry, in order. If
- * the constructor gets no snapshot items, the reader returns `NO_STAMP` for every entry.
+ * Reads the stamps that `stampSource` stored in a snapshot. A stamp is the id of the write that stored a collection's
+ * entry. The reader returns one stamp per entry, in order. If it is created without snapshot items, it returns
+ * `NO_STAMP` for every entry.
  */
 export class StampReader {
   readonly table: StampTable = new StampTable()
   /**
-   * Id of the last `swap` write that moved the current Vec element, or `NO_STAMP` if the element was never swapped. The
-   * current element is the one that was last passed to `next`.
+   * Id of the last `swap` write that moved the Vec element that was most recently passed to `next`. It is `NO_STAMP` if
+   * that element was never swapped.
    */
   swap: PackedStamp = NO_STAMP
   /**

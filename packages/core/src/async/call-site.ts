@@ -3,8 +3,10 @@ import { MosaikError } from '../check/error.ts'
 const CALLED = '\n  called\n'
 /**
  * Maximum number of stack traces captured in one synchronous stretch of code. Each capture takes several microseconds,
- * so calls beyond the limit get no trace. If a stretch makes more calls than this, the limit for the next stretch drops
- * to one.
+ * so further calls into Mosaik get no trace.
+ *
+ * If a stretch makes more calls than this, the next stretch captures only one trace. That keeps the cost low for a
+ * program that makes many calls in a loop.
  */
 const MAX_CAPTURES_PER_TICK = 8
 
@@ -31,9 +33,9 @@ function endStretch(): void {
  * Records where the application called the function `entry`, so that `located` can add that stack trace to a later
  * error. V8 itself includes the caller in an asynchronous stack trace only if the call is awaited.
  *
- * To keep bursts of calls cheap, only the first 8 calls of a burst capture a trace, and the rest return undefined. A
- * burst ends when the microtask queue next runs. If the previous burst had more than 8 calls, only the first call
- * captures a trace.
+ * Capturing a trace is slow, so it is limited within a burst: the calls that are made before the microtask queue next
+ * runs. Only the first 8 calls of a burst capture a trace, and the rest return undefined. After a burst of more than 8
+ * calls, the limit for the next burst is 1.
  *
  * Internal: shared by Mosaik's packages; programs should not need it.
  *

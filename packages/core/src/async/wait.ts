@@ -47,7 +47,8 @@ export async function explained<T>(wait: Promise<T>, signal: AbortSignal | undef
 }
 
 function explain(error: unknown, missing: () => string): void {
-  // If several waits share one signal, only the first to see the timeout extends the message.
+  // Extend only the message of a timeout error, and only once. Waits that share a signal also share its error. An own
+  // `message` property shows that another wait has already extended the message.
   if (!(error instanceof DOMException) || error.name !== 'TimeoutError' || Object.hasOwn(error, 'message')) return
   Object.defineProperty(error, 'message', { value: `${error.message}: ${missing()}`, configurable: true, writable: true })
 }

@@ -260,8 +260,8 @@ class Reader {
 
 function integer(major: number, argument: number | bigint): number | bigint {
   if (typeof argument === 'bigint') return major === 0 ? argument : -1n - argument
-  // -2⁵³ must become a bigint, because it is not a safe integer. It needs this special case because CBOR stores a
-  // negative n as -1 - n, here 2⁵³ − 1, which is safe.
+  // Handle -2⁵³ separately. CBOR stores a negative number n as the argument -1 - n. For -2⁵³ that argument is 2⁵³ − 1,
+  // a safe integer, so it was not read as a bigint. But -2⁵³ itself is not a safe integer, and must become a bigint.
   if (argument === Number.MAX_SAFE_INTEGER && major === 1) return -1n - BigInt(argument)
   return major === 0 ? argument : -1 - argument
 }

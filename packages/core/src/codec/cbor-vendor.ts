@@ -19,9 +19,13 @@ newBlock()
 let encoding = false
 
 /**
- * Encodes a value with cbor-x and returns a plain `Uint8Array`. Small results share blocks of 8 KiB, as Node's buffers
- * do, because a separate allocation would cost three times as much as the encoding. Larger results are copied, so that
- * they do not keep an enlarged block alive.
+ * Encodes a value with cbor-x and returns a plain `Uint8Array`.
+ *
+ * A small result is a view into a shared block of 8 KiB, like a small Node `Buffer`. Allocating separate memory for it
+ * would cost three times as much as the encoding.
+ *
+ * For a larger result, the encoder has to enlarge its block. Such a result is copied out, so that it does not keep the
+ * enlarged block in memory.
  */
 export function encodeCbor(value: unknown): Uint8Array {
   if (encoding) throw new Error('cannot encode a value while another one is being encoded; a getter may have called the encoder')

@@ -1,9 +1,12 @@
 /**
  * Converts values to bytes and back. Both methods throw on input that they cannot handle.
  *
- * Streams and groups copy the result of `encode`, so a codec may reuse its buffer. `decode` receives a copy, which it
- * may modify or return. A small copy is a view into a shared buffer of at most 16 KiB, much like a result of
- * `Buffer.from`. With `zeroCopy`, streams skip both copies.
+ * Streams and groups copy the bytes in both directions:
+ * - They copy the result of `encode`, so a codec may reuse its output buffer.
+ * - They pass a copy to `decode`, so `decode` may modify or return its input. A small input is a view into a shared
+ *   buffer of at most 16 KiB, much like a result of `Buffer.from`.
+ *
+ * If the codec sets `zeroCopy`, streams make neither copy.
  */
 export interface Codec<T> {
   encode(value: T): Uint8Array
@@ -52,7 +55,7 @@ export type Datum<T> = StandardSchemaV1<unknown, T> | Codec<T>
 export type DatumWithInput<T, Input> = Datum<T> | StandardSchemaV1<Input, T>
 
 /**
- * Lets a write accept a schema's input type, `Input`, as well as its output type, `T`. Resolves to `Input`, or to
- * `never` if every `Input` is already a `T`.
+ * The additional type that a write accepts besides `T`, the output type of a schema. It is the schema's input type,
+ * `Input`, or `never` if every `Input` is already a `T`.
  */
 export type ExtraInput<T, Input> = [Input] extends [T] ? never : Input

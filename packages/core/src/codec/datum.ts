@@ -111,9 +111,9 @@ function rethrow(cause: unknown): never {
 }
 
 /**
- * Marks a codec so that `datumCodec` skips its defensive copies, and returns the marked codec. Normally the output of
- * `encode` and the input of `decode` are both copied. Skipping that is safe only if nothing keeps or changes those
- * bytes. A schema is returned unchanged.
+ * Returns a version of a codec for which `datumCodec` makes no defensive copies. Normally `datumCodec` copies both the
+ * bytes that `encode` returns and the bytes that are passed to `decode`. Skipping the copies is safe only if nothing
+ * keeps or changes those bytes. If `datum` is a schema rather than a codec, it is returned unchanged.
  *
  * Internal: shared by Mosaik's packages; programs should not need it.
  *

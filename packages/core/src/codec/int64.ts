@@ -5,16 +5,19 @@
 const LEAST = 2n ** 32n
 
 /**
- * Returns true if a 64-bit CBOR integer with this value could be either a number or a bigint. Other encoders write
- * numbers from 2³² upwards as 64-bit integers, whereas release 0.1.0 wrote bigints that way.
+ * Returns true if it is unclear whether a 64-bit CBOR integer with this value was written as a number or as a bigint.
+ *
+ * Release 0.1.0 of Mosaik wrote bigints as 64-bit integers. Other CBOR encoders use the same form for numbers from 2³²
+ * upwards. So a safe integer of that size could be either.
  */
 export function mayBeNumber(value: bigint): boolean {
   return (value < 0n ? -1n - value : value) >= LEAST && Number.isSafeInteger(Number(value))
 }
 
 /**
- * Makes ambiguous 64-bit integers (see `mayBeNumber`) decode as numbers instead of bigints. Returns a copy of the CBOR
- * bytes with those integers rewritten as 64-bit floats. `places` lists the offsets of all 64-bit integers.
+ * Returns a copy of the CBOR bytes in which certain 64-bit integers are rewritten as 64-bit floats, so that they decode
+ * as numbers instead of bigints. This applies to integers whose sender may have meant either type (see `mayBeNumber`).
+ * `places` lists the offsets of all 64-bit integers in `bytes`.
  */
 export function withNumbers(bytes: Uint8Array, places: readonly number[]): Uint8Array {
   const copy = new Uint8Array(bytes)

@@ -22,8 +22,8 @@ export function shortText(bytes: Uint8Array, start: number, end: number): string
 }
 
 /**
- * Like `shortText`, but caches the result. V8 must intern a new string before using it as a property name, and a cached
- * string is already interned.
+ * Decodes a property name like `shortText`, but caches the resulting string. Reusing the string is faster, because V8
+ * must intern (look up and deduplicate) each new string before using it as a property name.
  */
 export function shortName(bytes: Uint8Array, start: number, end: number): string | undefined {
   let hash = 0

@@ -7,9 +7,11 @@ const MIN_SLAB_BYTES = 256
 const MAX_SLAB_BYTES = 16 * 1024
 
 /**
- * Stores the byte strings of one queue or log compactly, in shared buffers called slabs. A small byte string is often a
- * view into a network chunk or Node's buffer pool, and would otherwise keep that whole buffer in memory. A slab holds
- * only neighbouring entries of the queue, which are released at about the same time.
+ * Stores the byte strings of one queue or log compactly, by copying them into shared buffers called slabs.
+ *
+ * A small byte string is often a view into a network chunk or Node's buffer pool. Without the copy, it would keep that
+ * whole buffer in memory. Slabs do not have this problem: a slab holds only neighbouring entries of the queue, so all
+ * its content is released at about the same time.
  *
  * Internal: shared by Mosaik's packages; programs should not need it.
  *
@@ -21,12 +23,13 @@ export interface SlabAllocator {
   /** Returns a copy, which later changes to `bytes` do not affect. */
   copy(bytes: Uint8Array): Uint8Array
   /**
-   * Like `copy`, for bytes that are never modified. Returns `bytes` itself if keeping its underlying buffer alive
-   * wastes little memory. That is true in two cases:
+   * Like `copy`, but may return `bytes` itself, so the caller must never modify them. Returning `bytes` keeps their
+   * whole underlying buffer in memory. The copy is therefore skipped only in two cases, in which that wastes little:
    *
-   * - The byte string is large and fills its whole buffer.
-   * - The byte string is small, and its buffer is no larger than a slab and will probably be at least half used. The
-   *   expected use is the number of bytes that this method kept from the previous buffer.
+   * - `bytes` is large and fills its whole buffer.
+   * - `bytes` is small, its buffer has at most 16 KiB, and calls of this method will probably keep at least half of
+   *   that buffer. The method assumes that they will keep as many bytes from this buffer as they did from the previous
+   *   one.
    */
   adopt(bytes: Uint8Array): Uint8Array
 }
@@ -50,9 +53,10 @@ class Slabs implements SlabAllocator {
   #slab = NO_BYTES
   #used = 0
   /**
-   * State from which `adopt` decides whether to copy a small byte string or keep it as it is. `#source` is the buffer
-   * that held the previous byte string. `#runBytes` counts the bytes adopted from that buffer. `#isDense` is true if
-   * byte strings in that buffer are kept without copying.
+   * Three fields from which `adopt` decides whether to copy a small byte string or keep it as it is:
+   * - `#source` is the buffer that held the previous byte string passed to `adopt`.
+   * - `#runBytes` counts the bytes that `adopt` has taken from `#source` so far.
+   * - `#isDense` is true if `adopt` keeps the byte strings in `#source` without copying them.
    */
   #source: ArrayBufferLike = NO_BUFFER
   #runBytes = 0
@@ -78,9 +82,10 @@ class Slabs implements SlabAllocator {
     if (buffer !== this.#source) {
       const { byteLength } = buffer
       if (byteLength > MAX_SLAB_BYTES) return this.copy(bytes)
-      // Decide whether to copy bytes out of this buffer, or keep views into it. A view keeps the whole buffer in
-      // memory, so use views only if they are likely to cover at least half of it. The bytes taken from the previous
-      // buffer serve as the estimate. This rule limits the retained memory to twice the bytes taken.
+      // The bytes come from a different buffer than last time. Decide whether to keep views into this buffer, or to
+      // copy bytes out of it. A view keeps the whole buffer in memory, so use views only if they are likely to cover at
+      // least half of it. As the estimate, use the number of bytes that were taken from the previous buffer
+      // (`#runBytes`). This rule limits the retained memory to twice the bytes taken.
       this.#isDense = 2 * this.#runBytes >= byteLength
       this.#source = buffer
       this.#runBytes = 0
@@ -89,7 +94,10 @@ class Slabs implements SlabAllocator {
     return this.#isDense ? bytes : this.copy(bytes)
   }
 
-  /** Returns the offset of `length` free bytes in the current slab, which may be a new one. */
+  /**
+   * Reserves `length` bytes in the current slab (a shared buffer), and returns their offset. Starts a new slab first if
+   * the current one lacks room.
+   */
   #reserve(length: number): number {
     if (this.#used + length > this.#slab.length) {
       this.#buffer = new ArrayBuffer(Math.min(MAX_SLAB_BYTES, Math.max(MIN_SLAB_BYTES, 2 * this.#slab.length, length)))

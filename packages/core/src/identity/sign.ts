@@ -9,8 +9,8 @@ const SIGNATURE_BYTES = 64
 const CACHED_KEYS = 4096
 const CACHED_SIGNATURES = 4096
 /**
- * A successful verification is cached only if the signed data has at most this many bytes. Mosaik signs hashes, which
- * are short enough.
+ * Maximum size of the signed data for which a successful verification is cached, in bytes. Mosaik signs only hashes,
+ * which fit within this limit.
  */
 const CACHED_BYTES = 64
 

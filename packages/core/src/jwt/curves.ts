@@ -66,8 +66,9 @@ export function isPublicPoint(bytes: Uint8Array): boolean {
   for (const byte of bytes.toReversed()) y = (y << 8n) | BigInt(byte)
   y &= 2n ** 255n - 1n
   if (y >= P || [0n, 1n, P - 1n, ORDER_8, P - ORDER_8].includes(y)) return false
-  // The point is on the curve if x² = u/v = (y² - 1) / (d·y² + 1) is a square. That holds exactly if u·v is a square,
-  // which Euler's criterion tests.
+  // Check that a point with this y exists on the curve. By the curve equation, its x must satisfy x² = u/v, with u and
+  // v as below. So u/v must be a square modulo P. That is the case exactly if u·v is a square, which the last line
+  // tests with Euler's criterion.
   const u = y * y - 1n
   const v = D * y * y + 1n
   return power((u * v) % P, (P - 1n) / 2n) === 1n

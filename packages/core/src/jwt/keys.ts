@@ -15,7 +15,10 @@ export interface VerifyingKey {
    * which is a hash of the validator's configuration.
    */
   readonly fingerprint: UniqueId
-  /** True if computing the fingerprint requires knowing a secret. */
+  /**
+   * True if the key is a shared secret (an `HS…` algorithm), so that only someone who knows the secret can compute
+   * `fingerprint`.
+   */
   readonly secret: boolean
   verify(signed: Uint8Array, signature: Uint8Array): boolean
 }

@@ -35,8 +35,8 @@ export interface JwtValidatorOptions {
   /** Accepted values of `aud`. If `aud` is an array, one of its elements must match. Default: `aud` is not checked. */
   audiences?: readonly string[]
   /**
-   * Required value of the `sub` claim. This is an extra check: `sub` must always be the peer id of the ticket's holder,
-   * with or without this option.
+   * Required value of the `sub` claim. With or without this option, `sub` must be the peer id of the ticket's holder.
+   * Setting the option therefore admits only the peer with this id.
    */
   subject?: string
   /**

@@ -52,8 +52,8 @@ class StreamLink implements Link {
    */
   #grantedWindow = INITIAL_CREDIT_BYTES
   /**
-   * Flow-control credit that this side owes the peer, in bytes. It grows as messages are consumed, until it is sent in
-   * a credit frame.
+   * Number of bytes that this side has consumed, but not yet reported to the peer. They are reported in a credit frame,
+   * which allows the peer to send that many bytes more.
    */
   #taken = 0
   #handler: MessageHandler | undefined
@@ -204,8 +204,9 @@ class StreamLink implements Link {
   }
 
   /**
-   * Returns flow-control credit to the peer once a quarter of the window has been consumed. The first time, it also
-   * adds the credit that widens the window to `windowBytes`.
+   * Allows the peer to send more bytes (returns flow-control credit), once this side has consumed a quarter of the
+   * window. A link starts with a small initial window. The first grant therefore includes extra credit, which widens
+   * the window to `windowBytes`.
    */
   #returnCredit(): void {
     if (this.#taken < this.#grantedWindow / 4 || this.#ended !== undefined || this.#outbox.finished) return

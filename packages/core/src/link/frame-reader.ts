@@ -18,18 +18,23 @@ const MAX_CLOSE_REST_BYTES = 5 + MAX_CLOSE_NAME_BYTES + MAX_CLOSE_DETAIL_BYTES
 /** Initial buffer size for a frame that spans several chunks. The buffer grows further only as data arrives. */
 const FIRST_ALLOCATION_BYTES = 4096
 /**
- * A received chunk counts as dense if it fills at least 1 / `DENSE_SHARE` of its underlying buffer. Only payloads in
- * dense chunks may be kept without copying. For comparison, Node reads TLS records of up to 16 KiB into shared buffers
- * of 64 KiB.
+ * Threshold for keeping a received payload without copying it. A payload is a view into a received chunk, and keeps the
+ * chunk's whole underlying buffer in memory. So a payload may be kept uncopied only if its chunk fills at least 1 /
+ * `DENSE_SHARE` of that buffer.
+ *
+ * For comparison, Node reads TLS records of up to 16 KiB into shared buffers of 64 KiB, so a full record fills a
+ * quarter.
  */
 const DENSE_SHARE = 8
 
 /** Receives the frames that a `LinkFrameReader` has parsed. */
 export interface LinkFrameHandler {
   /**
-   * Called with each message. `mayKeep` is true if the handler may keep `payload` without copying it. This requires
-   * that its memory is never reused, and that the received chunk fills enough of its buffer (see `DENSE_SHARE`) to
-   * justify keeping that buffer alive.
+   * Called with each message. `mayKeep` is true if the handler may keep `payload` without copying it. That requires two
+   * things:
+   * - The payload's memory is never reused.
+   * - The received chunk fills enough of its underlying buffer (see `DENSE_SHARE`). Keeping a payload keeps that whole
+   *   buffer alive, which would waste memory if the buffer were mostly unused.
    */
   onMessage(payload: Uint8Array, mayKeep: boolean): void
   onCredit(bytes: number): void

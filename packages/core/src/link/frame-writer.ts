@@ -10,8 +10,8 @@ const SMALLEST_SLAB_BYTES = 1024
  */
 const FULL_SLAB_BYTES = BATCH_BYTES + 256
 /**
- * Size in bytes below which an unfinished batch of frames moves to a new buffer when its buffer runs out of room. The
- * batch then keeps growing there. A batch of this size or more is finished as it is.
+ * Size in bytes that decides what happens to an unfinished batch of frames when its buffer runs out of room. A smaller
+ * batch is copied to a new buffer, and keeps growing there. A batch of this size or more is finished as it is.
  */
 const SMALL_BATCH_BYTES = BATCH_BYTES / 4
 /** If a write buffer (slab) fills up after fewer than this many batches of frames, the next buffer is made larger. */
@@ -45,7 +45,10 @@ class Slab {
     return { bytes: this.memory.subarray(from, to), done: this.#done }
   }
 
-  /** Marks this buffer as full. It is freed once `done` has been called for every batch in it. */
+  /**
+   * Marks this buffer as full. Parts of the buffer have been lent out as batches of frames to send. The buffer is freed
+   * once the `done` function of every such batch has been called.
+   */
   retire(): void {
     this.#full = true
     if (this.#lent === 0) this.#onFree(this)
@@ -72,9 +75,13 @@ export interface LinkBatch {
 }
 
 /**
- * Writes frames consecutively into buffers, called slabs, and returns them as batches of complete frames. A batch's
- * memory is not overwritten before its `done` is called; the next batch uses the rest of the slab. The slab size adapts
- * to the batch size, so an idle link holds little memory and a busy link cycles through a few slabs.
+ * Collects outgoing frames, and returns them in batches of complete frames.
+ *
+ * Frames are written one after another into a buffer called a slab. Each batch is a section of a slab, and the next
+ * batch continues behind it. A batch's memory is reused only after the caller has called the batch's `done`.
+ *
+ * The size of new slabs adapts to the size of the batches. An idle link thus holds little memory, and a busy link
+ * reuses a few large slabs.
  */
 export class LinkFrameWriter {
   readonly #spare: Slab[] = []
@@ -83,8 +90,8 @@ export class LinkFrameWriter {
   #start = 0
   #end = 0
   /**
-   * Size of the next buffer to allocate, in bytes. The field after this one, `#served`, counts the batches that have
-   * been finished in the current buffer.
+   * Size of the next buffer to allocate, in bytes. It is adjusted according to `#served`: the number of batches of
+   * frames that have been finished in the current buffer.
    */
   #slabBytes = SMALLEST_SLAB_BYTES
   #served = 0
@@ -124,7 +131,7 @@ export class LinkFrameWriter {
     return batch
   }
 
-  /** Discards all frames that have not been taken. */
+  /** Discards all frames that are still buffered in this writer. */
   clear(): void {
     this.#full = []
     this.bytes = 0

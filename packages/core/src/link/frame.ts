@@ -45,8 +45,8 @@ export const MAX_CREDIT_BYTES: number = 64 * 1024 * 1024
  */
 export const MIN_CREDIT_BYTES = 1024
 /**
- * Flow-control credit, in bytes, that a message costs in addition to its payload. This limits the number of queued
- * empty messages.
+ * Flow-control credit, in bytes, that each message costs in addition to its payload. Without it, empty messages would
+ * be free, and a peer could queue any number of them.
  */
 export const MESSAGE_COST_BYTES = 32
 

@@ -73,11 +73,14 @@ export interface Link {
    * for flow control when the handler returns. If the handler throws, the link ends with `ProtocolViolation` and the
    * error's message.
    *
-   * With `borrow` (default false), a message is valid only until the handler returns. The link then reuses one buffer,
-   * of at most 1 MiB, for messages that arrive in several chunks.
+   * With `borrow` (default false), a message is valid only until the handler returns. This lets the link reuse one
+   * buffer, of at most 1 MiB, to assemble messages that arrive in several chunks.
    *
-   * If the handler's second argument, `mayKeep`, is true, the message stays valid even with `borrow`. Keeping it also
-   * wastes little memory: at least an eighth of its underlying buffer is data of this link.
+   * The handler's second argument, `mayKeep`, is true if the handler may keep the message without copying it. That
+   * promises two things:
+   * - The message stays valid, even with `borrow`.
+   * - Keeping it wastes little memory. A message keeps its underlying buffer alive, but at least an eighth of that
+   *   buffer is data of this link.
    */
   onMessage(handler: (message: Uint8Array, mayKeep?: boolean) => void, options?: { readonly borrow?: boolean }): void
   /**

@@ -7,8 +7,9 @@ import { FRAME_HEADER_BYTES, INITIAL_CREDIT_BYTES, MAX_CREDIT_BYTES, MESSAGE_COS
 import { CHUNK_BYTES } from './link.ts'
 
 /**
- * Maximum number of bytes encoded into frames while the stream is blocked. Later messages stay unencoded, so that
- * control frames can overtake them.
+ * Maximum number of bytes that are encoded into frames while the stream is blocked by backpressure. Further messages
+ * wait unencoded in a queue. Encoded frames are sent in order, so this limit lets a control frame overtake the queued
+ * messages.
  */
 const ENCODE_AHEAD_BYTES = 4 * BATCH_BYTES
 

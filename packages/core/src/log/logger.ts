@@ -68,8 +68,8 @@ export function componentLogger(logger: Logger, name: string): Logger {
  * Runs a user's callback and logs the error if it throws or rejects. Use it where no caller could handle that error.
  * `what` names the callback in the log.
  *
- * The error goes to the most recently used logger, because the code that calls this function has no logger to pass. If
- * there is no logger at all, the error goes to stderr.
+ * This function takes no logger, because its callers have none. It uses the logger that was most recently passed to
+ * `componentLogger`. If there is none, the error goes to stderr.
  */
 export function callUser(what: string, run: () => unknown): void {
   const report = (error: unknown): void => {
@@ -94,8 +94,8 @@ const NO_PEERS_WARNING =
 export interface LateWarningOptions {
   readonly clock: Pick<Clock, 'after'>
   /**
-   * The node's logger. Each warning text is logged only once per logger. So if the node has no peers, several waiting
-   * operations produce a single warning.
+   * The node's logger. Each warning text is logged only once per logger. On a node without peers, all waiting
+   * operations warn with the same text, so only one warning appears.
    */
   readonly logger: Logger
   readonly isAlone: () => boolean

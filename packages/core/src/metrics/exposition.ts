@@ -19,9 +19,10 @@ export function prometheusText(families: ReadonlyMap<string, Family>): string {
  * Renders OpenMetrics 1.0. The output also passes `promtool check metrics`, which parses only the older Prometheus
  * format 0.0.4.
  *
- * OpenMetrics normally declares a counter as `x` and names its samples `x_total`, so promtool would find no help text
- * for the samples. Counters are therefore declared as `x_total` without a TYPE line, which both formats allow. For the
- * same reason, info series are written as gauges.
+ * This takes two adjustments:
+ * - A counter is declared as `x_total` and has no TYPE line, which both formats allow. OpenMetrics normally declares a
+ *   counter as `x` but names its samples `x_total`, and promtool would then find no help text for the samples.
+ * - An info series is written as a gauge, because its samples would have the same problem.
  */
 export function openMetricsText(families: ReadonlyMap<string, Family>): string {
   const lines: string[] = []

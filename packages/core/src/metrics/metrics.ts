@@ -52,7 +52,10 @@ export interface Metrics {
 
 /** A view of a registry whose series are removed when it is closed. */
 export interface MetricsScope extends Metrics {
-  /** Removes the series that only this scope uses. Later updates are ignored. Idempotent. */
+  /**
+   * Removes this scope's series from the registry, except those that are also used elsewhere. Later updates through
+   * this scope are ignored. Idempotent.
+   */
   close(): void
 }
 

@@ -15,8 +15,8 @@ import type { Clock } from '../time/clock.ts'
 export type NetworkSecret = string | Uint8Array | false | readonly (string | Uint8Array | false)[]
 
 /**
- * The reason why the secrets of two nodes with the same network name do not let them connect, from this node's point of
- * view.
+ * The reason why two nodes with the same network name cannot connect: the peer has no network secret, this node has
+ * none, or their secrets differ.
  */
 export type SecretMismatch = 'missing-on-peer' | 'missing-on-this-node' | 'different'
 
@@ -91,11 +91,11 @@ export function isSecretMismatch(error: unknown): boolean {
 
 /**
  * Builds the `secret` option from `MOSAIK_NETWORK_SECRET` (`current`) and `MOSAIK_PREVIOUS_NETWORK_SECRET`
- * (`previous`), or from the equivalent flags. Returns undefined if neither is set. A `previous` of `none` admits nodes
- * without a secret, and an empty `previous` is ignored.
+ * (`previous`), or from the equivalent flags. Returns undefined if neither is set. If `previous` is `none`, nodes
+ * without a secret are admitted too. An empty `previous` is ignored.
  *
- * A deployment that lost its secret must not start an open network. So this throws `ERR_INVALID_OPTION` if `current` is
- * empty or `none`, or if only `previous` is set.
+ * Throws `ERR_INVALID_OPTION` if `current` is empty or `none`, or if only `previous` is set. These cases suggest that
+ * the secret is missing by mistake, and the node must not then start a network that admits everyone.
  *
  * Internal: shared by Mosaik's packages; programs should not need it.
  *

@@ -6,7 +6,8 @@ import type { ByteStream } from './endpoint.ts'
 export type ByteStreamCalls = Pick<ByteStream, 'attach' | 'send' | 'end' | 'pause' | 'resume' | 'abort'>
 
 /**
- * A byte stream as a pair of Web streams. The first access to either property calls the byte stream's `attach` method.
+ * A pair of Web streams for reading from and writing to a byte stream. The first access to either property makes this
+ * pair the byte stream's only reader, by calling the byte stream's `attach` method.
  */
 export interface WebFaces {
   readonly readable: ReadableStream<Uint8Array>

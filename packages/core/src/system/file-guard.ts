@@ -4,8 +4,9 @@ import { stat } from 'node:fs/promises'
 /** Resolution of file timestamps: a directory can change twice within this time and keep the same timestamp. */
 const TIMESTAMP_MS = 50
 /**
- * Maximum time between two checks of the files by `verify`, ms. Within this time, `verify` skips the check if the
- * directory's timestamp is unchanged. The limit is needed because a very coarse timestamp can hide a change.
+ * Maximum time for which `verify` may skip checking the files, ms. To save work, `verify` skips the check while the
+ * directory's timestamp is unchanged. A very coarse timestamp can hide a change, so after this time the files are
+ * checked anyway.
  */
 const RECHECK_MS = 1_000
 
@@ -18,7 +19,7 @@ export class FileGuard {
   readonly #checkAlso: () => Promise<void>
   /** Device and inode of each path when it was first seen. */
   #identities = new Map<string, string>()
-  /** Change time of the directory at the last check of its files, and the time of that check. */
+  /** The last check of the files: `at` is when it ran, and `ctimeNs` is the directory's ctime at that moment. */
   #checked: { readonly ctimeNs: bigint; readonly at: number } | undefined
 
   /** `checkAlso` is an additional check that runs whenever the files are checked. */

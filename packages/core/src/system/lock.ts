@@ -58,14 +58,14 @@ export async function lock(path: string): Promise<DiskLock> {
 }
 
 /**
- * Takes a POSIX record lock, or returns undefined if it is already held. It uses SQLite, the only part of Node that
- * locks files; nothing is stored in the database.
+ * Takes a POSIX record lock on a file, or returns undefined if the lock is already held. It uses SQLite, the only part
+ * of Node that locks files; nothing is stored in the database.
  *
- * An unfinished query holds SQLite's shared lock. An empty exclusive transaction then checks for other holders: it
- * fails if another connection has a shared lock too.
- *
- * Repeating that transaction renews the lock. At the end of each one, SQLite sets the shared lock in the kernel again,
- * without releasing it first.
+ * 1. It starts a query and never finishes it. That makes SQLite hold its shared lock on the file.
+ * 2. It runs an empty exclusive transaction. That fails if another connection has a shared lock too, which means that
+ *    someone else holds the lock.
+ * 3. It repeats that transaction periodically to renew the lock. At the end of each transaction, SQLite sets the shared
+ *    lock in the kernel again, without releasing it first.
  */
 async function takeRecordLock(path: string): Promise<Disposable | undefined> {
   const { DatabaseSync } = await import('node:sqlite')
@@ -88,7 +88,7 @@ async function takeRecordLock(path: string): Promise<Disposable | undefined> {
     return {
       [Symbol.dispose]: () => {
         clearInterval(renewal)
-        query.return?.() // End the SQLite query that holds the lock. This reference also keeps the query from being garbage-collected while the lock is held.
+        query.return?.() // Release the lock by ending the SQLite query that holds it. Until then, this reference to `query` keeps it from being garbage-collected.
         opened.close()
       },
     }
@@ -101,8 +101,8 @@ async function takeRecordLock(path: string): Promise<Disposable | undefined> {
 }
 
 /**
- * Maximum length of a Unix socket address on Linux. Names are padded to this length, because only some versions of Node
- * pad them.
+ * Maximum length of a Unix socket address on Linux. Lock names are padded to this length, so that all versions of Node
+ * bind the same address. Some versions pad a shorter name themselves, and others do not.
  */
 const ADDRESS_BYTES = 108
 /** Makes `open` take a `flock` on macOS and the BSDs. Node has no constant for it. */
@@ -111,9 +111,11 @@ const HAS_EXLOCK = ['darwin', 'freebsd', 'netbsd', 'openbsd'].includes(process.p
 const NO_LOCK: AsyncDisposable = { [Symbol.asyncDispose]: async () => {} }
 
 /**
- * Takes a second lock on `path`, as a backup for the POSIX record lock. Closing any descriptor of the file releases a
- * record lock, whereas the second lock is tied to its own descriptor. Returns undefined if any process or thread
+ * Takes a second lock on `path`, as a backup for the POSIX record lock. Returns undefined if any process or thread
  * already holds the second lock.
+ *
+ * The backup is needed because a process loses its record lock as soon as it closes any descriptor of the file. The
+ * second lock lasts until its own descriptor is closed.
  *
  * Windows needs no second lock, because its record locks are tied to a handle. If the system refuses this kind of lock,
  * as a sandbox may, only the record lock applies.
@@ -137,8 +139,9 @@ async function bindName(path: string): Promise<AsyncDisposable> {
   const name = `\0mosaik-lock-${hash('sha256', `${dev} ${ino} ${basename(path)}`)}`.padEnd(ADDRESS_BYTES, '-')
   const server = createServer((socket) => socket.destroy()).unref()
   await new Promise<void>((resolve, reject) => {
-    // The error listener stays attached, so that a later accept failure does not crash the process. Without
-    // `exclusive`, cluster workers would share the socket.
+    // `exclusive` is needed for the socket to work as a lock: without it, the workers of a Node cluster would all share
+    // one socket. The error listener stays attached after the socket is bound, so that a later failure to accept a
+    // connection does not crash the process.
     server.on('error', reject).listen({ path: name, exclusive: true }, resolve)
   })
   return { [Symbol.asyncDispose]: async () => void server.close() }

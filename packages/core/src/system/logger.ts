@@ -49,9 +49,9 @@ function line(namespace: string): Line {
 }
 
 /**
- * Returns a log function for warnings or errors, which writes even if `DEBUG` does not select `namespace`. Lines of an
- * unselected namespace have no time, colour or stack trace, because most warnings describe something that the user can
- * fix.
+ * Returns a log function for warnings or errors. It writes even if the `DEBUG` variable does not select `namespace`. In
+ * that case it prints a plain line, without time, colour or stack trace. Most warnings describe something that the user
+ * can fix, so the message alone is enough.
  */
 function warningLine(namespace: string): Line {
   const write = debugLine(namespace)

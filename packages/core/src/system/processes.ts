@@ -22,7 +22,8 @@ export function systemProcesses(): LocalProcesses | undefined {
 function open(): LocalProcesses | undefined {
   try {
     const scope = `${readFileSync('/proc/sys/kernel/random/boot_id', 'utf8')} ${readlinkSync('/proc/self/ns/pid')}`
-    // If `/proc` belongs to another pid namespace, its pids refer to different processes.
+    // Read this process's start time from `/proc`, but only if `/proc/self` shows this process's own pid. Otherwise
+    // `/proc` belongs to another pid namespace, in which the same pids refer to different processes.
     const start = readlinkSync('/proc/self') === String(process.pid) ? startOf(process.pid) : undefined
     if (typeof start !== 'bigint') return undefined
     const self = Buffer.alloc(ID_BYTES)

@@ -37,7 +37,10 @@ export interface TicketHolder {
 export interface TicketValidator {
   readonly class: UniqueId
   readonly signature: UniqueId
-  /** True if `signature` is derived from a secret, so that it can itself be used as a secret. */
+  /**
+   * True if the validator's `signature` is derived from a secret, so that outsiders cannot compute it. Only then can
+   * `groupKeyFrom` use the signature to make a group key.
+   */
   readonly secret?: boolean
   /**
    * Validates a ticket's data synchronously and returns its expiration. Throws `ERR_INVALID_TICKET`, with the reason,

@@ -9,7 +9,10 @@ import type { Expiration, Ticket, TicketHolder, TicketValidator } from './ticket
  * @category Internal
  */
 export interface TicketCache {
-  /** Returns the cached expiration, or undefined if there is none or it has passed. */
+  /**
+   * Returns the ticket's expiration, if a successful validation of the ticket is cached. Returns undefined if none is
+   * cached or the ticket has expired.
+   */
   get(validator: TicketValidator, ticket: Ticket, holder: TicketHolder): Expiration | undefined
   set(validator: TicketValidator, ticket: Ticket, holder: TicketHolder, expiration: Expiration): void
 }

@@ -17,7 +17,10 @@ export interface DiscoveryMetrics {
   readonly syncs: Counter
   readonly syncsFailed: Counter
   readonly fetches: Counter
-  /** Announced entries whose content could not be fetched. The next catalog sync delivers them. */
+  /**
+   * Number of gossiped announcements of a catalog entry for which the entry's content could not be fetched. The next
+   * catalog sync delivers such an entry.
+   */
   readonly unfetched: Counter
   /** Inbound sync streams that were refused because too many were open. */
   readonly inboundRefused: Counter

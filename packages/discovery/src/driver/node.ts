@@ -62,8 +62,8 @@ export class DiscoveryNode {
     const antiEntropy = new AntiEntropy(node, this.#syncer, neighbours)
     this.connector = new Connector(node, neighbours)
     this.pinger = new RttPinger(node)
-    // This line throws if discovery is already running on the endpoint. The announcer detects that, because it is the
-    // first component to join a gossip topic.
+    // `new Announcer` throws if discovery is already running on this endpoint. The announcer is the first component to
+    // join a gossip topic, and so the first to notice that the topic is already in use.
     this.#announcer = new Announcer(node)
     this.#failureDetector = new PeerFailureDetector(node, neighbours)
     this.#rendezvousClient = new RendezvousClient(node, this.connector)
@@ -117,7 +117,8 @@ export class DiscoveryNode {
     state.onOwnChange = () => announcer.announceOwn()
     state.onExpired = (entry) => connector.expired(entry.peerId, entry.addresses)
     state.onChange = (change) => {
-      // Skip updates: most only renew an entry, and choosing neighbours scans the whole catalog.
+      // Let the connector choose this node's neighbours again, unless the change only updates a known peer's entry.
+      // Choosing scans the whole catalog, and most updates merely renew an entry.
       if (change.type !== 'updated') connector.changed()
       if (change.type === 'discovered') {
         pinger.discovered(change.entry.peerId)

@@ -11,9 +11,9 @@ const QUIET_MS = 500
 const LONGEST_MS = 15_000
 
 /**
- * Detects that many peers are joining at once, so that catalog syncs can be deferred. During such a burst, no two nodes
- * have the same catalog. Every sync would therefore list a whole catalog, and transfer entries that gossip is already
- * delivering.
+ * Detects that many peers are joining at once, so that catalog syncs can be deferred until the burst is over. A sync is
+ * wasteful during such a burst, because no two nodes have the same catalog. To find the differences, each sync would
+ * have to list a whole catalog. It would then transfer entries that gossip is already delivering.
  */
 export class JoinBurst {
   readonly #quietMs: number
@@ -32,8 +32,8 @@ export class JoinBurst {
   }
 
   /**
-   * Records a newly discovered peer. Returns true if this peer brings the count up to the threshold for a burst of
-   * joins.
+   * Records a newly discovered peer. Returns true if a burst of joins has just been detected: this is the
+   * `BURST_PEERS`-th peer to arrive without a quiet period in between.
    */
   arrival(now: number): boolean {
     if (now - this.#lastAt >= this.#quietMs) {

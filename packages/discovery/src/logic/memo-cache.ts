@@ -4,9 +4,10 @@ import type { PeerId } from '@mosaik/core'
 const MAX_PER_PEER = 8
 
 /**
- * A cache of the latest results of a pure function; the oldest result is evicted first. All nodes in one process share
- * the cache, so a message that several of them receive is decoded and stored only once. It must therefore hold only
- * public data.
+ * A cache of the latest results of a pure function, such as decoding a message. The oldest result is evicted first.
+ *
+ * All nodes in one process share the cache, so a message that several of them receive is decoded and stored only once.
+ * Because any of these nodes can read the cache, it must hold only public data.
  */
 export class MemoCache<V> {
   readonly #limit: number

@@ -48,8 +48,9 @@ export class RedialBook {
   }
 
   /**
-   * Records that a peer has been a gossip neighbour. This matters when its entry expires: its addresses then go to
-   * `#known` (previously connected peers) instead of `#heardOf` (peers only seen in the catalog).
+   * Records that a peer has been a gossip neighbour. This decides where its addresses are kept for redialling once its
+   * catalog entry expires. Those of a former neighbour go to `#known`, the peers that this node was connected to.
+   * Otherwise they would go to `#heardOf`, the peers that it has only seen in the catalog.
    */
   neighbourAdded(peer: PeerId): void {
     this.#pastNeighbours.delete(peer)

@@ -1,18 +1,22 @@
 import type { PeerId } from '@mosaik/core'
 
 /**
- * Number of connections that a node considers enough. A node always dials the next peer on the ring of hashed peer ids.
- * With fewer connections than this, it also dials extra neighbours.
+ * Number of connections at which a node stops adding neighbours. Nodes are arranged in a ring by their hashed peer ids,
+ * and a node always connects to the next peer on that ring. It dials extra neighbours only while it has fewer
+ * connections than this.
  */
 const ENOUGH = 4
 /**
- * A node with more connections than this drops the extra neighbours that it dialled when it had too few. With `ENOUGH`
- * to `MANY` connections, it neither adds nor drops any.
+ * Number of connections above which a node drops its extra neighbours. It dialled those when it had fewer than `ENOUGH`
+ * connections. With `ENOUGH` to `MANY` connections, a node neither adds nor drops extra neighbours.
  */
 const MANY = 5
 const RING = 2 ** 32
 const POSITION_DIGITS = 8
-/** Minimum distance on the ring of hashed peer ids, in either direction, at which a peer counts as a far neighbour. */
+/**
+ * Minimum distance between this node and a far neighbour, in either direction on the ring of hashed peer ids. A far
+ * neighbour is a distant peer that this node connects to, so that gossip needs fewer hops.
+ */
 const NEAR = RING / 16
 
 export interface RingPeer {
@@ -28,8 +32,10 @@ export interface RingPeer {
  * to connect all nodes. While it has few connections, it also chooses the peer after that, and one or two far peers.
  * The distances to the far peers differ for each node, which keeps paths short (a small-world graph).
  *
- * Every connection costs heartbeats, so all existing connections count, including those opened by peers or for streams.
- * An idle node ends up with four or five. Peers for which `avoid` is true were recently unreachable and are skipped.
+ * Every connection costs heartbeats. So all existing connections count towards the decision whether a node has few,
+ * including those opened by peers or for streams. An idle node ends up with four or five connections.
+ *
+ * Peers for which `avoid` is true were recently unreachable and are skipped.
  */
 export function wantedNeighbours(
   selfKey: string,
@@ -46,8 +52,8 @@ export function wantedNeighbours(
     distances.push((positionOf(key) - self + RING) % RING)
   }
   /**
-   * Returns the nearest peer on the ring whose distance from this node is at least `least`. It scans all peers, which
-   * is cheaper than sorting them after each change of the catalog.
+   * Returns the first peer on the ring of hashed peer ids that lies at least the distance `least` ahead of this node.
+   * It scans all peers, which is cheaper than sorting them after each change of the catalog.
    */
   const nearest = (least: number, except?: PeerId): PeerId | undefined => {
     let best = Number.POSITIVE_INFINITY
@@ -77,7 +83,10 @@ export function wantedNeighbours(
   return [...wanted]
 }
 
-/** Returns a key's position on the ring, from 0 to 1. */
+/**
+ * Returns a peer's position on the ring in which all hashed peer ids are arranged, as a fraction from 0 to 1. `key` is
+ * the peer's hashed id.
+ */
 export function ringPosition(key: string): number {
   return positionOf(key) / RING
 }

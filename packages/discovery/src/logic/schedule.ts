@@ -1,15 +1,19 @@
 import type { Prng } from '@mosaik/core'
 
 /**
- * Largest number of peers at which every node renews its catalog entry once per announce interval. In larger networks
- * nodes renew less often, which keeps the network's total rate of renewals constant.
+ * Network size, in peers, up to which every node renews its catalog entry once per announce interval. In a larger
+ * network each node renews less often, so that the total rate of renewals in the network stays constant.
  */
 const PEERS_AT_FULL_RATE = 5
-/** An entry is renewed at least this many times per `purgeAfter`, whatever the size of the network. */
+/**
+ * Minimum number of times that a node renews its catalog entry within `purgeAfter`, the time after which peers drop an
+ * entry that has not been renewed. This holds whatever the size of the network.
+ */
 const RENEWALS_PER_LIFETIME = 2
 /**
- * Number of nodes that renew their catalog entries at the same moment. Every node verifies the signature of each
- * renewed entry, so a larger number would cause a noticeable pause on all nodes.
+ * Number of nodes that renew their catalog entries at the same moment. In a large network, renewals are grouped into
+ * time slots, and this is the number of nodes per slot. Every node verifies the signature of each renewed entry, so a
+ * larger number would cause a noticeable pause on all nodes.
  */
 const RENEWALS_PER_SLOT = 8
 
@@ -31,9 +35,10 @@ export function renewAfter(interval: number, purgeAfter: number, peers: number):
  * Returns the wall-clock time, in ms, at which this node should next renew its catalog entry. `updatedAt` is the time
  * of the entry's last update. Returns undefined in a small network, where renewals have no fixed times.
  *
- * In a large network every entry is renewed twice per `purgeAfter`. Each renewal period is divided into time slots, and
- * up to 8 nodes share a slot. Their renewals travel together and wake an idle process only once. `position`, from 0 to
- * 1, selects the node's slot.
+ * In a large network, every entry is renewed twice within `purgeAfter`, the time after which an entry expires. The
+ * period between two renewals is divided into time slots, and up to 8 nodes share a slot. These nodes renew at the same
+ * moment, so an idle process that receives their entries wakes only once. `position`, from 0 to 1, selects this node's
+ * slot.
  */
 export function nextRenewalSlot(
   updatedAt: number,
@@ -46,7 +51,8 @@ export function nextRenewalSlot(
   if (interval > period / 4 || renewAfter(interval, purgeAfter, peers) < period / 2) return undefined
   const groups = Math.ceil(peers / RENEWALS_PER_SLOT)
   const offset = (Math.floor(position * groups) * period) / groups
-  // If the entry changed less than a quarter period before its renewal time, wait for the following period.
+  // This node's renewal times are `offset` plus a multiple of `period`. Return the first one that is at least a quarter
+  // period after the entry's last update, so that an entry that has just changed is not renewed at once.
   return Math.ceil((updatedAt + period / 4 - offset) / period) * period + offset
 }
 
@@ -60,7 +66,7 @@ const IDLE_SYNC_INTERVALS = 8
 export class SyncBackoff {
   #intervals = 0
 
-  /** Restarts the backoff after a change that some peers may have missed. */
+  /** Makes catalog syncs frequent again. Called after a change of the catalog, which some peers may have missed. */
   news(): void {
     this.#intervals = 0
   }

@@ -4,9 +4,11 @@
  */
 export const REFUTATION_MS = 2000
 /**
- * Maximum number of suspicions (reports that a peer is unreachable) that a node remembers. It allows one for each entry
- * of a full catalog. Above the limit, the node first evicts suspicions about a version of a catalog entry that it does
- * not have. Then it evicts the oldest ones.
+ * Maximum number of suspicions (reports that a peer is unreachable) that a node remembers. That is enough for one per
+ * peer of a full catalog.
+ *
+ * Each suspicion refers to one version of the suspected peer's catalog entry. Above the limit, the node first evicts
+ * the suspicions whose version it does not have, and then the oldest ones.
  */
 const MAX_SUSPICIONS = 16_384
 /**
@@ -16,8 +18,11 @@ const MAX_SUSPICIONS = 16_384
 const EARLY_MS = 10 * 60_000
 
 /**
- * A report that some node has lost its connection to a peer and could not restore it. On the wire and in metrics it is
- * called a loss. It holds until the peer signs a newer entry, so a live peer refutes it by renewing its entry.
+ * A report that some node has lost its connection to a peer and could not restore it. On the wire and in metrics, a
+ * suspicion is called a loss.
+ *
+ * A suspicion stays in force until the suspected peer signs a newer catalog entry. If the peer is alive, it therefore
+ * refutes the suspicion by renewing its entry.
  */
 export interface Suspicion {
   /** The suspected peer's hashed id (see `keyOf`). */
@@ -33,7 +38,10 @@ export interface Suspicion {
 
 /** A suspicion as a neighbour sends it. */
 export interface ReportedSuspicion extends Suspicion {
-  /** Time for which the neighbour has known of this suspicion (a report that a peer is unreachable), ms. */
+  /**
+   * How long the neighbour that sent this suspicion has known of it, in ms. A suspicion is a report that some peer is
+   * unreachable.
+   */
   readonly age: number
 }
 
@@ -50,8 +58,9 @@ export type SuspicionOutcome = 'news' | 'early' | 'void'
 
 interface Held extends Suspicion {
   /**
-   * Monotonic time at which the sender learned of the suspicion: the time of receipt, minus the age that the sender
-   * reported.
+   * Monotonic time since which this suspicion (a report that a peer is unreachable) has been known. It is the time at
+   * which this node received the report, minus the time for which the sending neighbour said it had already known of
+   * it.
    */
   readonly receivedAt: number
   /** Monotonic time at which the suspicion is confirmed, unless the peer refutes it first. */
@@ -72,8 +81,8 @@ export class Suspicions {
   }
 
   /**
-   * Adds a suspicion. `grace` is the time that the suspect has left to refute it. `age` is how long the sender has
-   * already known of it. Both are in ms.
+   * Adds a suspicion: a report that a peer is unreachable. `grace` is the time that this peer has left to prove that it
+   * is alive. `age` is how long the node that passed on the report has already known of it. Both are in ms.
    */
   add({ key, statement, since }: Suspicion, now: number, grace: number = REFUTATION_MS, age = 0): SuspicionOutcome {
     const isCurrent = this.#isCurrent({ key, statement })
@@ -86,9 +95,11 @@ export class Suspicions {
   }
 
   /**
-   * Updates the suspicion (a report that a peer is unreachable) when a new version of the peer's entry arrives. A
-   * suspicion can arrive before the version that it refers to. If it refers to this version, returns true, and the
-   * caller must forward it. A suspicion about any other version is dropped as refuted.
+   * Called when a new version of a peer's entry arrives, to update any suspicion against that peer. A suspicion is a
+   * report that the peer is unreachable, and it refers to one version of the peer's entry.
+   * - If the suspicion refers to the new version, it arrived early and now takes effect. The method returns true, and
+   *   the caller must forward the suspicion.
+   * - If the suspicion refers to any other version, the new version refutes it, and it is dropped.
    */
   arrived(key: string): boolean {
     const held = this.#held.get(key)
@@ -106,8 +117,9 @@ export class Suspicions {
   }
 
   /**
-   * Removes suspicions (reports that a peer is unreachable) that have waited too long. Each refers to one version of
-   * the peer's entry, and is removed if that version has not arrived within `EARLY_MS`.
+   * Removes suspicions (reports that a peer is unreachable) that have waited too long for the peer's catalog entry. A
+   * suspicion refers to one version of that entry, and may arrive before the version does. It is removed if the version
+   * has not arrived within `EARLY_MS`.
    */
   prune(now: number): void {
     for (const held of this.#held.values()) if (now - held.dueAt > EARLY_MS && !this.#isCurrent(held)) this.#held.delete(held.key)
@@ -139,8 +151,8 @@ export class Suspicions {
   }
 
   /**
-   * Returns the current suspicions in the form that is sent to a neighbour. With `keys`, only those against the given
-   * peers.
+   * Returns the current suspicions (reports that a peer is unreachable) in the form that is sent to a neighbour. `keys`
+   * holds hashed peer ids. If it is given, only the suspicions against those peers are returned.
    */
   report(now: number, keys?: Iterable<string>): ReportedSuspicion[] {
     const chosen = keys === undefined ? this.#held.values() : [...keys].flatMap((key) => this.#held.get(key) ?? [])

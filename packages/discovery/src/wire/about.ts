@@ -16,9 +16,12 @@ interface Named {
 }
 
 /**
- * Encodes a node's display information as a ticket for its catalog entry. The data is
- * `{ label, version, mosaik, streams: [name | null, …], groups: [[kind, name] | null, …] }`. The two lists follow the
- * sorted order of the entry's stream ids and group ids.
+ * Encodes a node's display information for its catalog entry. The information is not a credential, but it travels in
+ * the form of a ticket (see `ABOUT`).
+ *
+ * The ticket's data is `{ label, version, mosaik, streams: [name | null, …], groups: [[kind, name] | null, …] }`. The
+ * two lists contain no ids. Instead, the n-th name belongs to the n-th of the entry's stream ids or group ids, in
+ * sorted order.
  */
 export function aboutTicket(about: About, { streams, groups }: Named): Ticket {
   const inOrder = (ids: ReadonlySet<UniqueId>, form: (name: ReadableName) => CanonicalValue): CanonicalValue[] => {
@@ -36,7 +39,10 @@ export function aboutTicket(about: About, { streams, groups }: Named): Ticket {
   return createTicket(ABOUT, canonical(Object.fromEntries(given) as CanonicalValue))
 }
 
-/** Decodes the ticket's data. Malformed or unknown parts are ignored, because the data is only for display. */
+/**
+ * Decodes the display information that a node publishes as a ticket in its catalog entry: its label, its versions, and
+ * the names of its streams and groups. Malformed or unknown parts are ignored, because the data is only for display.
+ */
 export function readAbout(data: Uint8Array, { streams, groups }: Named): About {
   let value: Readonly<Record<string, unknown>>
   try {

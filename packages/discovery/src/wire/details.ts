@@ -24,7 +24,8 @@ const NO_HINT = '0'.repeat(2 * HINT_BYTES)
 
 /**
  * Encodes a catalog entry's content as `[addresses, tags, streams, groups, [[class, data], …]]`. The last list holds
- * the tickets, sorted by id. Each set of ids is one byte string, in ascending order.
+ * the tickets, sorted by id. `tags`, `streams` and `groups` are each one byte string, which holds their ids in
+ * ascending order.
  *
  * A group may have a hint: 8 bytes derived from its key, which help to detect mismatched configurations. If any group
  * has one, a sixth item holds the hints in the order of `groups`, with 8 zero bytes for a group without a hint.
@@ -79,8 +80,8 @@ export function checkLimits(details: Details): void {
 }
 
 /**
- * Returns the ticket that carries the node's label and names (`about`), or an empty list if the entry has no room for
- * it. The ticket is only for display, so it can be dropped.
+ * Returns a list with one extra ticket that carries `about`, the node's label and names. Returns an empty list if that
+ * ticket would not fit into the catalog entry. Leaving it out is harmless, because `about` is only for display.
  */
 function aboutIfItFits(details: Details): Ticket[] {
   if (details.about === undefined || details.tickets.length >= MAX_TICKETS) return []

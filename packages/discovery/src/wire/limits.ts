@@ -11,8 +11,8 @@ export const MAX_ENTRY_ADDRESSES = 32
 /** Maximum size of the encoded content of one entry, in bytes. */
 export const MAX_DETAILS_BYTES: number = 512 * 1024
 /**
- * Maximum size of entry content that is included in an announcement, in bytes. Gossiping short content costs less than
- * a fetch by every node.
+ * Maximum size of a catalog entry's content that is gossiped along with the entry's announcement, in bytes. Every node
+ * has to fetch larger content separately. For short content, that would cost more than gossiping it.
  */
 export const MAX_ANNOUNCED_BYTES = 1024
 /** Maximum size of the signed part (the head) of a catalog entry or departure notice, in bytes. */
@@ -23,7 +23,10 @@ export const MAX_HEAD_BYTES = 256
  * and counted in the metrics.
  */
 export const MAX_CATALOG_PEERS = 16_384
-/** Maximum number of departures that a node remembers. The oldest is evicted first. */
+/**
+ * Maximum number of departed peers that a node remembers. The record of a departure (a tombstone) keeps an old catalog
+ * entry from bringing the peer back. The oldest record is evicted first.
+ */
 export const MAX_TOMBSTONES = 4096
 /** Maximum total size of the content of all entries, in bytes. */
 export const MAX_CATALOG_BYTES: number = 64 * 1024 * 1024

@@ -11,8 +11,8 @@ export function announceTopic(networkId: NetworkId): string {
 }
 
 /**
- * Returns the gossip topic for suspicions. It is separate from announcements, because nodes of release 0.1.0 would
- * reject suspicions there and penalize the peer that forwarded them.
+ * Returns the gossip topic for suspicions (reports that a peer is unreachable). They cannot share the topic of
+ * announcements. Nodes of release 0.1.0 would reject them there as invalid, and penalize the peer that forwarded them.
  */
 export function lossTopic(networkId: NetworkId): string {
   return `/mosaik/${deriveId(networkId, 'loss')}/loss/1.0`

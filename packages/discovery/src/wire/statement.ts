@@ -161,8 +161,9 @@ export function decodeStatement(bytes: Uint8Array): WireStatement {
 }
 
 /**
- * Encodes an announcement as `[head, signature, details | null]`, where `details` is the entry's content. Receivers
- * that lack the content fetch it.
+ * Encodes the gossip announcement of a catalog entry as `[head, signature, details | null]`. `head` is the entry's
+ * signed part, and `details` is its content. If the content is left out, receivers that do not already have it fetch it
+ * separately.
  */
 export function encodeAnnouncement(head: Head, details?: EncodedDetails): Uint8Array {
   return canonical([...toWire({ head, details }, true)])

@@ -24,11 +24,12 @@ export function abbreviated(statementId: string): string {
 }
 
 /**
- * Encodes suspicions (reports that a peer is unreachable) as a list whose only item is a byte string. Numbers are
- * big-endian. For each suspicion, the string holds:
+ * Encodes suspicions (reports that a peer is unreachable). The result is a CBOR list whose only item is a byte string.
+ * For each suspicion, that string holds the following, with numbers in big-endian order:
  * - the suspected peer's hashed id (16 bytes);
  * - the version id of that peer's catalog entry (first 8 bytes);
- * - `since` (u64, ms) and `age` (u32, ms).
+ * - `since`, the time at which the connection to the peer was lost (u64, ms);
+ * - `age`, the time for which the sender has known of the suspicion (u32, ms).
  */
 export function encodeSuspicions(suspicions: readonly ReportedSuspicion[]): Uint8Array {
   const bytes = new Uint8Array(suspicions.length * SUSPICION_BYTES)

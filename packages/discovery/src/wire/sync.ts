@@ -17,11 +17,15 @@ const MAX_ITEMS = MAX_CATALOG_PEERS + MAX_TOMBSTONES + 1
 export type SyncMessage =
   /** Starts a comparison, with the sender's clock and the root hash of its catalog. */
   | { readonly type: 'compare'; readonly now: number; readonly root: UniqueId }
-  /** The reply to `compare`. `hashes` is null if the root hashes are equal. */
+  /**
+   * The reply to `compare`. A catalog is divided into buckets, and `hashes` holds the hash of each, to show where the
+   * two catalogs differ. It is null if the root hashes are equal.
+   */
   | { readonly type: 'buckets'; readonly now: number; readonly hashes: Uint8Array | null }
   /**
-   * Summarizes what the initiator's catalog holds in the buckets whose hashes differ: peers' entries, and their
-   * departures (notices that they have left).
+   * Lists what the node that started the sync has in the parts of the catalog that differ. A catalog is divided into
+   * buckets, and `differing` names the buckets whose hashes differ between the two nodes. Each item summarizes a peer's
+   * entry, or its departure (a notice that it has left).
    */
   | { readonly type: 'summary'; readonly differing: readonly number[]; readonly items: readonly SummaryItem[] }
   /**
@@ -90,7 +94,10 @@ export function decodeSync(bytes: Uint8Array): SyncMessage {
   }
 }
 
-/** Encodes one bit per bucket. Bucket 0 is the highest bit of the first byte. */
+/**
+ * Encodes the buckets in which two catalogs differ as a bitmap, with one bit per bucket. (For a sync, a catalog's
+ * entries are divided into buckets.) Bucket 0 is the highest bit of the first byte.
+ */
 function joinBuckets(differing: readonly number[]): Uint8Array {
   const bits = new Uint8Array(BUCKETS / 8)
   for (const bucket of differing) bits[bucket >> 3] = (bits[bucket >> 3] as number) | (0x80 >> (bucket & 7))
@@ -141,8 +148,10 @@ function splitItems(value: unknown): SummaryItem[] {
 }
 
 /**
- * Encodes requests for entries. Each starts with the hashed peer id (16 bytes). Then come the first 8 bytes of a
- * digest, which identifies the entry content that the requester already has.
+ * Encodes a list of requests for catalog entries. Each request has two parts:
+ * - 16 bytes: the hashed id of the peer whose entry is wanted;
+ * - 8 bytes: the start of the digest of the entry content that the requester already has, so that this content need not
+ *   be sent again.
  */
 function joinWanted(wanted: readonly WantedStatement[]): Uint8Array {
   return fromHex(wanted.map(({ key, details }) => key + details).join(''))

@@ -12,13 +12,17 @@ const MAX_LINKS_PER_PEER = 4
 const PER_PEER = { burst: 64, everyMs: 250 }
 /** Maximum number of peers whose rate limit state is stored. */
 const MAX_PEERS = 1024
-/** Maximum lifetime of a link, in ms. It leaves room for a rate measurement, which takes at most 10 s. */
+/**
+ * Maximum time for which a link from a peer that requests a report stays open, in ms. It is long enough for the peer to
+ * have this node measure its rates, which takes at most 10 s.
+ */
 const LINK_MS = 20_000
 /** Time for which a report is cached, in ms, so that many concurrent readers cost no more than one. */
 const CACHE_MS = 100
 /**
  * Factor that limits the encoding of reports to a tenth of the CPU time. A report that took `t` ms to encode stays in
- * the cache for an extra `t` × this factor.
+ * the cache for an extra `t` × this factor. For example, 10 ms of encoding are followed by at least 90 ms in which no
+ * report is encoded.
  */
 const CACHE_COST_FACTOR = 9
 

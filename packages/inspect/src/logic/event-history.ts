@@ -20,11 +20,16 @@ export const VISITOR_TAG = 'mosaik-visitor'
 const MAX_PER_TOPIC = 64
 export const MAX_HISTORY: number = 3 * MAX_PER_TOPIC
 /**
- * Age at which a catalog entry expires with the default `purgeAfter`, in ms. If a removed entry is at least this old,
- * its node is recorded as `lost`, because it never announced its departure.
+ * Age at which a catalog entry expires with the default `purgeAfter`, in ms. An entry that is removed at this age or
+ * later has presumably expired, which means that its node never announced its departure. The node is then recorded as
+ * `lost` rather than `left`.
  */
 const EXPIRED_MS = 300_000
-/** Maximum expected time from a restarted node's first connection to the arrival of its new catalog entry, in ms. */
+/**
+ * Time within which a restarted node's new catalog entry is expected to arrive after the node has connected, in ms.
+ * Until the entry arrives, the node looks like its old process, and is recorded as `returned`. That event is removed
+ * again if the new entry arrives within this time.
+ */
 const ENTRY_MS = 5_000
 
 type Undated = Omit<NodeEventReport, 'age'> | Omit<GroupEventReport, 'age'>
@@ -68,11 +73,11 @@ export class EventHistory {
       return
     }
     if (wasUp) this.#restarted(before, now)
-    // Count a peer as newly joined only if it started after this node. Compare uptimes rather than start times, because
-    // the two clocks may differ.
+    // Count a peer as newly joined only if it started after this node. A peer that started earlier has merely been
+    // discovered. Compare uptimes rather than start times, because the two nodes' clocks may differ.
     const isYounger = entry.updatedAt - entry.startedAt < now - this.#startedAt
-    // A lost node's catalog entry expires during a long partition. When the node returns, its entry looks new, so check
-    // for an earlier `lost` event.
+    // A peer that looks new may in fact be returning. During a long partition its catalog entry expires, and on its
+    // return the entry is added again. So record `returned` if the peer's latest event was `lost`.
     if (this.#latestOf(entry)?.event.type === 'lost') this.#addNode('returned', entry, now)
     else if (isYounger) this.#addNode('joined', entry, now)
   }
@@ -100,9 +105,11 @@ export class EventHistory {
   }
 
   /**
-   * Corrects the history when a peer that appeared to be up turns out to have restarted. `run` is the catalog entry of
-   * the peer's old process. If the old process has a recent `returned` event, it was really the new process that
-   * appeared, so the event is removed. Otherwise the outage went unnoticed, and a `lost` event is recorded now.
+   * Corrects the event history when a peer that appeared to be up turns out to have restarted. `run` is the catalog
+   * entry of the peer's old process. There are two cases:
+   * - The history says that the old process has just come back (a `returned` event). In fact the new process had
+   *   connected, and its catalog entry had not arrived yet. The wrong event is removed.
+   * - Otherwise, nobody noticed that the old process had stopped. A `lost` event is recorded for it now.
    */
   #restarted(run: PeerEntry, now: number): void {
     const { nodes } = this.#topics

@@ -7,8 +7,8 @@ import type { Duplex } from '../stream/duplex.ts'
  */
 export const CONTROL_PROTOCOL = '/mosaik/control/1.0'
 /**
- * Version of the control protocol in which the acceptor first sends its TLS ports, so that the dialer can switch to
- * TLS.
+ * Protocol id of version 1.1 of the control stream. In this version, the side that accepted the connection begins by
+ * sending the ports on which it listens for TLS. The dialer can then switch to a TLS connection.
  */
 export const PORTS_PROTOCOL = '/mosaik/control/1.1'
 export const CONTROL_VERSION = 1
@@ -51,7 +51,10 @@ export interface Hello {
   readonly attempt: number
   /** True if the dialer has a working connection to the acceptor and wants to replace it with this one. */
   readonly upgrade: boolean
-  /** One proof of possession for each network secret of the dialer. Absent if the dialer has no secret. */
+  /**
+   * Proofs that the dialer knows the network's secrets, one for each secret that it has. Absent if the dialer has no
+   * secret.
+   */
   readonly secretProofs?: readonly UniqueId[]
 }
 
@@ -62,8 +65,9 @@ export interface Ack {
   readonly proof: UniqueId
   readonly incarnation: string
   /**
-   * Sequence number of the latest hello frame that the sender of this ack has itself sent as a dialer. It matters when
-   * both nodes dial each other at once. The receiver of this ack then ignores the sender's hellos up to this number.
+   * Sequence number of the latest hello frame that the accepting node has sent in its own dials. It matters when both
+   * nodes dial each other at once. The dialer that receives this ack then ignores the accepting node's hellos up to
+   * this number, because they belong to dials that were given up.
    */
   readonly crossing: number
 }

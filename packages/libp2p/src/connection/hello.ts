@@ -61,8 +61,9 @@ const MISMATCHES = {
 const OTHER_NETWORK: HelloRefusal = { reason: CloseReasons.DifferentNetwork, label: 'network', detail: CloseReasons.DifferentNetwork.name }
 
 export function createHelloExchange({ id, networkId, secrets, keys }: HelloExchangeInit, incarnation: string): HelloExchange {
-  // Makes releases without support for secrets refuse a node that requires one. Such a node proves the network name
-  // with this derived id instead of the network id, and those releases cannot verify that proof.
+  // A hello contains a proof that its sender knows the network id. A node that requires a network secret makes that
+  // proof with `closedId` instead. Older releases, which do not support secrets, cannot verify such a proof and refuse
+  // the connection. That is intended.
   const closedId = deriveId(networkId, 'closed')
   const fields = (proof: UniqueId): AckFields => ({ version: CONTROL_VERSION, proof, incarnation })
   const provesName = (network: UniqueId, peer: PeerId, proof: UniqueId): boolean =>

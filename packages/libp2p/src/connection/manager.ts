@@ -67,7 +67,7 @@ export const GOODBYE_MS = 1500
 
 /**
  * Time for which a disconnected peer's incarnation ids are remembered, ms. A peer gets a new incarnation id at each
- * restart. The old ids help to detect two nodes with the same secret key.
+ * restart, and never uses an old one again. So if old ids keep coming back, two running nodes have the same secret key.
  */
 const INCARNATION_RETENTION_MS = 60_000
 
@@ -204,7 +204,10 @@ export class ConnectionManager {
     this.#init.metrics.dialsAbandoned(winner === undefined ? 'cancelled' : winner === 'inbound' ? 'crossed' : 'superseded').add()
   }
 
-  /** Accepts the control stream that the dialer of a connection has opened. */
+  /**
+   * Accepts the control stream of a connection, which carries Mosaik's handshake and other messages about the
+   * connection itself. Only the node that dialled the connection may open this stream, and only once.
+   */
   onControlStream(stream: Stream, connection: Connection): void {
     const conn = this.#conns.get(connection.id)
     if (conn === undefined || conn.control !== undefined || connection.direction !== 'inbound') {
@@ -265,7 +268,10 @@ export class ConnectionManager {
     cancel()
   }
 
-  /** Stops accepting connections, and closes all existing ones with a goodbye. */
+  /**
+   * Stops accepting connections, and closes all existing ones. Each peer first gets a goodbye frame, which announces a
+   * graceful close.
+   */
   async close(reason: MosaikError): Promise<void> {
     this.#closing = reason
     const goodbyes = [...this.#conns.values()].map((conn) => this.goodbye(conn, CloseReasons.GracefulShutdown))
@@ -309,8 +315,11 @@ export class ConnectionManager {
   }
 
   /**
-   * Opens the control stream of an outbound connection and sends the hello frame. If the peer offers TLS ports, they
-   * are dialled first. A successful TLS connection replaces this one, and then no hello is sent here.
+   * Starts Mosaik's handshake on a connection that this node has dialled: opens the control stream, and sends the hello
+   * frame on it.
+   *
+   * The peer may offer TLS ports on that stream. This node then dials those ports before it sends the hello. If a TLS
+   * connection succeeds, it replaces `conn`, and no hello is sent on `conn`.
    */
   async #sendHello(conn: PeerConnection, { attempt, upgrade }: Dialled): Promise<void> {
     const { selector } = this.#init
@@ -445,7 +454,8 @@ export class ConnectionManager {
    */
   #keepForeign(conn: PeerConnection, error: MosaikError): boolean {
     if (!this.#isTolerated(conn)) return false
-    // A node that requires a secret keeps unverified connections only to servers that it has dialled itself.
+    // If the network requires a secret, never keep an inbound connection that has failed the handshake. Such a node
+    // keeps an unverified connection only if it dialled the relay or DHT server itself.
     if (!this.#init.secrets.isOpen && conn.connection.direction === 'inbound') return false
     for (const other of this.#conns.values()) if (other.peer === conn.peer && other.state === 'foreign') return false
     conn.state = 'foreign'

@@ -14,7 +14,10 @@ const PROBE_MS = 1500
  * advanced. If the wall clock has gained this much, the machine is assumed to have slept.
  */
 const SLEPT_MS = 2000
-/** Protocol that no node serves, used as a probe: if the peer refuses it, the connection works. */
+/**
+ * A protocol that no node serves. This node requests it to test a connection: the peer's refusal proves that data gets
+ * through in both directions.
+ */
 const PROBE_PROTOCOL = '/mosaik/probe/1.0'
 
 /**
@@ -33,8 +36,9 @@ export function watchNetworkChanges(
   let probingUntil = Number.NEGATIVE_INFINITY
   const endIfMoved = async (conn: PeerConnection): Promise<void> => {
     const [was, is] = await Promise.all([conn.source, routeTo(String(conn.connection.remoteAddr))])
-    // Keep the connection if there is no new route to the peer. The lost address may come back, for example after a
-    // cable was unplugged briefly.
+    // `was` is the local address that the connection uses, and `is` is the one that would now be used to reach the
+    // peer. Close the connection only if the old address is gone and another has replaced it. Without a replacement,
+    // keep the connection: the old address may come back, for example after a cable was unplugged briefly.
     if (was === undefined || is === undefined || is === was || hosts.has(was) || !conn.usable) return
     metrics.lost('silent').add()
     conn.abort(new MosaikError('ERR_CLOSED', `the connection was closed because this machine's address has changed from ${was} to ${is}`))
@@ -47,7 +51,7 @@ export function watchNetworkChanges(
       const stream = await conn.connection.newStream(PROBE_PROTOCOL, { signal, runOnLimitedConnection: true })
       stream.abort(new Error('the stream was opened only to test the connection'))
     } catch {
-      if (!signal.aborted || !conn.usable) return // The peer refused the probe, as expected, or the connection has closed.
+      if (!signal.aborted || !conn.usable) return // Unless the probe timed out, the peer has refused the stream, as expected, and so is alive. A connection that has closed meanwhile needs no action either.
       metrics.lost('silent').add()
       conn.abort(new MosaikError('ERR_TIMEOUT', `${conn.peer} did not answer within ${PROBE_MS} ms after this machine's network changed`))
     } finally {
@@ -65,8 +69,8 @@ export function watchNetworkChanges(
       for (const conn of usable) void probe(conn)
       probingUntil = clock.monotonic() + PROBE_MS
     }
-    // Keep checking each connection's local address for a while, because the machine may get its new IP address only
-    // shortly after losing the old one.
+    // Close the connections whose local IP address has been replaced by a new one. Repeat this check for a while after
+    // the network change, because the machine may get its new address a little later than it lost the old one.
     if (clock.monotonic() < probingUntil)
       for (const conn of conns()) endIfMoved(conn).catch(logFailure(logger, "checking a connection's local address"))
   }

@@ -38,13 +38,16 @@ export class PeerConnection {
   /** True once the peer has sent its hello. */
   hasHello = false
   /**
-   * This node's reply (ack) that accepts the peer's opening frame (hello). If this node has sent its own hello to that
-   * peer, it may hold the ack back until the peer has replied.
+   * The reply (ack) with which this node accepts the peer's opening frame (hello). It is stored because it is not
+   * always sent at once. If both nodes have sent a hello, this node may first wait for the reply to its own.
    */
   ack: AckFields | undefined
   /** The TLS ports that the peer has offered. Empty if the connection ended before the offer. */
   readonly tlsPorts: PromiseWithResolvers<readonly number[]> = Promise.withResolvers<readonly number[]>()
-  /** The TLS connection that replaced this connection before its handshake began. */
+  /**
+   * The TLS connection to the same peer that is used instead of this one. Set only if the switch to TLS happened before
+   * Mosaik's handshake began on this connection.
+   */
   successor: Connection | undefined
   held: HeldStream[] = []
   inbound = 0

@@ -15,7 +15,10 @@ import type { TransportSelector } from './transport-selector.ts'
 const ANSWER_MS = 1000
 /** Maximum number of the peer's QUIC addresses that are probed. */
 const MAX_PROBES = 4
-/** Protocol that no node serves, used as a probe: if the peer refuses it, the connection works. */
+/**
+ * A protocol that no node serves. This node requests it to test a connection: the peer's refusal proves that data gets
+ * through in both directions.
+ */
 const PROBE_PROTOCOL = '/mosaik/probe'
 /** The first line of libp2p's protocol negotiation, which the other side repeats. */
 const NEGOTIATION_HEADER = Buffer.from('\x13/multistream/1.0.0\n')
@@ -35,9 +38,11 @@ export interface QuicFallbackInit {
 }
 
 /**
- * Recovers from a network path that drops large packets, where TCP connects but then carries no data. It probes the
- * silent peer over QUIC and over TCP. If only QUIC responds, a QUIC connection replaces the TCP one. A peer that is
- * merely busy responds to neither probe, so its connection is kept.
+ * Replaces a silent TCP connection with a QUIC connection if only TCP is broken. That happens on a network path that
+ * drops large packets: TCP connects, but then carries no data.
+ *
+ * The function probes the peer over both transports, and switches if only QUIC responds. A peer that is merely busy
+ * responds to neither probe, so its connection is kept.
  */
 export async function fallBackToQuic(conn: PeerConnection, init: QuicFallbackInit): Promise<void> {
   const { clock, logger, signal } = init
@@ -75,8 +80,9 @@ async function answeringQuicAddress(peer: PeerId, { book, libp2p, signal: closin
 }
 
 /**
- * Probes a peer over QUIC, and resolves when its event loop has responded on a stream. A completed QUIC handshake would
- * not prove that the peer is responsive, because handshakes run on another thread.
+ * Probes a peer over QUIC, and resolves when the peer has replied on a stream. The reply proves that the peer's event
+ * loop is running. A completed QUIC handshake would not prove that, because the peer handles handshakes on another
+ * thread.
  */
 async function probe(quic: OwnQuic, address: string, peer: PeerId, signal: AbortSignal): Promise<void> {
   const [place] = await udpAddresses(multiaddr(address), signal)

@@ -34,9 +34,9 @@ export interface GateInit {
  * libp2p service learns of the connection.
  */
 export function gateConnection(connection: Connection, init: GateInit): void {
-  // With `isOpen`, this node also admits peers without a secret, so it refuses no streams. On an outbound connection,
-  // it still waits for the handshake to end before it opens streams of its own. The peer may require a secret, and
-  // would then refuse streams that are opened earlier.
+  // `isOpen` means that this node also admits peers without a secret, so it never restricts the streams that a peer
+  // opens. If this node dialled the connection, it still delays its own streams until the handshake has ended. The peer
+  // may require a secret, and would then refuse streams that are opened earlier.
   if (init.isOpen && connection.direction === 'inbound') return
   gateOutboundStreams(connection, init)
   if (init.isOpen) return
@@ -70,8 +70,8 @@ function gateOutboundStreams(connection: Connection, { connections, isOpen }: Ga
 function restrictProtocols(connection: Connection, { connections }: GateInit): void {
   const isServed = (protocol: string): boolean => {
     if (connections.peerConnectionOf(connection)?.isProven === true) return true
-    // Allow one protocol before the handshake: the one with which a peer asks what address this node sees for it. The
-    // peer must already be verified on another connection.
+    // Make one exception to requiring the handshake. A peer may ask which address this node sees it connecting from,
+    // provided that the peer has passed the handshake on another connection.
     if (protocol === OBSERVED_ADDRESS_PROTOCOL) return connections.current(connection.remotePeer.toString() as PeerId) !== undefined
     return HANDSHAKE.includes(protocol)
   }
@@ -90,8 +90,9 @@ function restrictProtocols(connection: Connection, { connections }: GateInit): v
 }
 
 /**
- * Holds inbound streams until the handshake has ended. The accepting side may open streams right after it sends its ack
- * frame, and those streams can overtake the ack.
+ * Holds back the streams that the peer opens on a connection that this node has dialled, until Mosaik's handshake has
+ * ended. The peer completes the handshake by sending an ack frame, and may open streams right after that. Those streams
+ * can reach this node before the ack does.
  */
 function holdInboundStreams(connection: Connection, { connections, metrics }: GateInit): void {
   const { muxer, onIncomingStream } = connection as unknown as ConnectionInternals

@@ -25,7 +25,10 @@ export interface OpenStreamsInit {
 export class OpenStreams {
   readonly #init: OpenStreamsInit
   readonly #handlers = new Map<string, (stream: ByteStream) => void>()
-  /** Streams without a reader, oldest first, each with the time at which it is reset. */
+  /**
+   * The streams to which no reader has been attached yet, oldest first. Each maps to its deadline: a stream that still
+   * has no reader at that time is reset.
+   */
   readonly #unread = new Map<OpenStream, number>()
   #inbound = 0
   #cancelSweep: (() => void) | undefined

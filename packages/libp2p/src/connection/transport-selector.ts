@@ -55,7 +55,10 @@ export class TransportSelector {
     return /^\/ip[46]\//.test(address) && !isTlsText(address) && isNear(address)
   }
 
-  /** Returns the TLS ports that this node offers to the peer of a connection. */
+  /**
+   * Returns the ports on which this node listens for TLS over TCP. They are offered to the peer of a connection, so
+   * that the peer can switch to TLS.
+   */
   tlsPorts({ remoteAddr, remotePeer }: Connection): number[] {
     const family = /^\/ip[46]\//.exec(remoteAddr.toString())?.[0]
     if (family === undefined || this.#avoidsTcp(remotePeer.toString())) return []

@@ -98,7 +98,10 @@ export class Dialer {
     }
   }
 
-  /** Connects to the first peer that answers at an address without a peer id. */
+  /**
+   * Dials an address that names no peer id. The address may resolve to several nodes, and the connection goes to the
+   * first one that answers. This node's own addresses are skipped.
+   */
   async #reachAny(address: string, signal: AbortSignal): Promise<PeerConnection> {
     const { candidates, id, listensAt } = this.#init
     const others = (await candidates(address, signal)).filter((each) => !listensAt(each) && splitAddress(each).peerId !== id)
@@ -195,8 +198,8 @@ export class Dialer {
       { clock, peer, attempt, signal, ...(mayArrive && { arrival }) },
       selector.withoutRecentFailures(addresses, peer),
     )
-    // If every address fails, stop avoiding TCP for this peer: even a TCP path that drops large packets is better than
-    // no connection.
+    // This node may be avoiding TCP for this peer, because the TCP path to it seemed to drop large packets. If the dial
+    // fails on every address, allow TCP again: a poor path is better than no connection.
     if (peer !== undefined) race.result.catch(() => selector.allowTcp(peer))
     return race
   }
@@ -215,9 +218,11 @@ export class Dialer {
       if (isPeerId(found) && upgrade?.isEphemeral !== true) book.learn(found, [splitAddress(address).address])
       return conn
     } catch (error) {
-      // Close the connection of a cancelled dial, unless the dial is an upgrade (it replaces an existing connection).
-      // During an upgrade, the peer may already have switched to the new connection and closed the old one. Its ack
-      // frame is then about to arrive.
+      // If the dial was cancelled, close its connection, unless that is already the peer's current connection.
+      //
+      // Also keep it if the dial is an upgrade, which replaces an existing connection. The peer may already have
+      // switched to the new connection and closed the old one, while its confirmation (the ack frame) is still on the
+      // way.
       const isUnwanted = upgrade === undefined && connections.current(found as PeerId)?.connection !== connection
       // Keep the connection open if the caller timed out during a TLS handshake that several dials can share. The next
       // caller can then reuse the connection.
@@ -228,8 +233,10 @@ export class Dialer {
   }
 
   /**
-   * Dials one address, after waiting until fewer than `MAX_PARALLEL_DIALS` dials are running. The dial gets its own
-   * abort signal, because libp2p's transports keep listening to the signal after the dial has succeeded.
+   * Dials one address, after waiting until fewer than `MAX_PARALLEL_DIALS` dials are running.
+   *
+   * The caller's `signal` is not passed to libp2p, whose transports keep listening to a signal even after the dial has
+   * succeeded. The dial gets a signal of its own instead, which cannot abort once the dial is over.
    */
   async #dial(address: string, signal: AbortSignal): Promise<Connection> {
     const { clock } = this.#init

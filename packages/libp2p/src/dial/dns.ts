@@ -111,8 +111,8 @@ export async function dnsAnswers(address: Multiaddr, signal?: AbortSignal): Prom
     await askDns((resolver) => resolver.resolve4(name), signal)
   } catch (error) {
     signal?.throwIfAborted()
-    // Only a timeout is an error. If the DNS server does not know the name, the system's resolver may still find it in
-    // another source.
+    // Fail only on a timeout, which means that no DNS server responds. Other errors, such as an unknown name, are
+    // ignored here: the system's resolver may still find the name in a source other than DNS.
     if ((error as NodeJS.ErrnoException).code === 'ETIMEOUT')
       throw new Error(`no DNS server answers: ${(error as Error).message}`, { cause: error })
   }

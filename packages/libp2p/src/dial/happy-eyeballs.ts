@@ -56,8 +56,9 @@ export class HappyEyeballs {
    */
   async #start(): Promise<void> {
     this.#isStarting = true
-    // Wait one event-loop iteration before sorting, because callers often add a peer's addresses one by one. If a worse
-    // address were dialled before the best one, the peer would have to perform two handshakes.
+    // Wait one event-loop iteration before the first dial, because callers often add a peer's addresses one by one. The
+    // wait lets them all arrive, so that the best one is dialled first. If a worse address were dialled first, the peer
+    // would have to perform two handshakes.
     await new Promise<void>((resolve) => this.#init.clock.turn(resolve))
     while (this.#started < this.#candidates.length && !this.#signal.aborted) {
       const address = this.#candidates[this.#started++]!

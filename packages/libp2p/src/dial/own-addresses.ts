@@ -47,10 +47,11 @@ export function watchAddresses(node: Libp2pNode, options: ResolvedOptions, clock
       .filter(({ verified, type }) => verified || type === 'transport')
       .map(({ multiaddr }) => multiaddr.toString())
     const all = own.filter((address) => !isUnspecified(address) && !isZoneless(address))
-    // Insert the announced addresses near the front, because some peers keep only the first few addresses of a node.
+    // Put the additional addresses that were passed to `announce` right after the first address. Some peers keep only
+    // the first few addresses of a node, and would otherwise drop them.
     all.splice(1, 0, ...[...announced.values()].flat())
-    // TLS addresses go last, because a node of an earlier release ignores the whole list if it has no transport for the
-    // first address.
+    // Put TLS addresses last. A node of an earlier release may have no TLS transport, and such a node ignores the whole
+    // list if it has no transport for the first address.
     const ordered = [...all.filter((address) => !isTlsText(address)), ...all.filter(isTlsText)]
     const next = spreadByDistance(
       ordered.map((address) => joinAddress(address, id)),
@@ -125,8 +126,9 @@ const reachesOut = (address: string): boolean => ['public', 'relay'].includes(di
  * @param listen the option `listen`
  */
 export function isOwnAddress(address: string, bound: readonly string[], listen: readonly string[]): boolean {
-  // A listener on 0.0.0.0 accepts connections to every address in 127.0.0.0/8. This matters because Debian resolves a
-  // machine's own name to 127.0.1.1.
+  // `bound` lists only the addresses of interfaces, but a listener on 0.0.0.0 also accepts connections to every address
+  // in 127.0.0.0/8. Treat all of those as this node's own. This matters on Debian, which resolves a machine's own name
+  // to 127.0.1.1.
   const isOnWildcard = (each: string): boolean =>
     each.startsWith('/ip4/127.') && listen.includes(each.replace(/^\/ip4\/[^/]+/, '/ip4/0.0.0.0'))
   return dialAddresses(address).some((each) => bound.includes(each) || isOnWildcard(each))

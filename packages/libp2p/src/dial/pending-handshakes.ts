@@ -6,12 +6,13 @@ import { hostOf, isNearTls } from './logic/dial-order.ts'
 
 /**
  * Timeout of a TLS handshake with a busy peer on this machine or in a private network, ms. It is long because many
- * peers may dial one bootstrap node at once. That node accepts only one connection per event-loop iteration.
+ * nodes may dial one bootstrap node at once. The bootstrap node accepts only one connection per event-loop iteration,
+ * so the last dialers wait a long time.
  */
 export const BUSY_PEER_MS = 60_000
 /**
- * Maximum number of pending handshakes that may continue without a waiting caller. Beyond it, a handshake is cancelled
- * as soon as its last caller gives up.
+ * Limit on keeping handshakes running without a caller. Normally a handshake continues after its callers time out, so
+ * that the next dial can reuse it. If more than this many handshakes are pending, it is cancelled instead.
  */
 export const MAX_PENDING = 256
 
@@ -32,7 +33,7 @@ interface Handshake {
   /** Key that identifies the peer and its host. */
   readonly target: string
   readonly connection: Promise<Connection>
-  /** Resolves when the handshake has ended or stalled. */
+  /** Resolves when other dials no longer need to wait for this handshake, because it has ended or makes no progress. */
   readonly released: Promise<void>
   readonly controller: AbortController
   callers: number
@@ -42,21 +43,24 @@ interface Handshake {
 }
 
 /**
- * Avoids overloading a busy peer with repeated TLS handshakes. Dials to the same TLS address share one handshake until
- * the peer has replied to the hello frame. This applies only to addresses on this machine or in a private network.
+ * Avoids overloading a busy peer with repeated TLS handshakes. All dials to the same TLS address share one handshake.
+ * The sharing lasts until the peer has replied to Mosaik's first frame on the connection (the hello).
  *
- * With such a nearby address, TCP either connects within 250 ms or fails. A handshake that takes longer usually means
- * that the peer is busy, and a second handshake would only add to its load. So a handshake continues after its callers
- * time out, and the next caller reuses it. Dials to the same host over other transports wait for that handshake too.
+ * This applies only to addresses on this machine or in a private network. There, TCP either connects within 250 ms or
+ * fails. So a handshake that takes longer usually means that the peer is busy, and a second handshake would only add to
+ * its load.
+ *
+ * A handshake therefore keeps running after its callers have timed out, and the next caller reuses it. Dials to the
+ * same host over other transports also wait for that handshake.
  */
 export class PendingHandshakes {
   readonly #init: PendingHandshakesInit
   /** Pending handshakes, keyed by the full address (with `/p2p/<peer id>`). */
   readonly #pending = new Map<string, Handshake>()
   /**
-   * Addresses at which each dial starts its own handshake, instead of waiting for a pending one. An address is added
-   * when a handshake with it was kept running after its callers timed out, and still failed. This can happen when a
-   * proxy accepts TCP for a peer that is reachable only over QUIC.
+   * Addresses at which dials do not share a handshake, so that each dial starts its own. An address is added when
+   * sharing has proved useless: a handshake was kept running after its callers had timed out, and then failed anyway.
+   * This can happen if a proxy accepts TCP connections for a peer that is reachable only over QUIC.
    */
   readonly #unresponsive = new Set<string>()
   readonly #unresponsiveExpiry: Expiry<string>
@@ -83,8 +87,9 @@ export class PendingHandshakes {
   }
 
   /**
-   * Lets a dial of `address` wait for pending TLS handshakes with the same peer and host. The promise resolves when
-   * they have all ended or stalled. Returns undefined if the dial need not wait.
+   * Returns a promise that a dial of `address` should await first, or undefined if the dial can start at once. A dial
+   * waits if TLS handshakes with the same peer and host are pending. That peer is probably busy, and another dial would
+   * add to its load. The promise resolves when all those handshakes have ended or stalled.
    */
   released(address: string): Promise<unknown> | undefined {
     if (isNearTls(address)) return undefined
@@ -121,8 +126,9 @@ export class PendingHandshakes {
     }
     const onEnd = (): void => {
       this.#forget(address, handshake)
-      // Other dials may be waiting for this handshake. Release them one event-loop iteration later, so that the
-      // unneeded ones are cancelled first.
+      // Dials to the same peer over other transports may be waiting for this handshake to end. If it has succeeded,
+      // they are no longer needed, and their callers cancel them. Release them one event-loop iteration later, so that
+      // the cancellation comes before they start.
       clock.turn(resolve)
     }
     void connection.then(hello).catch(onFailure).then(onEnd)
@@ -130,8 +136,10 @@ export class PendingHandshakes {
   }
 
   /**
-   * Cancels a handshake after its last caller has given up. The handshake continues instead if that caller timed out
-   * and the peer seems merely busy.
+   * Called when the last caller that was waiting for a handshake has given up. Normally this cancels the handshake.
+   *
+   * The handshake continues if the peer seems merely busy: the caller timed out, but the handshake has not stalled.
+   * Even then it is cancelled if more than `MAX_PENDING` handshakes are pending.
    */
   #abandon(address: string, handshake: Handshake, reason: unknown): void {
     handshake.isOverdue = true
@@ -146,9 +154,11 @@ export class PendingHandshakes {
 }
 
 /**
- * Returns true if dials to this address share one pending handshake. That applies to local or private TLS addresses
- * with a peer id. An address without a peer id may belong to a load balancer. There, a separate dial could reach a
- * healthy node while the first handshake is stuck.
+ * Returns true if concurrent dials to this address should share one handshake. They do for a TLS address that is local
+ * or private, and that includes a peer id.
+ *
+ * An address without a peer id is excluded, because it may belong to a load balancer. If one handshake is stuck on an
+ * unhealthy node behind it, a separate dial could still reach a healthy node.
  */
 export const isSharedHandshake = (address: string): boolean => isNearTls(address) && splitAddress(address).peerId !== undefined
 

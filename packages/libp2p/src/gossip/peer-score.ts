@@ -25,7 +25,7 @@ export interface PeerScore {
   allow(peer: string, now: number): boolean
   /** Adds `weight` to a peer's penalty. A message that fails validation has a weight of 1. */
   penalize(peer: string, weight: number, now: number): void
-  /** Returns a peer's decayed penalty, or 0 for an unknown peer. */
+  /** Returns a peer's current penalty, which halves every `halfLife`. Returns 0 for an unknown peer. */
   penalty(peer: string, now: number): number
   forget(peer: string): void
   readonly size: number

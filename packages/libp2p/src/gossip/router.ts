@@ -13,13 +13,16 @@ export const QUIET_MS = 10_000
 const SETTLING_MS = 30_000
 /**
  * Number of messages between two heartbeats above which the router counts as busy. A busy router keeps the short
- * heartbeat interval (`BUSY_MS`), because its message caches are emptied only on a heartbeat.
+ * heartbeat interval (`BUSY_MS`). Its message caches are emptied only on a heartbeat, and would grow large during a
+ * long interval.
  */
 const FEW_MESSAGES = 64
 
 /**
- * Chooses the interval of the gossip router's heartbeat, to save CPU on idle nodes. When every subscriber is in the
- * mesh, the router rarely needs a heartbeat. It adds peers to the mesh as they join, and forwards messages at once.
+ * Chooses the interval of the gossip router's heartbeat. An idle node gets a long interval, which saves CPU time.
+ *
+ * A long interval is safe when every subscriber is in the mesh. The router needs no heartbeat to forward messages, or
+ * to add a newly joined peer to the mesh.
  */
 export class HeartbeatSchedule {
   #changedAt: number
@@ -39,8 +42,10 @@ export class HeartbeatSchedule {
   }
 
   /**
-   * Returns the interval until the next heartbeat; called at each heartbeat. `isMeshComplete` means that every
-   * subscriber is in the mesh, so no peer needs IHAVE announcements.
+   * Returns the time until the next gossipsub heartbeat, in ms. Called at each heartbeat.
+   *
+   * `isMeshComplete` is true if every subscriber is in the mesh, and so receives messages directly. No peer then
+   * depends on the IHAVE announcements that heartbeats send, so heartbeats can stay slow despite a few messages.
    */
   next(now: number, isMeshComplete: boolean): number {
     const messages = this.#messages
@@ -56,9 +61,11 @@ export const GOSSIP_PROTOCOL = '/meshsub/1.2.0'
 const MAX_RPC_BYTES = 16 * MAX_GOSSIP_BYTES
 
 /**
- * Gossipsub's mesh degrees. A node looks for 4 to 6 mesh peers, but lets up to 256 peers graft it. So in a star
- * topology the hub pushes messages to all other nodes, while dense networks keep a sparse mesh. With the usual maximum
- * of 12, the 30 peers of one hub would wait seconds for IHAVE gossip.
+ * Gossipsub's mesh degrees. A node looks for 4 to 6 mesh peers itself, so dense networks keep a sparse mesh.
+ *
+ * However, a node lets up to 256 peers graft it (`Dhi`), instead of the usual 12. This is for a star topology: the hub
+ * keeps all other nodes in its mesh, and pushes messages to them at once. With a limit of 12, a hub with 30 peers would
+ * leave most of them waiting seconds for IHAVE gossip.
  */
 const MESH = { D: 6, Dlo: 4, Dhi: 256, Dscore: 4, Dout: 2, Dlazy: 6 } as const
 
@@ -99,9 +106,10 @@ export async function createRouter(
       maxPeerInfos: 0,
     },
     tagMeshPeers: false,
-    // The score consists only of penalties: Mosaik's and the router's (broken IWANT promises, grafts during a prune
-    // backoff). The IP colocation penalty is off, because many nodes behind one address are normal. Rewards are off,
-    // because they need steady traffic to be meaningful.
+    // A peer's gossipsub score consists only of penalties. Some come from Mosaik (`score`). The others come from the
+    // router, for broken IWANT promises and for grafts during a prune backoff. The IP colocation penalty is off,
+    // because many nodes behind one address are normal. Rewards are off, because they need steady traffic to be
+    // meaningful.
     scoreParams: { appSpecificScore: score, appSpecificWeight: 1, IPColocationFactorWeight: 0, decayInterval: 30_000, retainScore: 60_000 },
     scoreThresholds: { gossipThreshold: -10, publishThreshold: -50, graylistThreshold: -80 },
   })({

@@ -41,9 +41,12 @@ interface Parked {
 }
 
 /**
- * Manages the gossip router's streams, and stands in for libp2p's registrar. The router sees only verified peers. It
- * gets streams that are already open, so that one slow peer delays no other. If a stream ends while its peer stays
- * connected, this class reopens it, and the router sends its subscriptions again.
+ * Manages the streams of the gossipsub router, in place of libp2p's registrar:
+ * - It shows the router only peers that have passed Mosaik's handshake.
+ * - It opens the streams itself and hands them to the router once they are open, so that one slow peer does not delay
+ *   the others.
+ * - If a stream ends while its peer stays connected, it reopens the stream. The router then sends its subscriptions
+ *   again.
  */
 export class GossipStreams {
   /** A stand-in for libp2p's registrar, to be passed to the gossip router. */
@@ -77,8 +80,9 @@ export class GossipStreams {
       peerStreams = newPeerStreams(connection, this.#delays())
       this.#peers.set(peer, peerStreams)
     } else {
-      // Abort the outbound gossip stream now, or it would stay on the old connection until that connection closes.
-      // Switching immediately keeps both peers on the same connection.
+      // The peer has a newer connection. Abort the outbound gossip stream, so that it is reopened on the new connection
+      // below. Otherwise it would stay on the old connection until that closes. Switching at once keeps the gossip of
+      // both nodes on the same connection.
       peerStreams.connection = connection
       peerStreams.delays = this.#delays()
       takeOutbound(peerStreams)?.abort(new Error('gossip has moved to a newer connection to this peer'))
@@ -242,9 +246,11 @@ interface PeerStreams {
   /** The stream on which this node writes. */
   outbound: Stream | undefined
   /**
-   * True once the gossip router has taken the outbound stream and can respond to the peer. Inbound streams are held
-   * back until then, so that the router can add the peer to its mesh as soon as the peer's topic subscription arrives.
-   * Otherwise that would happen a second later.
+   * True once the gossip router has taken the outbound stream, and can therefore write to the peer. Until then, the
+   * peer's inbound stream is withheld from the router.
+   *
+   * This order lets the router add the peer to its mesh as soon as it reads the peer's topic subscription. If the
+   * router read the subscription before it could respond, it would add the peer only a second later.
    */
   ready: boolean
   /** The stream on which the peer writes. */
@@ -290,8 +296,11 @@ function release(peerStreams: PeerStreams, reason: string): void {
 }
 
 /**
- * Returns a minimal fake connection for the router. Its `newStream` returns the already open `stream` and calls
- * `taken`. It has only the members that the router uses, so the router cannot bypass `GossipStreams`.
+ * Returns a fake connection through which the gossip router gets an outbound stream that is already open. When the
+ * router calls `newStream`, the fake calls `taken` and returns a wrapper of `stream`.
+ *
+ * The fake has only the properties and methods that the router uses. The router thus cannot open streams of its own,
+ * which `GossipStreams` would not know about.
  */
 function outboundProxy(connection: Connection, stream: Stream, taken: () => void): Connection {
   const proxy = {

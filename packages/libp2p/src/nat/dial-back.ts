@@ -29,8 +29,9 @@ const ASK_INTERVAL = 10_000
 const CHECK_INTERVAL = 30 * 60_000
 const RETRY_INTERVAL = 90_000
 /**
- * Minimum time between two dial-backs to the same peer, ms. In a dial-back, this node dials a peer to test whether that
- * peer is reachable. At most `MAX_ANSWERED` different peers are dialled back per interval.
+ * Minimum time between two dial-backs to the same peer, ms. In a dial-back, a peer asks this node to dial it, so that
+ * the peer learns whether it is reachable. Within this time, this node dials back at most `MAX_ANSWERED` different
+ * peers.
  */
 const ANSWER_INTERVAL = 60_000
 const MAX_ANSWERED = 4_096
@@ -76,8 +77,8 @@ class DialBack {
   readonly #answered = new Map<PeerId, number>()
   #checks: Promise<void> = Promise.resolve()
   /**
-   * Earliest time at which the next reachability check may run. A new connection to a public peer schedules a check for
-   * this time.
+   * Earliest time at which this node may next check whether it is reachable from the internet. It keeps checks at least
+   * `ASK_INTERVAL` apart: a new connection to a public peer triggers a check, but not before this time.
    */
   #notBefore = 0
   #due = Number.POSITIVE_INFINITY
@@ -155,8 +156,9 @@ class DialBack {
   }
 
   /**
-   * Returns true if this node already advertises a public address with the IP address `host`. The addresses in `found`
-   * are ignored; they were discovered by asking peers to dial this node back.
+   * Returns true if this node already advertises a public address with the IP address `host`, so that it need not ask
+   * peers to dial it back there. The addresses in `found` do not count. They come from earlier dial-backs, and must be
+   * checked again.
    */
   #has(host: string, found: Reached): boolean {
     const direct = this.#host.addresses.value.filter((address) => distance(address) === 'public')
@@ -260,7 +262,10 @@ export function readPorts(value: CanonicalValue): readonly string[] {
   return value as readonly string[]
 }
 
-/** Maps each address that a dial-back has confirmed to the number of checks that have failed since. */
+/**
+ * The addresses of this node that a peer has confirmed as reachable by dialling back. Each maps to the number of checks
+ * that have failed since its last confirmation.
+ */
 export type Reached = ReadonlyMap<string, number>
 
 /** Number of consecutive failed checks after which an address is withdrawn. */

@@ -19,22 +19,25 @@ export const OLD_UPGRADE_PROTOCOL = '/mosaik/upgrade/1.0'
 const EXCHANGE_TIMEOUT = 15_000
 const DIAL_TIMEOUT = 2_000
 /**
- * Delay between dialling the peer's advertised addresses and dialling its hole-punched port, ms. The advertised
- * addresses go first for the sake of two nodes behind the same router. Those cannot rely on the punched port, because
- * few routers support hairpinning.
+ * Delay between dialling the peer's advertised addresses and dialling its hole-punched port, ms.
+ *
+ * The advertised addresses go first because the two nodes may be behind the same router. The punched port then rarely
+ * works: few routers let a node inside reach the router's own public address (hairpinning).
  */
 const PUNCHED_PORT_DELAY = 250
 /**
- * Backoff for retrying a failed upgrade to a direct connection, which may succeed later because networks change. Even
- * the shortest delay is at least `PUNCH_INTERVAL`, so every retry may punch a new hole.
+ * Backoff for retrying a failed attempt to replace a relayed connection with a direct one. A retry may succeed because
+ * networks change. Even the shortest delay is at least `PUNCH_INTERVAL`, the minimum time between two hole punches, so
+ * every retry is allowed a new hole punch.
  */
 const RETRY = { initial: 40_000, factor: 2, max: 10 * 60_000, jitter: 0.25 } as const
 const MAX_STREAMS = 4
 
 /**
- * Replaces relayed connections with direct ones. The node that dialled the relayed connection starts an exchange of
- * addresses. It then dials the peer's addresses and the peer's hole-punched port. If that fails, the peer dials in the
- * other direction.
+ * Replaces relayed connections with direct ones. The node that dialled the relayed connection starts the process:
+ * 1. The two nodes exchange their addresses.
+ * 2. That node dials the peer's addresses, and the port that the peer has opened in its NAT by hole punching.
+ * 3. If that fails, the peer dials in the other direction.
  */
 export async function createDirectUpgrades(host: ServiceHost): Promise<{ close(): Promise<void> }> {
   const upgrades = new DirectUpgrades(host)
@@ -157,9 +160,11 @@ class DirectUpgrades {
   }
 
   /**
-   * Returns how the peer is connected after an upgrade attempt. It inspects the current connection instead of trusting
-   * the attempt's result. The attempt runs over the relayed connection, which may close as soon as a direct one exists,
-   * so a successful attempt can end with an error.
+   * Returns how the peer is connected after an attempt to replace a relayed connection with a direct one.
+   *
+   * The method inspects the current connection, because the attempt's own result can mislead. The attempt exchanges its
+   * messages over the relayed connection, which may close as soon as a direct one exists. So even a successful attempt
+   * can end with an error.
    */
   #conclude({ peer, relayed, ownPort, peerPort, why }: Attempt): 'direct' | 'punched' | 'relayed' | undefined {
     const current = this.#host.connection(peer)
@@ -251,8 +256,9 @@ class DirectUpgrades {
   }
 
   /**
-   * Tries to connect to the peer directly, and returns true on success. Dials the addresses that the peer has offered
-   * and, after a short delay, also its hole-punched port (`door`).
+   * Tries to connect to the peer directly, and returns true on success. First dials the `addresses` that the peer has
+   * offered. If that has not succeeded after a short delay, also dials `door`: the UDP port that the peer has opened in
+   * its NAT by hole punching.
    */
   async #dial(attempt: Attempt, { addresses, door }: UpgradeOffer): Promise<boolean> {
     const { peer } = attempt

@@ -93,7 +93,8 @@ export class HolePuncher {
 
   async #tryToPunch(peer: PeerId, route: PunchRoute, signal: AbortSignal): Promise<PunchedPort | undefined> {
     if (signal.aborted) return undefined
-    // Leave room for the ports that concurrent punches may be opening.
+    // Up to `LANES` hole punches run at once, and each may open a port. Leave room for all of them, so that the total
+    // stays within `MAX_PUNCH_PORTS`.
     if (this.#open.size > MAX_PUNCH_PORTS - LANES) {
       this.#logger.warn(
         'cannot punch a hole for %s: %d punched ports are already open, so the peer may stay on its relay',
@@ -155,8 +156,9 @@ export class HolePuncher {
     const { libp2p, addresses, known } = this.#host
     const id = relayOf(relayed)
     const dialled = libp2p.getConnections().filter((each) => each.remotePeer.toString() === id && each.direction === 'outbound')
-    // Collect further addresses of the relay, which may be in the other IP family (IPv4 or IPv6). Every relayed address
-    // begins with an address of its relay, so search the addresses of this node and of the peer.
+    // Look for further addresses of the relay, for example an IPv6 address if the connection uses IPv4. A relayed
+    // address has the form `<relay address>/p2p-circuit/…`. So the relayed addresses of this node and of the peer
+    // reveal addresses of the relay.
     const through = [...addresses.value, ...known(relayed.remotePeer.toString() as PeerId)]
     return [
       ...[...dialled, relayed].map(({ remoteAddr }) => remoteAddr.toString()),
@@ -178,8 +180,9 @@ interface PunchRoute {
 const relayOf = ({ remoteAddr }: Connection): string => /\/p2p\/([^/]+)\/p2p-circuit/.exec(remoteAddr.toString())?.[1] ?? ''
 
 /**
- * Forwards datagrams between this process's QUIC client and the relay, through `socket`. The relay sees them come from
- * `socket`, so it can report the socket's public port.
+ * Forwards datagrams in both directions between this process's QUIC client and the relay, through `socket`. This is how
+ * the node learns the public port that its NAT has given to `socket`. The relay sees the datagrams arrive from that
+ * port, and reports it to the QUIC client.
  */
 function forward(socket: Socket, relay: UdpAddress, logger: Logger): void {
   let inner: RemoteInfo | undefined

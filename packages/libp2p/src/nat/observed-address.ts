@@ -44,10 +44,11 @@ export function quicOf(libp2p: Libp2p): OwnQuic | undefined {
 /**
  * Asks the peer of a connection for this node's address, as the peer sees it.
  *
- * Over QUIC, the request uses a new connection, opened from the socket that all dials share. The existing connection is
- * less reliable: after this node's address changes, it still reports the old one.
+ * Over QUIC, the request uses a new connection, opened from the UDP socket that this node uses for all its dials. The
+ * existing connection is less reliable: after this node's address has changed, the peer still reports the old address
+ * on it.
  *
- * If the new connection fails, the request falls back to the existing one. That happens if the peer is at a
+ * If the new connection fails, the request uses the existing one. The new connection fails if the peer was reached at a
  * hole-punched port, or if several nodes share the peer's address.
  */
 export async function observedAddress(libp2p: Libp2p, connection: Connection, signal: AbortSignal): Promise<string> {
@@ -68,7 +69,10 @@ export async function observedAddress(libp2p: Libp2p, connection: Connection, si
   }
 }
 
-/** Asks the peer at a UDP address for this node's observed address, on a raw QUIC connection that bypasses libp2p. */
+/**
+ * Asks `peer` for this node's observed address: the address from which the peer sees this node's packets arrive. The
+ * question goes to `udpAddress`, on a raw QUIC connection that bypasses libp2p.
+ */
 export async function observedAddressAt(quic: OwnQuic, udpAddress: UdpAddress, peer: string, signal: AbortSignal): Promise<string> {
   const connection = await quic.connectTo(udpAddress, signal)
   try {

@@ -63,7 +63,8 @@ export function replaceSearch(client: GatewayClient, search: (signal: AbortSigna
     for (const location of await search(signal)) {
       try {
         const found = await client.getGateway(location, { signal })
-        // Prevent the gateway's description from expiring, because the library would then start a search of its own.
+        // Make the library's cached description of the gateway never expire. On expiry, the library would search for
+        // the gateway again with its own SSDP parser, which can throw on unexpected packets.
         found.gateway.service.expires = Number.POSITIVE_INFINITY
         const key = `${found.family} ${found.id}`
         const before = known.get(key)

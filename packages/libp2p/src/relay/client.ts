@@ -55,8 +55,8 @@ export function createRelayClient(host: ServiceHost, servers: readonly string[])
 }
 
 /**
- * Connects to a relay. If the relay belongs to this network, the connection passes Mosaik's handshake; otherwise it is
- * a plain libp2p connection.
+ * Connects to a relay. It first tries a normal Mosaik connection, with Mosaik's handshake. If the relay turns out not
+ * to belong to this network, it opens a plain libp2p connection instead.
  */
 async function connectToRelay(host: ServiceHost, server: string, relays: Set<string>, signal: AbortSignal): Promise<Connection> {
   const named = server.split('/p2p/')[1]

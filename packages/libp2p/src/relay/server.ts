@@ -51,8 +51,8 @@ export async function createRelayServer(host: ServiceHost, limits: typeof LIMITS
     peerStore: components.peerStore,
     registrar: components.registrar,
     addressManager: components.addressManager,
-    // Relay traffic to a peer with a reservation only over that peer's verified connection. Any other connection to
-    // that peer is about to close.
+    // When the relay forwards traffic to a peer that has a reservation, it must use the connection that has passed
+    // Mosaik's handshake. Any other connection to that peer is about to close, so hide it from libp2p's relay server.
     connectionManager: withOverrides(components.connectionManager, { getConnections: (holder) => verified(holder?.toString()) }),
     connectionGater: {
       denyInboundRelayReservation: denied,
@@ -90,8 +90,9 @@ interface Slots {
 }
 
 /**
- * Creates a reservation store without timers. libp2p's own store fails to cancel some of its timers. When those fire,
- * they end reservations that have been renewed, and every stream that uses them.
+ * Creates a store for the relay's reservations that uses no timers. It replaces libp2p's own store, which fails to
+ * cancel some of its expiry timers. When such a timer fires, it ends a reservation that has since been renewed, and
+ * every stream that uses it.
  */
 function createSlots(max: number): Slots {
   const holders = new Set<string>()

@@ -26,11 +26,11 @@ export function circuitTransport(components: Components): Transport & Startable 
   let stock: StockTransport | undefined
   const load = async (): Promise<StockTransport> => {
     const { circuitRelayTransport } = await import('@libp2p/circuit-relay-v2')
-    // libp2p's own relay transport is created but never started. Starting it would only register its handler and search
-    // for relays.
+    // Create libp2p's own relay transport, but never start it. Starting it would do only two things, and neither is
+    // needed: register its protocol handler, which `start` below does instead, and search for relays.
     stock ??= circuitRelayTransport()(components) as StockTransport
-    // Make libp2p believe that this node has a reservation at every relay. Otherwise libp2p would make a reservation at
-    // every new relay that delivers a connection.
+    // Stop libp2p from making relay reservations of its own. When a relay delivers a connection, libp2p reserves a slot
+    // there unless it already has one. This override tells libp2p that it has one at every relay.
     Object.assign(stock.reservationStore, { hasReservation: () => true })
     return stock
   }

@@ -15,14 +15,15 @@ const POLL_MS = 250
  */
 const WRITE_AGAIN_MS = 5_000
 /**
- * Interval at which one more peer from the shared directory of discovery files is reported, in ms. It applies while
- * this node has no connections. One peer at a time is enough, because the first connected peer tells this node about
- * all others.
+ * Interval between two reports of a discovered peer while this node has no connections, in ms. Each report names one of
+ * the peers whose files are in the shared directory. One peer at a time is enough, because the first connected peer
+ * tells this node about all others.
  */
 const ISOLATED_MS = 500
 /**
- * Interval at which one more peer from the shared directory is reported as discovered, while this node has connections,
- * ms. A connected node keeps discovering peers so that the two halves of a split network find each other again.
+ * Interval between two reports of a discovered peer while this node already has connections, in ms. Each report names
+ * one peer from the directory in which the nodes on this machine list themselves. A connected node keeps discovering
+ * peers so that the two halves of a split network find each other again.
  */
 const CONNECTED_MS = 10_000
 /** Maximum number of discovery files that are tracked, over all networks. Further files are ignored. */
@@ -151,7 +152,10 @@ class MachinePeers implements PeerSource {
     if (!this.#entries.keys().some((other) => other.startsWith(`${entry.network}.${entry.peer}.`))) this.#host.departed(entry.peer)
   }
 
-  /** Records another node's discovery file. `addresses` is undefined while the file is still being written. */
+  /**
+   * Records the file through which another node on this machine publishes its addresses. `addresses` is undefined while
+   * that file is still being written.
+   */
   #addEntry(name: string, { peer, pid }: MachineEntry, addresses: readonly string[] | undefined): void {
     if (addresses === undefined) return
     const hasSameKey = peer === this.#host.id
@@ -164,8 +168,8 @@ class MachinePeers implements PeerSource {
       )
     } else if (addresses.length > 0) {
       this.#host.learn(peer, addresses)
-      // Normally the newly started peer dials this node. It cannot if this node has no address. In that case, report
-      // the peer as discovered, so that this node dials it instead.
+      // The peer has just started, and normally it dials this node. It cannot do that if this node has no address. In
+      // that case, report the peer as discovered, so that this node dials the peer instead.
       if (this.#host.addresses.value.length === 0) this.#listeners.emit(addresses)
     }
   }
@@ -282,9 +286,9 @@ class MachineDirectory {
 }
 
 /**
- * Returns an opaque token for the start time of one of this user's processes, or undefined if the process has ended.
- * The token distinguishes it from a later process with the same pid. Without Linux's `/proc`, all processes have the
- * same token.
+ * Returns an opaque token for the start time of the process `pid`. The token tells that process apart from a later one
+ * with the same pid. Without Linux's `/proc`, all processes have the same token. Returns undefined if the process has
+ * ended, or if the pid belongs to another user.
  *
  * Throws if this process is out of file descriptors or memory, so that a live process is not mistaken for an ended one.
  */

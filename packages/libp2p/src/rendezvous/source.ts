@@ -25,7 +25,10 @@ export class PeerListeners {
     return this.#listeners.size === 0
   }
 
-  /** Adds a listener and calls it at once for each peer in `before`. Returns a function that removes the listener. */
+  /**
+   * Adds a listener for discovered peers, and returns a function that removes it. `before` holds the addresses of the
+   * peers that were discovered earlier. The listener is called at once for each of those peers.
+   */
   add(found: (addresses: readonly string[]) => void, before: Iterable<readonly string[]> = []): () => void {
     const listener = (addresses: readonly string[]): void => found(addresses)
     this.#listeners.add(listener)

@@ -58,9 +58,9 @@ export class PipeMuxer extends TypedEventEmitter<StreamMuxerEvents<PipedStream>>
       if (this.status === 'open') this.safeDispatchEvent('stream', { detail: this.#wrap(pipe, 'inbound') })
       else pipe.reset(new Error('the connection is closing'))
     }
-    // Delay accepting streams by a microtask, so that no stream is accepted before the check of the network secret is
-    // installed. libp2p adds its `stream` listener while it is still constructing the connection object, and the check
-    // is not in place at that point.
+    // Start accepting streams one microtask later. libp2p adds its `stream` listener while it is still constructing the
+    // connection object. At that point, the check of the network secret is not installed yet, so a stream accepted now
+    // would bypass it.
     queueMicrotask(() => this.#source.accept(onPipe))
   }
 
@@ -172,8 +172,9 @@ export class PipedStream extends AbstractStream {
     else super.abort(error)
   }
 
-  // Keeps the transport stream paused until a `message` listener is added. `#pipe` may not exist yet, because the base
-  // class's constructor also calls this method.
+  // The transport stream stays paused while nobody listens for its data. This override resumes it when a `message`
+  // listener is added. The check `#pipe in this` is needed because the base class's constructor also calls this method,
+  // before `#pipe` exists.
   override addEventListener(...args: Parameters<AbstractStream['addEventListener']>): void {
     super.addEventListener(...args)
     if (args[0] === 'message' && #pipe in this && this.readStatus !== 'paused') this.#pipe.resume()

@@ -1,5 +1,6 @@
 /**
- * Probes that a host answers even while the peer's event loop is busy. They distinguish a broken path from a slow peer.
+ * Network probes that tell a broken path to a peer from a peer that is merely slow. The peer's host answers these
+ * probes even while the peer's event loop is busy.
  */
 import { createSocket } from 'node:dgram'
 import { connect, isIPv6 } from 'node:net'

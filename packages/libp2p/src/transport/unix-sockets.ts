@@ -23,7 +23,8 @@ export async function removeStaleSockets(listen: readonly string[]): Promise<voi
 async function removeIfStale(path: string): Promise<void> {
   const before = lstatSync(path, { throwIfNoEntry: false })
   if (before?.isSocket() !== true || !(await refuses(path))) return
-  // Another process may have replaced the socket file in the meantime.
+  // Check that the path still refers to the same file before deleting it. Another process may have created a new socket
+  // there while `refuses` was testing the old one.
   const now = lstatSync(path, { throwIfNoEntry: false })
   if (now !== undefined && isSame(now, before)) unlinkSync(path)
 }

@@ -113,17 +113,17 @@ export interface GroupTransport {
    */
   send(peer: PeerId, bytes: Uint8Array, options?: { readonly bulk?: boolean }): boolean
   /**
-   * Returns the monotonic time at which the latest fragment of a large (bulk) frame arrived from `peer`. This shows
-   * whether the transfer is making progress. The final fragment of a frame does not count. Returns undefined if no
-   * fragment that counts has arrived on the current link (bond) to the peer.
+   * Returns when a large (bulk) frame from `peer` last made progress, as a monotonic time. Such a frame arrives in
+   * fragments, and every fragment except the final one updates this time. Returns undefined if the time has not been
+   * set since the current link (bond) to the peer was established.
    */
   lastPieceAt(peer: PeerId): number | undefined
   /** Sets the peers to bond with even if their catalog entries do not list the group. Replaces the previous set. */
   want(peers: Iterable<PeerId>): void
   setObserver(observer: boolean): void
   /**
-   * Returns true if this node is bonded with every known node that advertises the group. Returns false until this node
-   * has been in the network for `ms` milliseconds, since it may not know all nodes yet.
+   * Returns true if this node has a link (bond) to every known node that advertises the group. Always returns false
+   * during this node's first `ms` milliseconds in the network, because it may not have discovered all nodes yet.
    */
   isBondedWithAll(ms: number): boolean
   /** Returns the catalog entries of the nodes that advertise the group but are not bonded with this node. */
@@ -152,8 +152,9 @@ export interface Bonds extends AsyncDisposable {
    */
   join(options: BondingOptions): GroupTransport
   /**
-   * Returns, for each bonded peer, the time in ms since the peer was last known to be alive. This is based on the
-   * heartbeats that the peer has acknowledged. Groups share heartbeats, so the values apply to all groups.
+   * Returns, for each peer that has a bond with this node, the time in ms since the peer was last known to be alive. A
+   * peer shows that it is alive by acknowledging heartbeats. All groups on a bond share those heartbeats, so the same
+   * values hold for every group.
    */
   heard(): ReadonlyMap<PeerId, number>
   /** Leaves every group and closes every bond, within 2 s. Idempotent. */

@@ -32,8 +32,9 @@ const OPEN = { total: 16, perPeer: 4 }
 const SYNC_MS = 5_000
 
 /**
- * Serves `steerGroup` and `readGroupState`: transfers leadership, recovers a group or sends its state. A caller must
- * have the group's key and tickets, as a member would.
+ * Serves the administrative requests that other nodes make with `steerGroup` and `readGroupState`. A request can
+ * transfer a group's leadership, force a recovery, or fetch the group's state. The requesting node must have the
+ * group's key and the required tickets, just like a member.
  */
 export class AdminServer {
   readonly #context: PeerContext
@@ -112,7 +113,10 @@ function because(reason: CloseReason, error: unknown): CloseReason {
   return { ...reason, detail: error instanceof Error ? error.message : String(error) }
 }
 
-/** Timeout of the linearizable read that precedes sending the state, ms. */
+/**
+ * Timeout of the linearizable read that a member performs before it sends its state to a caller, ms. The read ensures
+ * that the state is up to date.
+ */
 const READ_MS = 10_000
 /** Time after which a caller that has stopped reading is disconnected, ms. */
 const STALL_MS = 30_000

@@ -34,8 +34,9 @@ export interface ApplyListener {
   applied(session: string, number: number, outcome: BatchOutcome | undefined): void
   expired(session: string): void
   /**
-   * Called after a snapshot has replaced all client sessions. By then, `opened` has been called for each session in the
-   * snapshot, and `applied` for each batch outcome in it.
+   * Called after an installed snapshot has replaced the table of client sessions. The snapshot's content is reported
+   * before this call: `opened` for each of its sessions, and `applied` for each batch of commands whose outcome it
+   * remembers.
    */
   restored(): void
   /**
@@ -167,7 +168,8 @@ export class Applier {
 
   #restore(stored: readonly StoredSession[], listener: ApplyListener): void {
     this.#sessions.restore(stored)
-    // The snapshot may include commands that this member is still waiting for.
+    // Report the sessions and command results in the snapshot to the listener. This member may still be waiting for
+    // some of those commands, and will never apply them itself, because the snapshot replaces their log entries.
     for (const { session, outcomes } of stored) {
       listener.opened(session)
       for (const { number, outcome } of outcomes) listener.applied(session, number, outcome)
@@ -222,9 +224,12 @@ const repliesShape = listOf(bytes, MAX_REPLIES)
 type Replies = Pick<MachineHost, 'encodeReply' | 'decodeReply'>
 
 /**
- * Presents client sessions as the key-value items of a snapshot. Each session has these items:
- * - One for the session. The key is its name (length u8, UTF-8), and the value is `[lastUsed, lowWater]`.
- * - Then one per stored result. The key is the name and the command number (u64), and the value is `[index, [reply]]`.
+ * Presents the client sessions as key-value items for a snapshot. Each session yields these items, in order:
+ * - One item for the session itself. Its key is the session's name (length u8, then UTF-8). Its value is
+ *   `[lastUsed, lowWater]`: the log index of the session's last use, and the command number below which the client has
+ *   received all replies.
+ * - One item for each cached result. Its key is the session's key followed by the command number (u64). Its value is
+ *   `[index, [reply]]`: the command's log index and its replies.
  *
  * Values are canonical CBOR. They are encoded only when read, so this call is cheap.
  */
@@ -248,7 +253,7 @@ export function sessionSource(stored: readonly StoredSession[], replies: Replies
   }
 }
 
-/** Rebuilds client sessions from the snapshot items of `sessionSource`. */
+/** Rebuilds the client sessions from a snapshot. It reads the snapshot items that `sessionSource` produces. */
 export class SessionReceiver {
   readonly #replies: Replies
   readonly #sessions: (Omit<StoredSession, 'outcomes'> & { outcomes: { number: number; outcome: BatchOutcome }[] })[] = []

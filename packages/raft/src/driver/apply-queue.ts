@@ -3,8 +3,8 @@ import type { Steps } from '../merging.ts'
 import type { BackgroundQueue } from './background-queue.ts'
 
 /**
- * A long task runs this many steps synchronously before it continues in the background. A merge of a small state
- * therefore finishes without yielding to the event loop.
+ * Number of steps that a long task runs synchronously, before it continues in the background. These steps are enough to
+ * merge a small state from another lineage, so such a merge finishes without yielding to the event loop.
  */
 const SYNCHRONOUS_STEPS = 4
 

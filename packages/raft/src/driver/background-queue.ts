@@ -14,7 +14,10 @@ export class BackgroundQueue {
     this.#clock = clock
   }
 
-  /** Resolves in an event-loop iteration that is reserved for the caller's next step. */
+  /**
+   * Resolves when it is the caller's turn to run the next step of its job. Each waiting caller gets an event-loop
+   * iteration of its own.
+   */
   next(): Promise<void> {
     const { promise, resolve } = Promise.withResolvers<void>()
     this.#waiting.push(resolve)

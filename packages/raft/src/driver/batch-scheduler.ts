@@ -3,9 +3,11 @@ import type { Clock } from '@mosaik/core'
 type Task = () => void
 
 /**
- * Maximum number of batches of calls or reads that are submitted in one event-loop iteration. Other batches wait for
- * their turn, and collect more calls meanwhile. A node with many busy groups thus needs fewer Raft rounds for the same
- * calls. Each group queues at most one batch of each kind.
+ * Maximum number of batches that a node submits in one event-loop iteration, across all its groups. A batch holds
+ * either calls or reads of one group, and each group queues at most one batch of each kind.
+ *
+ * Batches beyond the limit wait for a later iteration, and keep growing meanwhile. Larger batches let a node with many
+ * busy groups handle the same calls in fewer Raft rounds.
  */
 const BATCHES_PER_ITERATION = 12
 
@@ -16,13 +18,13 @@ const BATCHES_PER_ITERATION = 12
  */
 export class BatchScheduler {
   /**
-   * Clock for groups. A task passed to its `turn` method runs in the first phase of the batch, in which groups process
-   * their events.
+   * Clock for Raft groups. This scheduler runs tasks in batches with two phases: first the groups process their events,
+   * then the links send the resulting frames. A task passed to this clock's `turn` method runs in the first phase.
    */
   readonly groups: Clock
   /**
-   * Clock for network links. This scheduler runs tasks in batches. A task passed to this clock's `turn` method runs in
-   * a batch's second phase, in which links send their frames.
+   * Clock for network links. A task passed to its `turn` method runs after the groups have processed their events, in
+   * the same event-loop iteration. A link can thus send the frames of all groups together.
    */
   readonly links: Clock
   readonly #clock: Clock

@@ -29,9 +29,9 @@ export interface MemberEnvironment {
   readonly settings: GroupSettings
   readonly clock: Clock
   /**
-   * Schedules a task that submits the application's new calls to Raft. The task runs after the application has made its
-   * calls, and before the groups process their Raft events. If many such tasks are queued, this one may be deferred to
-   * a later event-loop iteration.
+   * Schedules a task that submits the application's new calls to Raft as one batch. The task runs once the application
+   * has finished making calls for now, and before the node's groups process their Raft events. If many such tasks are
+   * queued, it may be deferred to a later event-loop iteration.
    */
   readonly afterCalls: (task: () => void) => void
   /** Runs a task later in this event-loop iteration, after the links have sent the pending frames. */
@@ -107,7 +107,10 @@ export interface Incarnation {
    * leadership or state.
    */
   close(force: boolean): void
-  /** Stops this incarnation of the member immediately. The log store keeps everything that was written. */
+  /**
+   * Stops this incarnation (the member's current Raft core, with its connections and timers) immediately. The log store
+   * keeps everything that was written.
+   */
   stop(reason?: CloseReason): Promise<void>
 }
 
@@ -119,8 +122,9 @@ export interface DriverContext {
   readonly env: MemberEnvironment
   readonly view: MemberView
   /**
-   * The member's current incarnation: its Raft core with the log writer, bonds and timers. Undefined until the store is
-   * open, and while one incarnation is being replaced by the next.
+   * The member's current incarnation: its running Raft core, with that core's log writer, links to peers and timers. A
+   * member gets a new incarnation when it starts over with a new log. Undefined until the store is open, and while one
+   * incarnation is being replaced by the next.
    */
   readonly incarnation: Incarnation | undefined
   /** The Raft state of the current incarnation, if there is one. */
@@ -144,8 +148,8 @@ export interface DriverContext {
   /** Resumes regular ticks if this member is quiescent. */
   wake(): void
   /**
-   * Tells the running Raft core what this member could contribute to a merge with another lineage. See
-   * `Incarnation.report`.
+   * Tells the running Raft core how this member could carry its writes over to another lineage in a merge: by merging
+   * its state, or by resubmitting the commands in its log. See `Incarnation.report`.
    */
   reportHoldings(): void
   /**
@@ -164,8 +168,11 @@ export interface DriverContext {
    */
   stopIncarnation(reason: CloseReason): Promise<void>
   /**
-   * Restarts this member as a new incarnation with an empty log. This is needed when the member has acknowledged
-   * entries that are now lost or invalid. `isSound` is true if the member's state still matches its log.
+   * Restarts this member with an empty log and under a new identity (incarnation). This is needed when entries that the
+   * member has acknowledged are lost or invalid, so that peers must no longer count on its log.
+   *
+   * Pass false for `isSound` if the member's state has diverged from the majority's. The member then carries over only
+   * its committed log entries, and not its state.
    */
   rejoin(reason: CloseReason, isSound: boolean): void
   /** Stops this member with `error`. The node's other groups continue. */

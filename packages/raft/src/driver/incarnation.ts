@@ -26,15 +26,17 @@ import type { SnapshotManager } from './snapshot/manager.ts'
 
 const helloShape = struct<{ incarnation: string }>({ incarnation: incarnationShape })
 /**
- * Time between ticks of a quiescent (idle) group, in heartbeat intervals. The first value applies while all links to
- * other members (bonds) are healthy, and the second one otherwise. Both are slightly below a whole number because
- * timers may fire early.
+ * Time between ticks of a quiescent (idle) group, in heartbeat intervals. `QUIESCENT_TICK_INTERVALS` applies while all
+ * links to other members are healthy, and `IDLE_TICK_INTERVALS` otherwise.
+ *
+ * Both values are slightly below a whole number. A timer that fires slightly early then still counts as due, so the
+ * tick does not slip to the next firing.
  */
 const QUIESCENT_TICK_INTERVALS = 15.9
 const IDLE_TICK_INTERVALS = 0.9
 /**
- * A bond counts as healthy if the peer was last heard from within this many heartbeat intervals. The value exceeds 2
- * because the response to a heartbeat may take two intervals to arrive.
+ * Number of heartbeat intervals within which a peer must have been heard from for the link to it (the bond) to count as
+ * healthy. The value exceeds 2 because the response to a heartbeat may take two intervals to arrive.
  */
 const ON_TIME_INTERVALS = 2.5
 /**
@@ -43,8 +45,8 @@ const ON_TIME_INTERVALS = 2.5
  */
 const GATHER_MS = 200
 /**
- * Interval between checks of whether a member may bootstrap a lineage early, ms. Early means before `bootstrapDelay`
- * has passed. Regular ticks are too far apart for this check.
+ * Interval at which a member checks whether it may bootstrap the group without waiting for the rest of
+ * `bootstrapDelay`, ms. The check has its own timer, because the Raft core's regular ticks are too far apart.
  */
 const BOOTSTRAP_POLL_MS = 10
 /** Frames larger than this many bytes are sent as bulk traffic, which smaller frames may overtake. */
@@ -59,7 +61,11 @@ interface IncarnationContext extends DriverContext {
   compareQuorum(peer: PeerId, quorum: number): void
 }
 
-/** Starts an incarnation: creates its Raft core, from `restored` if given, and bonds with the other members. */
+/**
+ * Starts a new incarnation of this member, that is, an identity that lasts as long as the member's log survives. This
+ * creates a Raft core and connects it to the other members. If `restored` is given, the core starts from that saved
+ * state.
+ */
 export function createIncarnation(context: IncarnationContext, id: string, restored: RestoredState | undefined): Incarnation {
   return new RunningIncarnation(context, id, restored)
 }
@@ -192,8 +198,9 @@ class RunningIncarnation implements Incarnation {
   }
 
   /**
-   * Whether this node is still trying to reach a peer that may know an existing lineage. Such peers are the bootstrap
-   * nodes and the members in the catalog. Members that are known to be unreachable do not count.
+   * Whether this node is still trying to reach a peer that may know an existing lineage (history) of the group. Such a
+   * peer is either a bootstrap node, or a node that the catalog lists as a member of the group. Members that are known
+   * to be unreachable do not count.
    */
   #isContactPending(): boolean {
     const { leader, absences } = this.core.state
@@ -217,28 +224,32 @@ class RunningIncarnation implements Incarnation {
   }
 
   /**
-   * Lets the Raft core bootstrap a lineage early, without waiting `bootstrapDelay` after joining the group. Two
-   * conditions must hold:
+   * Lets the Raft core bootstrap the group early. Normally a member first waits for `bootstrapDelay` after joining the
+   * group, to find other members. It may skip that wait if both of these hold:
    * - The node is connected to every member that it knows of.
-   * - The node has been in the network (not necessarily in the group) for at least `bootstrapDelay`.
+   * - The node has been in the network for at least `bootstrapDelay`, even if it joined this group only later.
    *
-   * If `minMembers` is above 1, the user has stated how many members start together. In that case it is enough to have
-   * been in the network for `GATHER_MS`.
+   * If `minMembers` is above 1, the user has stated how many members start together. The second condition then requires
+   * only `GATHER_MS` in the network.
    */
   #bootstrapEarly(now: number): void {
     const { lineage, options, bootstrap } = this.core.state
     if (lineage !== undefined || options.preference === 'observer' || now < this.#gatherUntil || this.#context.env.isBootstrapping()) return
     if (!this.membership.isBondedWithAll(options.minMembers > 1 ? GATHER_MS : options.timing.bootstrapDelay)) return
-    // The Raft core may still believe that this node is trying to reach a peer (`isContactPending`). Only a tick
-    // updates that flag, so tick now to clear it.
+    // This node is now connected to all the members that it knows. But the Raft core's `isContactPending` flag may
+    // still say that the node is trying to reach one, which would block the bootstrap. Only a tick updates that flag,
+    // so tick now to clear it.
     if (bootstrap.isContactPending) this.#passNow()
     this.runner.submit({ type: 'all-met' })
   }
 
   /**
-   * Checks repeatedly, for the next `left` ms, whether this member may bootstrap a lineage before `bootstrapDelay` is
-   * over. Polling starts whenever a member connects, because the group may now have `minMembers` members. Polling for
-   * `GATHER_MS` is enough: that is the minimum wait before a bootstrap, counted from when the first peer appeared.
+   * Checks repeatedly, for the next `left` ms, whether this member may bootstrap the group without waiting for the rest
+   * of `bootstrapDelay`.
+   *
+   * Polling starts whenever another member connects, because the group may now have `minMembers` members. Even then,
+   * this member must wait until `GATHER_MS` has passed since its first peer appeared. Polling for `GATHER_MS` is
+   * therefore long enough to see that wait end.
    */
   #pollBootstrap(left: number): void {
     const { clock } = this.#context.env
@@ -267,7 +278,8 @@ class RunningIncarnation implements Incarnation {
   tickIn(ms: number): void {
     const { clock, bonds } = this.#context.env
     this.#cancelElection()
-    // Round up: a delay below the clock's resolution would fire without advancing time, and repeat forever.
+    // Round the delay up. A timer with a delay below the clock's resolution would fire before the time has advanced.
+    // The tick would then schedule the same delay again, forever.
     this.#cancelElection = clock.after(Math.ceil(ms), () => this.tick(clock.monotonic(), bonds.heard()))
   }
 

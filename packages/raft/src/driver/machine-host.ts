@@ -48,9 +48,10 @@ export function electionMachine(): AnyMachine {
 }
 
 /**
- * Wraps a user's state machine with its codecs. An encoding error, such as a command of the wrong type, fails only that
- * call. An error in applying a command fails the whole group on this node, because the other members have applied that
- * command.
+ * Wraps a user's state machine together with its codecs, and decides how far an error reaches:
+ * - An encoding error, such as a command of the wrong type, fails only the call that caused it.
+ * - An error while applying a command stops the whole group on this node. The other members have applied that command,
+ *   so this node's state would differ from theirs.
  */
 export class MachineHost {
   /** The state machine's methods for merging the states of two lineages. Undefined if it does not support merging. */
@@ -58,8 +59,8 @@ export class MachineHost {
   readonly #machine: AnyMachine
   readonly #commands: Codec<unknown>
   /**
-   * Codec for a call with a single command. It may return a view of a reused buffer, which is safe because the result
-   * is copied before the codec runs again.
+   * Codec for a call that submits only one command. Unlike `#commands`, its `encode` may return a view of a buffer that
+   * the codec reuses. That is safe, because those bytes are copied before the codec runs again.
    */
   readonly #singleCommand: Codec<unknown>
   readonly #queries: Codec<unknown>
@@ -72,7 +73,8 @@ export class MachineHost {
     this.merging = mergingOf(machine)
     this.#commands = datumCodec(command, GIVEN)
     this.#singleCommand = datumCodec(withoutCopies(command), GIVEN)
-    // Queries are never sent. They are encoded only to validate them.
+    // A query is never sent to another node, and is encoded only to validate it. Nothing keeps the encoded bytes, so
+    // they need no defensive copy.
     this.#queries = datumCodec(withoutCopies(query), GIVEN)
     this.#replies = datumCodec(reply, KEPT)
     this.#snapshots = datumCodec(snapshot, KEPT)
@@ -166,7 +168,8 @@ export class MachineHost {
   }
 
   /**
-   * Returns the state for the `superseded` event: the machine's snapshot, or a view of its items. Throws
+   * Returns the current state, for the `superseded` event that tells the application that its lineage was absorbed by
+   * another. The result is the machine's `snapshot()` or, for a keyed machine, its `source()`. Throws
    * `ERR_GROUP_FAILED`.
    */
   state(): unknown {

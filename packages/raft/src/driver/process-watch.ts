@@ -15,8 +15,11 @@ interface Watched {
 }
 
 /**
- * A cache of which processes have exited, so that checking a process costs only one system call per tick. The outer key
- * identifies the tick: it is an object that all groups of the node share during that tick.
+ * A cache of whether each watched process has exited. Many groups may watch the same process, and the cache lets them
+ * share one system call per tick.
+ *
+ * The outer key is an object that all groups of the node share during one tick, so each tick starts with an empty
+ * cache. The inner key is the id of the process.
  */
 const checks = new WeakMap<object, Map<string, boolean>>()
 
@@ -45,8 +48,8 @@ export class ProcessWatch {
   }
 
   /**
-   * Returns the voters whose process has exited, each only once. `heard` maps each bonded peer to the ms since its last
-   * contact.
+   * Returns the voters whose operating-system process has exited. Each voter is returned by only one call. `heard` maps
+   * each connected peer to the ms since this node last heard from it.
    */
   takeEnded({ peers, log, options }: Readonly<State>, heard: ReadonlyMap<PeerId, number>): MemberId[] {
     const ended: MemberId[] = []

@@ -22,11 +22,11 @@ const APPEND_MS = 4
  */
 const MAX_POSTPONED = 256
 /**
- * When a leader is about to apply at least this many entries, it first sends its commit index, so that its followers
- * can apply them in parallel.
+ * Number of entries from which applying them is expected to take long. Before a leader applies this many, it sends its
+ * commit index to the followers, so that they can apply the entries at the same time.
  *
- * The leader subtracts its own pending calls from the number of entries. Their callers usually make another call, and
- * the resulting append carries the commit index anyway.
+ * Entries from calls made on the leader itself do not count towards this number. When such a call completes, the
+ * application usually makes another one. The leader then sends an append, which carries the commit index anyway.
  */
 const LONG_APPLY = 32
 /**
@@ -190,9 +190,12 @@ export class Runner {
   }
 
   /**
-   * Processes the queued events. When an event produces an `apply` effect, processing pauses so that the pending
-   * messages are sent first. To resume, this method is called again with the remaining effects in `deferred`. That
-   * second call does not pause for `apply` effects.
+   * Processes the queued events. Pending messages should be sent before log entries are applied, so the work may take
+   * two calls:
+   *
+   * 1. The first call stops at the first event that produces an `apply` effect. The pending messages are then sent.
+   * 2. The second call receives the effects that were left over in `deferred`. It executes them and processes the
+   *    remaining events, without stopping for `apply` effects again.
    */
   #run(deferred?: readonly Effect[]): void {
     if (deferred === undefined) this.#firstAppendAt = undefined
@@ -235,9 +238,10 @@ export class Runner {
   }
 
   /**
-   * Postpones applying entries until the outgoing messages are written, so that the peers can work while this member's
-   * state machine runs. All messages among `effects` are sent now, and the effects before the first `apply` run now
-   * too. The remaining effects, and the events in `rest`, wait until the messages have been written.
+   * Lets the outgoing messages leave before log entries are applied, so that the peers can work while this member's
+   * state machine runs. The work has two phases:
+   * 1. Now: all `send` effects, and the other effects that come before the first `apply`.
+   * 2. Once the messages have been written: the remaining effects, and then the unhandled events in `rest`.
    */
   #deferApply(effects: readonly Effect[], rest: readonly Event[]): void {
     const deferred: Effect[] = []
@@ -261,8 +265,10 @@ export class Runner {
   }
 
   #send(effect: SendEffect): void {
-    // Messages to one peer keep their order. So a message also waits if an earlier one to that peer is waiting for a
-    // write. A `departure` message never waits, since the member may stop right after sending it.
+    // Hold a message back until the disk write that it depends on (`after`) is durable. Also hold it back if an earlier
+    // message to the same peer is held, so that messages keep their order.
+    //
+    // A `departure` message is always sent at once, because the member may stop right afterwards.
     if (effect.message.type === 'departure') this.#init.send(effect)
     else if (effect.after > this.#durable || this.#held.some(({ to }) => to === effect.to)) this.#held.push(effect)
     else this.#init.send(effect)
@@ -310,9 +316,11 @@ export class CommitNotifier {
   }
 
   /**
-   * Delays a message whose only purpose is to announce a commit index. Returns true if the message was delayed. Call
-   * this for every outgoing message, so that a later append or heartbeat to the same follower can replace the delayed
-   * one.
+   * Delays a heartbeat whose only purpose is to tell a follower the commit index. Returns true if the message was
+   * delayed, and false if the caller must send it now.
+   *
+   * Call this for every outgoing message. A later append or heartbeat to the same follower makes the delayed heartbeat
+   * unnecessary, so this method then drops the delayed one.
    */
   takes(effect: SendEffect): boolean {
     const { to, message } = effect

@@ -9,8 +9,9 @@ import type { LineageMigration } from './lineage/migration.ts'
 /** Default timeout of `close()`, ms. */
 const DEFAULT_TIMEOUT_MS = 5_000
 /**
- * The final part of the close timeout, in ms, which is reserved for handing over leadership and state. It is capped at
- * half of the timeout. When this part begins, the member stops waiting for merges.
+ * Time at the end of the close timeout that is reserved for handing over leadership and state, in ms. A closing member
+ * first waits for unfinished merges of lineages, but stops waiting when only this much time is left. If the timeout is
+ * short, half of it is reserved instead.
  */
 const HANDOVER_MS = 2_000
 
@@ -21,8 +22,10 @@ interface ShutdownContext extends DriverContext {
 }
 
 /**
- * Makes a member leave its group, with one deadline for all steps. The member first finishes any merges with other
- * histories of the group. It then hands over leadership and state, and stops being a voter.
+ * Makes a member leave its group gracefully. One deadline covers all steps:
+ * 1. The member finishes any merges with other histories (lineages) of the group.
+ * 2. It hands over its leadership and its state to the members that stay.
+ * 3. It stops being a voter.
  */
 export class GracefulShutdown {
   readonly #context: ShutdownContext
@@ -42,8 +45,8 @@ export class GracefulShutdown {
   }
 
   /**
-   * Resolves when the member has announced its departure. A `timeout` (ms from now) replaces the deadline of an earlier
-   * call.
+   * Starts to leave the group, unless an earlier call has already done so. Resolves when the member has announced its
+   * departure. `timeout` sets the deadline, in ms from now, and replaces any deadline from an earlier call.
    */
   run(timeout?: number): Promise<void> {
     if (!this.#isOver && (timeout !== undefined || this.#running === undefined)) this.#limit(timeout ?? DEFAULT_TIMEOUT_MS)
@@ -51,8 +54,8 @@ export class GracefulShutdown {
   }
 
   /**
-   * Ends the shutdown's wait. Called when the Raft core has announced this member's departure, or when the member has
-   * stopped.
+   * Ends the graceful shutdown, so that callers of `run` stop waiting. Called when the Raft core has announced this
+   * member's departure, or when the member has stopped.
    */
   end(): void {
     this.#isOver = true
@@ -69,7 +72,8 @@ export class GracefulShutdown {
       clock.after(ms, () => {
         this.#isLate = true
         this.#context.incarnation?.close(true)
-        // Wait one event-loop iteration, so that the Raft core can announce the member's departure first.
+        // The deadline has passed, so end the shutdown. Wait one event-loop iteration first, so that the Raft core can
+        // process the `close` above and tell the peers that this member is leaving.
         clock.turn(() => this.end())
       }),
     ]

@@ -9,8 +9,8 @@ import { snapshotShape } from '../wire/message-codec.ts'
 import { count, incarnationShape, maybe, struct, type Shape, toCanonical, UnsupportedError } from '../wire/shape.ts'
 
 /**
- * Maximum time that a stopping member waits for its store to close, ms. If the store is still opening, that time counts
- * too.
+ * Maximum time that a stopping member waits for its store to close, ms. If the store is still opening, the member must
+ * first wait for that to finish. This limit covers both waits together.
  */
 const CLOSE_MS = 3_000
 
@@ -152,7 +152,8 @@ export async function restoreFrom(
 ): Promise<{ readonly incarnation: string; readonly restored: RestoredState } | undefined> {
   if (store.hardState === undefined) return undefined
   const { incarnation, ...hardState } = decodeStoredState(store.hardState)
-  // A snapshot at index 0 holds no state and only marks the end of a lineage; see `resetStore`.
+  // Ignore a snapshot at index 0, because it holds no state. `resetStore` writes such a snapshot when the member's
+  // lineage ends and the member starts over with an empty log.
   const isEmptySnapshot = (store.snapshot?.at.index ?? 0) === 0
   const held =
     store.snapshot === undefined || isEmptySnapshot

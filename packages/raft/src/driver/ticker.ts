@@ -3,13 +3,13 @@ import type { Clock, PeerId } from '@mosaik/core'
 /** Number of beats between two runs of an idle (quiescent) callback. A beat is one firing of the shared timer. */
 const QUIESCENT_BEATS = 32
 /**
- * Number of timer firings (beats) for which a peer must be silent to count as late. Idle callbacks normally skip most
- * beats, but they run on every beat while any peer is late.
+ * Number of timer firings for which a peer must be silent to count as late. The callback of an idle group normally
+ * skips most firings. While any peer is late, every callback runs on every firing.
  */
 const LATE_BEATS = 5
 /**
- * With this many active callbacks, ticks take a noticeable share of the node's time. Each callback then receives
- * `isCrowded`, which asks it to do less work.
+ * Number of active (not idle) callbacks from which ticks take a noticeable share of the node's time. The ticker then
+ * passes `isCrowded` as true to each callback, which asks it to do less work.
  */
 const CROWDED = 32
 
@@ -38,7 +38,10 @@ export interface TickHandle {
 
 interface Entry {
   readonly tick: TickCallback
-  /** The set that holds this entry: `awake` or one of `quiescent`. Undefined once the entry is cancelled. */
+  /**
+   * The set that currently holds this entry. It is `Interval.awake` while the callback runs at its full rate, and one
+   * of the `Interval.quiescent` sets while the callback is idle. Undefined once the entry is cancelled.
+   */
   set: Set<Entry> | undefined
 }
 
@@ -112,9 +115,9 @@ export class Ticker {
     const isAnyLate = heard.values().some((ago) => ago >= LATE_BEATS * ms)
     const isCrowded = awake.size >= CROWDED
     for (const entry of awake) {
-      // An idle callback runs only once in every `QUIESCENT_BEATS` firings of the timer. Choose on which firing this
-      // callback will run if it becomes idle now. Avoid the current firing, because the loop below would then run the
-      // callback a second time.
+      // Idle callbacks are spread over the `QUIESCENT_BEATS` sets in `quiescent`, and each firing of the timer runs one
+      // set. Choose the set that this callback joins if it becomes idle now. Never choose the current firing's set: the
+      // next loop runs that set, so the callback would run twice.
       const next = (beat + 1 + (this.#spread++ % (QUIESCENT_BEATS - 1))) % QUIESCENT_BEATS
       if (this.#call(entry, now, heard, isCrowded) && entry.set === awake) move(entry, quiescent[next])
     }

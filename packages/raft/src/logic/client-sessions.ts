@@ -32,7 +32,10 @@ export type Admission = 'new' | 'unknown' | { readonly outcome: BatchOutcome | u
 
 interface ClientSession {
   lastUsed: Index
-  /** The client has received the replies to all batches with a lower number. */
+  /**
+   * The low-water mark: the client has received the replies to all its batches of commands with a number below this
+   * one.
+   */
   lowWater: number
   /** The cached result of each applied batch of commands, keyed by the sequence number of the batch's first command. */
   readonly outcomes: YoungMap<number, BatchOutcome>
@@ -107,9 +110,12 @@ export class ClientSessions {
   }
 
   /**
-   * Returns true if a batch of commands has already been applied. After two lineages merge, members resubmit the
-   * batches of the absorbed lineage, so a batch can arrive more than once. The earlier copy may have come directly from
-   * the client, or from another resubmission.
+   * Returns true if a batch of commands has already been applied. The batch is identified by the session and number
+   * that its client gave it.
+   *
+   * After two lineages merge, members resubmit the batches of the absorbed lineage, so a batch can arrive more than
+   * once. A batch that came directly from the client is recorded under the client's session. A resubmitted one is
+   * recorded under a separate session, `proxySessionOf(session)`. This method checks both.
    */
   hasHad({ session, number }: Caller): boolean {
     return [session, proxySessionOf(session)].some((name) => {
@@ -119,9 +125,11 @@ export class ClientSessions {
   }
 
   /**
-   * Records that a batch of commands, resubmitted after a merge, has been applied. Later copies of the batch then count
-   * as duplicates. The batch is identified by the session and number that its original client gave it. Returns any
-   * sessions that were evicted to make room for this record.
+   * Records that a batch of commands has been applied after it was resubmitted in a merge. Several members may resubmit
+   * the same batch, and this record makes the later copies count as duplicates. The batch is identified by the client
+   * session and sequence number under which it was first submitted.
+   *
+   * Returns the names of any sessions that were evicted to make room for this record.
    */
   count({ session, number, lowWater }: Caller, index: Index): (string | undefined)[] {
     const proxy = proxySessionOf(session)
@@ -159,9 +167,13 @@ export class ClientSessions {
 }
 
 /**
- * Returns the name of the proxy session for a client's session. The proxy session records which of the client's command
- * batches have been resubmitted after two lineages merged. The client's own session cannot record this, because it may
- * have been evicted. Reopening it would let its old commands be applied again.
+ * Returns the name of the proxy session that stands in for a client's session.
+ *
+ * After two lineages merge, members resubmit the command batches of the absorbed lineage. The proxy session records
+ * which of the client's batches have been applied in this way, so that a second copy is recognized as a duplicate.
+ *
+ * The client's own session cannot hold this record, because it may have been evicted. Reopening an evicted session
+ * would let its old commands be applied again.
  */
 function proxySessionOf(session: string): string {
   return `~${session}`
@@ -189,7 +201,7 @@ const MAX_OPENINGS = 65_536
 export class SessionOpenings {
   readonly #indexes = new Map<string, Index>()
 
-  /** Starts with the `session-open` entries that the log still retains. */
+  /** Creates the record from the `session-open` entries that are still in `log`. */
   constructor(log: Log) {
     for (let index = log.first; index <= log.lastIndex; index++) {
       const data = log.spanAt(index)?.data

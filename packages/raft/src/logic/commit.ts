@@ -67,7 +67,8 @@ export function applyCommitted(s: State): void {
     const { kind } = entry.data
     if (kind === 'commands' || kind === 'no-op' || kind === 'session-open') continue
     if (isLongWork(entry.data)) {
-      // Emit a slow entry in a separate `apply` effect. The driver may need many event-loop iterations to apply it.
+      // This entry may take many event-loop iterations to apply, so it gets an `apply` effect of its own. First emit
+      // the entries that come before it.
       emitApply(s, from, index - 1)
       from = index
     } else if (kind === 'session-expire') continue

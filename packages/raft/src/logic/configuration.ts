@@ -19,7 +19,10 @@ export function voterOf(configuration: Configuration, peerId: PeerId): Voter | u
   return undefined
 }
 
-/** Whether this exact incarnation of the peer is a voter. */
+/**
+ * Whether `member` is a voter. Both its peer id and its incarnation id must match. A peer that has restarted without
+ * its log has a new incarnation id, and so is no longer a voter.
+ */
 export function isVoter(configuration: Configuration, member: MemberId): boolean {
   return voterOf(configuration, member.peerId)?.incarnation === member.incarnation
 }

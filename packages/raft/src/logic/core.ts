@@ -58,7 +58,8 @@ export function createCore(options: CoreOptions, prng: Prng, restored?: Restored
     step(event) {
       if (state.halted === undefined) {
         dispatch(state, event)
-        // If this step has halted a leader, still send its final commit index to the followers.
+        // Handling the event may have halted this member, so that it processes no further events. If it was the leader,
+        // it still sends its final commit index to the followers.
         if (state.halted !== undefined) broadcastAppend(state)
         else finishStep(state)
       }

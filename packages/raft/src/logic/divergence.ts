@@ -54,8 +54,8 @@ function concludeDivergenceCheck(s: State, { index, hashes }: DivergenceCheck, o
 }
 
 /**
- * Abandons a poll of the voters' log hashes (a divergence check) after an election timeout. The next heartbeat can then
- * start a new poll.
+ * Abandons a divergence check that has not finished within an election timeout. In such a check, this member asks the
+ * voters for their log hashes, to find out whose log differs. The next heartbeat can then start a new check.
  */
 export function expireDivergenceCheck(s: State): void {
   if (s.divergenceCheck !== undefined && s.now - s.divergenceCheck.at >= s.options.timing.electionTimeout) s.divergenceCheck = undefined

@@ -36,7 +36,10 @@ export class EffectCollector {
     this.#sender = sender
   }
 
-  /** Sequence number of the write to the store that includes all changes made so far. */
+  /**
+   * Sequence number of the store write after which all changes made so far are stored. It is the next write if some
+   * changes are still unwritten, and otherwise the latest one.
+   */
   get currentWrite(): number {
     return this.#isDirty ? this.#write + 1 : this.#write
   }
@@ -68,8 +71,8 @@ export class EffectCollector {
   }
 
   /**
-   * Queues a message for a peer. The caller must not reuse `content`, because this method adds the header fields
-   * (`Envelope`) to that object. Copying the object would be the main cost of sending.
+   * Queues a message for a peer. This method adds the header fields (`Envelope`) directly to `content`, so the caller
+   * must not reuse that object. The object is not copied, because the copy would be the main cost of sending.
    */
   send(to: PeerId, content: MessageBody, needs: Durability = 'vote'): void {
     const after = needs === 'log' ? this.currentWrite : needs === 'vote' ? this.#voteWrite : 0

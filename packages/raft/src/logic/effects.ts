@@ -39,8 +39,8 @@ export type Effect =
    */
   | { readonly type: 'snapshot-settled'; readonly snapshot: SnapshotMeta }
   /**
-   * The store may discard the log entries up to index `upTo`. It must first save the latest snapshot that a majority
-   * has agreed on, which the last `snapshot-settled` effect announced.
+   * The store may discard the log entries up to index `upTo`. Before that, it must save the snapshot that replaces
+   * them. That snapshot is the one from the last `snapshot-settled` effect: the latest on which a majority has agreed.
    */
   | { readonly type: 'prune'; readonly upTo: Index }
   /** The read may now be served: the state machine has applied at least `index`. */
@@ -76,8 +76,8 @@ export type Effect =
    */
   | { readonly type: 'need-successor'; readonly by: LogOutline; readonly snapshot: SnapshotMeta }
   /**
-   * This member must rejoin the group under a new identity (incarnation). To continue under its current one, it would
-   * have to discard a vote or entries that it has already acknowledged.
+   * This member must rejoin the group under a new identity (incarnation). If it kept its current identity, it would
+   * have to break one of Raft's rules: it would discard a vote that it has cast, or entries that it has acknowledged.
    */
   | { readonly type: 'breach'; readonly reason: string }
   /** This member's log or state differs from the majority's, so it has to rejoin the group under a new member id. */
@@ -118,7 +118,7 @@ export interface ApplyEffect {
   readonly entries: readonly Span[]
 }
 
-/** The stored state from which a core restarts. */
+/** The stored state from which the Raft core resumes after a restart. */
 export interface RestoredState {
   readonly hardState: HardState
   readonly snapshot: SnapshotMeta | undefined

@@ -24,7 +24,9 @@ export function resetElectionTimer(s: State): void {
 export function randomizeElectionTimeout(s: State): void {
   const { electionTimeout, electionJitter } = s.options.timing
   s.randomizedElectionTimeout = (electionTimeout + Math.floor(s.prng.float() * electionJitter)) * electionDelayFactor(s.options.preference)
-  // A candidate always waits for the full timeout, because voters write their vote to disk before they respond.
+  // The lines below shorten the timeout for a fast election, in which the voters campaign one after another. A
+  // candidate never gets the short timeout. It needs the full one, because voters write their vote to disk before they
+  // respond.
   if (s.fastElectionsLeft === 0 || s.role === 'candidate' || standingOf(s) !== 'voter') return
   const before = s.log.configuration.voters.filter(({ peerId }) => campaignsBefore(s, peerId)).length
   s.randomizedElectionTimeout = SLOT_MS * 2 ** (FAST_ELECTIONS - s.fastElectionsLeft--) * (before + s.prng.float() / 2)

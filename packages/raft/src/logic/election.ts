@@ -118,9 +118,11 @@ export function onVote(s: State, peer: Peer, m: VoteRequest): void {
     becomeFollower(s, s.term, undefined)
   }
   s.out.send(peer.id.peerId, { type: 'vote-answer', pre: m.pre, campaign: m.campaign, verdict }, 'vote')
-  // Retry this member's own pre-vote now if the requester cannot win because its log is behind. The requester may have
-  // denied this member's previous pre-vote while it still trusted the old leader. Its own request shows that it no
-  // longer does.
+  // This member and the requester are both asking for pre-votes, but the requester cannot win because its log is
+  // behind. So repeat this member's own pre-vote now.
+  //
+  // The requester may have denied the previous one because it still trusted the old leader. It is now campaigning
+  // itself, so it no longer trusts that leader, and may grant the pre-vote this time.
   if (m.pre && s.role === 'pre-candidate' && s.fastElectionsLeft === 0 && !isUpToDate(m.last, s.log.last)) preCampaign(s)
 }
 

@@ -13,17 +13,17 @@ export type Event =
    * - `elapsed`: milliseconds since the last tick. At most one heartbeat interval is counted, so that a pause of this
    *   process is not mistaken for the silence of its peers.
    * - `heard`: for each peer, milliseconds since the link to it last showed activity. All groups of a node may share
-   *   this map. Without the map, an idle group never stops sending its own heartbeats (quiescence).
-   * - `isContactPending`: whether this member is still waiting to hear from a node that may already have started the
-   *   group (and so has a lineage).
+   *   this map. The map lets an idle group stop sending its own heartbeats. Without it, the group keeps sending them.
+   * - `isContactPending`: whether this member is still trying to reach a node that may already have started the group.
+   *   If so, this member should not yet start a second lineage of the group.
    */
   | { readonly type: 'tick'; readonly elapsed: number; readonly heard?: ReadonlyMap<PeerId, number>; readonly isContactPending?: boolean }
   | { readonly type: 'message'; readonly from: PeerId; readonly message: Message }
   /** A message arrived that only a later version understands. The core counts it and does nothing else. */
   | { readonly type: 'unknown-message' }
   /**
-   * Append these proposals, or forward them to the leader. Each attempt ends in one `accepted` or `refused` effect,
-   * unless the leader is lost.
+   * Append these proposals to the log or, on a follower, forward them to the leader. The core answers each attempt with
+   * one `accepted` or `refused` effect. If the leader is lost in the meantime, there may be no answer.
    */
   | { readonly type: 'propose'; readonly proposals: readonly Proposal[] }
   /** All `persist` effects up to the one numbered `write` are durable. */
@@ -31,8 +31,9 @@ export type Event =
   /** The state machine has applied everything up to `index`. */
   | { readonly type: 'applied'; readonly index: Index }
   /**
-   * An authenticated link (bond) to `member` has been established. If that node had another member identity before a
-   * restart, the core now assumes that the earlier identity will not return.
+   * An authenticated link (bond) to `member` has been established. The same node may have been in the group before
+   * under another member identity, which it lost in a restart. If so, the Raft core now treats that earlier member as
+   * gone for good.
    */
   | { readonly type: 'bond-up'; readonly member: MemberId }
   /**
@@ -53,7 +54,10 @@ export type Event =
   | { readonly type: 'snapshot-installed'; readonly snapshot: SnapshotMeta }
   /** The fetch requested by `need-snapshot` has failed. The core retries when the leader repeats its offer. */
   | { readonly type: 'snapshot-failed' }
-  /** The snapshot of another lineage, which a `need-successor` effect requested, could not be fetched. */
+  /**
+   * The driver could not fetch the snapshot that this member needs in order to move to another lineage. A
+   * `need-successor` effect had requested that fetch.
+   */
   | { readonly type: 'successor-failed' }
   /**
    * The driver reports a change in this member's ability to carry its writes over to another lineage. A member can do
@@ -68,13 +72,14 @@ export type Event =
   /** Transfer leadership to `to`, or by default to the best-suited voter. Any member may request this. */
   | { readonly type: 'transfer'; readonly to?: PeerId | undefined }
   /**
-   * Raise this node's preference for leadership. An attempt to lower it is ignored, because a voter stays a voter until
-   * it leaves the group.
+   * Make this node more willing to lead, for example by turning an observer (which never votes or leads) into a normal
+   * member. A less willing `preference` is ignored, because it could leave the group with voters that never vote.
    */
   | { readonly type: 'preference'; readonly preference: Preference }
   /**
-   * Tells a member without a lineage to bootstrap one now. The driver sends this event once the node has been in the
-   * network for `bootstrapDelay` and is bonded with every known member.
+   * Tells a member that has not found an existing lineage (history) of the group to start one now. The driver sends
+   * this event when there is nobody left to wait for: the node has been in the network for `bootstrapDelay`, and is
+   * connected to every known member.
    */
   | { readonly type: 'all-met' }
   /**

@@ -94,8 +94,9 @@ function haltOnConflict(s: State, index: Index): void {
 export function onHeartbeat(s: State, peer: Peer, m: HeartbeatRequest): void {
   s.isQuiescent = m.idle && s.heard !== undefined && m.commit === s.log.lastIndex && m.commit === s.commit
   if (m.answer) s.out.send(peer.id.peerId, { type: 'heartbeat-answer', round: m.round, idle: s.isQuiescent })
-  // Resend this member's snapshot hash to the leader, in case the first report was lost. Resend it only on heartbeats
-  // that carry a log hash. Heartbeats without one serve to confirm reads, and arrive too often to resend on each.
+  // Report the hash of this member's snapshot to the leader again, in case the first report was lost. Do this only on
+  // regular heartbeats, which `m.hash` identifies. Heartbeats without `m.hash` serve to confirm reads, and can arrive
+  // too often to send a report for each.
   if (m.hash !== undefined && s.taken.length > 0) reportSnapshot(s)
   if (s.installing !== undefined) return
   commitTo(s, Math.min(m.commit, s.log.lastIndex))
@@ -140,7 +141,8 @@ export function onSnapshotInstalled(s: State, snapshot: SnapshotMeta): void {
   // Adopt the snapshot's lineage record only if it names this member's own lineage. A snapshot from before a fork names
   // the parent lineage, and must not move the member back there.
   if (snapshot.lineage.id === s.lineage?.id) s.lineage = snapshot.lineage
-  // Any existing entries conflict with the snapshot. The store has already discarded them.
+  // Start the in-memory log afresh from the snapshot. Any entries that it still has conflict with the snapshot, and the
+  // store has already discarded them.
   s.log.reset(snapshot)
   s.out.logReplaced()
   s.writes.length = 0

@@ -45,8 +45,9 @@ export function advanceTransfer(s: State): void {
   if (s.leading === undefined || transfer === undefined) return
   if (s.now >= transfer.until || s.peers.get(transfer.to)?.isLeaving !== false) {
     s.leading.transfer = undefined
-    // A majority may have agreed on a snapshot's root hash during the abandoned transfer, when the leader could not
-    // append an entry to record that. Check for such an agreement now.
+    // A leader appends no entries during a transfer. If a majority agreed on a snapshot's root hash in that time, the
+    // leader has not yet appended the entry that records the hash. The transfer is now abandoned, so check whether such
+    // an entry is due.
     return reportSnapshot(s)
   }
   if (transfer.sent || s.peers.get(transfer.to)?.progress?.match !== s.log.lastIndex) return
@@ -59,16 +60,18 @@ export function onTimeoutNow(s: State): void {
 }
 
 /**
- * A follower asks to become leader if one of its peers has had no leader for `BRIDGE_DELAY` election timeouts. It waits
- * at least `BRIDGE_INTERVAL` election timeouts between two such requests.
+ * Timing of a follower's request to take over as leader, in election timeouts. A follower makes that request when one
+ * of its peers has had no leader for `BRIDGE_DELAY`. That peer probably cannot reach the current leader, but it can
+ * reach this follower. The follower waits at least `BRIDGE_INTERVAL` between two such requests.
  */
 const BRIDGE_DELAY = 16
 const BRIDGE_INTERVAL = 64
 
 /**
- * Requests leadership for this follower if one of its peers has long been without a leader. That can happen when a
- * firewall separates the peer from the leader, because the leader replicates only over direct connections. A voter that
- * reaches both the peer and the leader should then take over.
+ * Asks the leader to hand leadership to this follower, if one of this follower's peers has long been without a leader.
+ *
+ * The leader replicates only over direct connections. So if a firewall separates a peer from the leader, that peer
+ * receives nothing. A voter that is connected to both of them solves the problem by becoming the leader.
  */
 export function tickBridgeTransfer(s: State): void {
   const { merge, options } = s
@@ -83,7 +86,10 @@ export function tickBridgeTransfer(s: State): void {
   }
 }
 
-/** A write counts as stalled after an election timeout, but never sooner than this many milliseconds. */
+/**
+ * Minimum time after which a pending write to the store counts as stalled, in ms. The actual threshold is this value or
+ * the election timeout, whichever is longer.
+ */
 const MIN_STALL_MS = 2_000
 
 /**
@@ -102,7 +108,8 @@ export function checkStoreStall(s: State): void {
   s.isStoreStalled = true
   const { leading } = s
   if (leading === undefined || leading.transfer !== undefined || s.commit <= s.stored) return
-  // A transfer blocks proposals, so the leader waits before it retries a failed one.
+  // Wait two election timeouts before retrying a failed leadership transfer. Proposals are blocked during a transfer,
+  // so constant retries would keep them blocked.
   if (leading.offeredAt !== undefined && s.now - leading.offeredAt < 2 * electionTimeout) return
   const [best] = [...s.peers.values()].filter((peer) => isVoterPeer(s, peer) && !peer.isLeaving && isCaughtUp(s, peer)).sort(byReadiness)
   if (best === undefined) return

@@ -96,8 +96,8 @@ export class Log {
   }
 
   /**
-   * The lineages from which this one descends, and the status of its merges with other lineages. The value reflects the
-   * whole log, including uncommitted entries.
+   * The lineage's relations to other lineages: which ones it descends from, which ones it has absorbed in merges, and
+   * which one it has promised to absorb next. The value reflects the whole log, including uncommitted entries.
    */
   get binding(): Binding {
     return this.#bindings.at(-1) as Binding
@@ -271,8 +271,9 @@ export class Log {
   }
 
   /**
-   * Finds where this log may still match another log, whose entry at `index` has term `term`. Returns the highest
-   * position at or below `index` with a term of at most `term`.
+   * Finds the last position at which this log may still match another log. All that is known about the other log is
+   * that its entry at `index` has term `term`. Its earlier entries cannot have a higher term. So the result is the
+   * highest position at or below `index` whose term is at most `term`.
    */
   candidateFor(index: Index, term: Term): Cursor {
     let at = Math.min(index, this.lastIndex)

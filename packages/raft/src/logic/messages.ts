@@ -108,9 +108,10 @@ export interface AppendRequest {
 }
 
 /**
- * A follower's response to an append. If `hint` is undefined, the append succeeded: the follower's log is durable and
- * matches the leader's up to `index`. Otherwise the append was rejected, and `index` is the index of its `previous`
- * entry.
+ * A follower's response to an append.
+ *
+ * - Success (`hint` is undefined): the follower's log is durable and matches the leader's up to `index`.
+ * - Rejection (`hint` is set): `index` repeats `previous.index` from the rejected append (Raft's prevLogIndex).
  */
 export interface AppendResponse {
   readonly type: 'append-answer'
@@ -172,9 +173,12 @@ export interface Proposal {
   readonly id: number
   readonly data: ProposedData | RunData
   /**
-   * Marks the start of a retransmission: from here on, the member resends the session's pending proposals in order. A
-   * leader that has refused one proposal also refuses the session's later ones until it sees this flag. This keeps them
-   * from overtaking the refused proposal.
+   * Flag on the first proposal that a member resends. From this proposal on, the member resends all pending proposals
+   * of the client session, in order.
+   *
+   * The leader needs the flag to keep proposals in order. After it has refused one proposal, it also refuses the later
+   * ones of the same session, so that they cannot overtake the refused one. When it sees this flag, it accepts the
+   * session's proposals again.
    */
   readonly again?: true
 }
@@ -200,7 +204,10 @@ export interface TimeoutNow {
 export interface SnapshotOffer {
   readonly type: 'snapshot-offer'
   readonly snapshot: SnapshotMeta
-  /** Whether the offer responds to a `fetch` request, in which case the sender need not be the leader. */
+  /**
+   * Whether the offer responds to a `fetch` request, with which a member asks a peer for log entries while there is no
+   * leader. The sender of such an offer need not be the leader.
+   */
   readonly fetched?: boolean
 }
 
@@ -262,14 +269,17 @@ export interface BootstrapResponse {
 /** Asks a peer for the log entries that the sender lacks, while their lineage has no leader. */
 export interface EntriesRequest {
   readonly type: 'fetch'
-  /** The last entry that the two logs may have in common. */
+  /**
+   * The last entry that the sender's log and the peer's log may have in common. The sender asks for the entries after
+   * it.
+   */
   readonly previous: Cursor
 }
 
 /**
- * The response to a `fetch` request for log entries. If `entries` is empty and `previous` differs from the request's,
- * the requester should retry from the new `previous`. If `entries` is empty and `previous` is unchanged, there are no
- * more entries.
+ * The response to a `fetch` request for log entries. A response without entries has one of two meanings:
+ * - If `previous` differs from the request's `previous`, the requester should ask again from this new position.
+ * - If `previous` is the same as in the request, the sender has no more entries.
  */
 export interface EntriesResponse {
   readonly type: 'fetched'
@@ -308,7 +318,10 @@ export interface MeetMessage {
  */
 export type Stance = 'free' | 'takes' | 'busy' | 'yields'
 
-/** Negotiates a merge between the leaders of two lineages. Followers relay it if the leaders have no bond. */
+/**
+ * A message with which the leaders of two lineages negotiate a merge. If the two leaders are not connected directly,
+ * their followers relay it.
+ */
 export interface MergeMessage {
   readonly type: 'merge'
   /** The lineage to which the message is addressed. */
@@ -320,11 +333,14 @@ export interface MergeMessage {
   readonly claim: LineageSummary
   readonly stance: Stance
   /**
-   * A random nonce that the sender renews every half election timeout. The other lineage's leader returns it in `echo`,
-   * which proves that its reply is recent.
+   * A random nonce that the sender renews every half election timeout. The other lineage's leader sends it back in the
+   * `echo` field of its own messages. That proves to the sender that those messages are recent.
    */
   readonly round: number
-  /** The latest nonce (`round`) that the sender has received from the other lineage, or 0 if there is none. */
+  /**
+   * The `round` value of the latest such message that the sender has received from the other lineage, or 0 if it has
+   * received none. Returning that random value proves that this message is recent.
+   */
   readonly echo: number
   /** Number of times that the message has been relayed. */
   readonly hops: number
@@ -340,10 +356,11 @@ export interface SightingMessage {
 }
 
 /**
- * Requests a snapshot, so that a member can move to another lineage. The member sends this to a peer in that lineage,
- * which must have a leader. The peer responds with a `state-offer`.
+ * Asks a peer in another lineage for a snapshot, which the sender needs in order to move to that lineage. That lineage
+ * must have a leader. The peer responds with a `state-offer`.
  *
- * A follower may also send this message to its own leader, to have it trigger a snapshot.
+ * The message has a second use: a follower that has no snapshot sends it to its own leader, which then makes the group
+ * take one.
  */
 export interface StateRequest {
   readonly type: 'state-request'

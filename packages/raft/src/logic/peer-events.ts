@@ -21,8 +21,9 @@ export function onBondUp(s: State, member: MemberId): void {
   const voter = voterOf(s.log.configuration, member.peerId)
   s.peers.set(member.peerId, new Peer(member, s.now, voter !== undefined))
   forgetAbsence(s, member)
-  // Start the recovery over if this member has asked this peer to agree to it. The request or its response may have
-  // been lost when the previous link (bond) to the peer broke.
+  // This member may be trying to recover the group from a lost majority, for which it needs its peers' consent. If it
+  // has already asked this peer, discard the request so that it is made again. The request or its response may have
+  // been lost when the previous connection to the peer broke.
   if (s.recovery.ask?.asked.includes(member.peerId) === true) s.recovery.ask = undefined
   if (voter !== undefined && voter.incarnation !== member.incarnation) noteAbsences(s)
   sendHello(s, member.peerId)
@@ -34,8 +35,8 @@ export function onBondDown(s: State, peerId: PeerId, isBroken: boolean): void {
   if (peer === undefined) return
   s.peers.delete(peerId)
   if (peerId === s.leader) {
-    // End quiescence (the idle mode without heartbeats). The peer may return as a restarted process, which has not
-    // agreed to that mode.
+    // The link to the leader is down, so leave the idle mode in which the group sends no heartbeats (quiescence). The
+    // leader may come back as a restarted process, which has not agreed to that mode.
     s.isQuiescent = false
     if (isBroken) startFastElection(s)
   }
@@ -49,8 +50,9 @@ export function onBondDown(s: State, peerId: PeerId, isBroken: boolean): void {
 /**
  * Handles a member that has announced that it is leaving (`hasLeft`), or whose process has ended.
  *
- * Only a voter with an in-memory log counts as gone for good. A voter with a durable log may restart as the same
- * member, so continuing without it could fork the lineage.
+ * If the member is a voter with an in-memory log, it is marked as gone for good, because its log is lost. A voter with
+ * a log on disk is not marked, because it may restart as the same member. If the others continued without that voter,
+ * the group could split into two histories.
  */
 export function onPeerGone(s: State, member: MemberId, hasLeft: boolean): void {
   if (sameMember(s.peers.get(member.peerId)?.id, member)) onBondDown(s, member.peerId, true)
@@ -64,8 +66,9 @@ export function onPeerGone(s: State, member: MemberId, hasLeft: boolean): void {
 export function onHello(s: State, peer: Peer, m: Envelope & HelloMessage): void {
   peer.introduction = m
   peer.leaderlessSince = m.led || m.lineage === undefined || m.lineage !== s.lineage?.id ? undefined : (peer.leaderlessSince ?? s.now)
-  // The peer reports that it has no leader, so the group cannot stay quiescent. If this member is the leader, it
-  // resumes heartbeats. If the peer was this member's leader, this member stops following it.
+  // `m.led` is false if the peer has no leader. The group then cannot stay quiescent (idle, without heartbeats). If
+  // this member is the leader, it resumes heartbeats. If the peer was this member's leader, this member stops following
+  // it.
   if (s.isQuiescent && !m.led) {
     if (s.leading !== undefined) unquiesce(s)
     else if (s.leader === peer.id.peerId) becomeFollower(s, s.term, undefined)
@@ -79,17 +82,19 @@ export function onHello(s: State, peer: Peer, m: Envelope & HelloMessage): void 
 }
 
 /**
- * Makes this node more willing to vote and lead. An observer (a member that never votes) becomes a learner, which the
- * leader may promote to voter after this node's next `hello` message.
+ * Changes this node's `preference`, but only to one that is more willing to vote and lead. If the node was an observer
+ * (a member that never votes), it becomes a learner. The leader learns of the change from this node's next `hello`
+ * message, and may then promote it to voter.
  *
- * A less willing `preference` is ignored, because it could leave the configuration with voters that never vote.
+ * A less willing `preference` is ignored. Otherwise a voter could turn into an observer, and would still count towards
+ * the majority although it never votes.
  */
 export function prefer(s: State, preference: Preference): void {
   const before = s.options.preference
   if (electionDelayFactor(preference) >= electionDelayFactor(before)) return
   s.options = { ...s.options, preference }
-  // An observer (a member that never votes or leads) cannot bootstrap a group. This node was one until now, so its
-  // bootstrap delay starts here.
+  // If this node was an observer until now, start its bootstrap delay now. An observer (a member that never votes or
+  // leads) cannot bootstrap a group, so its time as an observer does not count towards the delay.
   if (before === 'observer') s.bootstrap.startedAt = s.now
   randomizeElectionTimeout(s)
   s.mustSendHello = true

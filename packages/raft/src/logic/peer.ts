@@ -3,7 +3,7 @@ import type { HelloMessage } from './messages.ts'
 import { Progress, type WindowLimits } from './progress.ts'
 import type { LineageId, MemberId, Term } from './types.ts'
 
-/** The status that a member announces in the heartbeats of a bond. */
+/** The status that a member announces to a peer in the heartbeats on the link between them (their bond). */
 export interface PeerStatus {
   readonly version: number
   /**
@@ -15,20 +15,27 @@ export interface PeerStatus {
   readonly quorum?: number
 }
 
-/** A peer's latest `hello` message, with the lineage and term from its envelope. */
+/**
+ * A peer's latest `hello` message, in which the peer describes itself. It also has the lineage and term from that
+ * message's header.
+ */
 export interface Introduction extends HelloMessage {
   readonly lineage: LineageId | undefined
   readonly term: Term
 }
 
-/** This member's view of another member with which it has a bond. Each new bond gets a new `Peer`. */
+/**
+ * This member's view of another member to which it is connected. A reconnection creates a new `Peer`. The connection
+ * between two members is called a bond.
+ */
 export class Peer {
   readonly id: MemberId
   /** When the bond was established. */
   readonly since: number
   /**
-   * Whether the peer's node was already listed as a voter when this link to it was established, even if under an
-   * identity from before a restart. Such a peer may become a voter without waiting for `newcomerDelay`.
+   * Whether the peer's node was already listed as a voter when the current link to it was established. A listing under
+   * the identity that the node had before a restart counts too. Such a peer may become a voter at once, whereas a new
+   * peer must first wait for `newcomerDelay`.
    */
   readonly isReturning: boolean
   /** When the peer last sent a message as a member of this lineage. */
@@ -95,16 +102,16 @@ export class Peer {
   }
 }
 
-/** The record of a voter with which this member has no bond. */
+/** What this member knows about a voter to which it currently has no connection (bond). */
 export interface Absence {
   readonly incarnation: string
   /** When this member first noticed that the voter was missing. */
   readonly notedAt: number
-  /** When any member last had contact with the voter. */
+  /** The time of the latest contact between the absent voter and any member of the group. */
   since: number
   /**
-   * Whether any member saw the voter disconnect. If none did, the real time of the last contact is unknown, and `since`
-   * holds the value of `notedAt` instead.
+   * Whether any member saw the voter disconnect. If none did, nobody knows when the last contact with the voter was.
+   * `since` then holds the time at which this member noticed that the voter was missing (`notedAt`).
    */
   isWitnessed: boolean
   /** Whether there is proof that the absent voter will never return as the same incarnation, that is, with its log. */

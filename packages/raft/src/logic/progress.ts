@@ -96,8 +96,8 @@ export class InFlight {
 }
 
 /**
- * Maximum number of heartbeat intervals before the leader resends an unanswered probe. The wait starts at one interval
- * and doubles each time.
+ * Maximum number of heartbeat intervals before the leader resends an unanswered probe. A probe is a single append that
+ * tests where a follower's log matches the leader's. The wait starts at one interval, and doubles with each resend.
  */
 const MAX_PROBE_BACKOFF = 32
 /** Number of appends that may be in flight to a follower before the leader starts to batch small ones. */
@@ -123,8 +123,9 @@ export class Progress {
   /** Index of the snapshot that was last offered to the follower. */
   snapshotIndex: Index = 0
   /**
-   * Index of the first snapshot offered to the follower since it entered the `snapshot` state. The follower may still
-   * be fetching that snapshot, so the leader keeps the later log entries, up to a limit.
+   * Index of the first snapshot that the leader has offered to the follower since `state` became `snapshot`. The
+   * follower may still be fetching that snapshot, even if a newer one has been offered. It will then need the log
+   * entries after this index, so the leader keeps them, up to a limit.
    */
   firstOffered: Index = 0
   /** The follower's match index (`match`) at the time of its last heartbeat response. */
@@ -139,9 +140,9 @@ export class Progress {
   #sentAt = -Infinity
   #matchedAt = -Infinity
   /**
-   * The oldest unacknowledged append that included all entries committed at its send time. Its acknowledgement will
-   * prove that the follower was caught up as of that time. `last` is the append's last index, and `at` is its send
-   * time.
+   * The append whose acknowledgement will next prove that the follower is caught up. It is the oldest unacknowledged
+   * append that reached the leader's commit index at the time of sending. `last` is the append's last index. `at` is
+   * its send time, which becomes `currentAt` when the follower acknowledges it.
    */
   #current: { readonly last: Index; readonly at: number } | undefined
   readonly #window: WindowLimits
@@ -175,7 +176,10 @@ export class Progress {
     return this.state === 'snapshot' || this.#probed
   }
 
-  /** Whether enough appends are in flight for the leader to hold back a small one, and batch it with later entries. */
+  /**
+   * Whether the leader may delay a small append to this follower, in order to send it together with later entries. It
+   * may once `EAGER_FRAMES` appends are waiting for the follower's response.
+   */
   get mayGather(): boolean {
     return this.state === 'replicate' && this.#inFlight.count >= EAGER_FRAMES
   }
@@ -198,7 +202,10 @@ export class Progress {
     }
   }
 
-  /** Records that the append just sent, which ends at index `last`, includes all committed entries. */
+  /**
+   * Records that the append just sent, which ends at index `last`, includes all committed entries. When the follower
+   * acknowledges it, the leader will know that the follower was caught up at time `now`.
+   */
   sentCurrent(last: Index, now: number): void {
     this.#current ??= { last, at: now }
   }
@@ -234,8 +241,9 @@ export class Progress {
   }
 
   /**
-   * Allows one more append to a follower that responds to heartbeats but makes no progress. Earlier appends may have
-   * been lost. In the `probe` state, these retries back off exponentially.
+   * Allows one more append to a follower that responds to heartbeats but acknowledges no new entries. The earlier
+   * appends may have been lost, and the leader would otherwise keep waiting for their acknowledgement. In the `probe`
+   * state, these retries back off exponentially.
    */
   resume(now: number): void {
     if (this.state === 'replicate') {

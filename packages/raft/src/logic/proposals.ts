@@ -65,11 +65,13 @@ function admit(s: State, { data, again }: Proposal): Index | RefusalReason {
 }
 
 /**
- * Whether a proposal must be refused for now because a merge is not ready for it. A merge brings in the writes of
- * another lineage (history of the group), in two ways:
- * - As parts of that lineage's state (`piece`). These must wait until all voters have the write ids (stamps) that
- *   merging needs.
- * - As resubmitted commands. These must wait while the leader expects to receive that lineage's whole state.
+ * Whether the leader must refuse a proposal for now, because it belongs to a merge and has come too early.
+ *
+ * A merge brings in the writes of another lineage (history of the group). They arrive as two kinds of proposal:
+ * - A part of that lineage's state (`piece`). It must wait until every voter records which write stored each value,
+ *   because merging states needs that information.
+ * - A command that is resubmitted from that lineage. It must wait while the leader expects to receive that lineage's
+ *   whole state.
  */
 function isPremature(s: State, data: Proposal['data']): boolean {
   if (data.kind === 'piece') return !everyVoterHasStamps(s)
@@ -118,9 +120,11 @@ export function onForward(s: State, peer: Peer, proposals: readonly Proposal[]):
 }
 
 /**
- * Refuses proposals that were forwarded in an older term, because appending them could apply them twice. For example,
- * their sender may already have committed them through another leader, and then left the group. A sender that is still
- * waiting for the refused proposals resends them in order.
+ * Refuses proposals that a member forwarded to the leader in an older term. Appending them now could apply them twice.
+ * For example, the member may meanwhile have committed the same proposals through another leader, and then left the
+ * group.
+ *
+ * If the member is still waiting for the refused proposals, it sends them again in order.
  */
 export function refuseStale(s: State, peer: Peer, proposals: readonly Proposal[]): void {
   for (const { data } of proposals) refuseSession(s.leading, data.session)
@@ -134,10 +138,11 @@ export function onForwardResponse(s: State, m: ForwardResponse): void {
 }
 
 /**
- * Keeps a client session's proposals in order when one is lost on its way to the leader. The session's later proposals
- * are dropped until the client starts to resend. The client marks that point with the `again` flag.
+ * Keeps a client session's proposals in order when one of them is lost on its way to the leader. After a loss, this
+ * class drops the session's later proposals, so that they cannot overtake the lost one. It lets them pass again once
+ * the client starts to resend. The client sets the `again` flag on the first proposal that it resends.
  *
- * The leader uses the same mechanism after it refuses a proposal.
+ * The leader blocks a session in the same way after it has refused one of the session's proposals.
  */
 export class LostProposals {
   readonly #sessions = new Set<string>()

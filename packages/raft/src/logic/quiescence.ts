@@ -2,10 +2,12 @@ import type { PeerId } from '@mosaik/core'
 import type { Peer } from './peer.ts'
 import { isVoterPeer, type State } from './state.ts'
 
-// An idle group becomes quiescent: it stops sending heartbeats. This happens once all followers are up to date and have
-// agreed to it. A follower then treats any traffic on its bond with the leader's node as a heartbeat. (A bond is the
-// link between two nodes, shared by all their groups.) A quiescent leader that steps down tells its followers
-// explicitly.
+// This file lets an idle group stop sending heartbeats. Such a group is called quiescent. A group becomes quiescent
+// once all followers are up to date and have agreed to it.
+//
+// A follower still needs to know that the leader is alive. It watches its link to the leader's node (the bond), which
+// all groups of the two nodes share, and treats any traffic there as a heartbeat. That traffic would continue after the
+// leader stepped down, so a quiescent leader that steps down tells its followers explicitly.
 
 /**
  * Whether all followers have the whole log and nothing is pending. The leader can then propose that the group stop
@@ -42,7 +44,10 @@ export function unquiesce(s: State): void {
   for (const peer of s.peers.values()) peer.isQuiescent = false
 }
 
-/** Makes the leader quiescent if all followers have agreed to it. */
+/**
+ * Makes the leader quiescent, which means that it stops sending heartbeats while the group is idle. This happens only
+ * if the log is fully replicated and all followers have agreed.
+ */
 export function tryQuiesce(s: State): void {
   if (!isFullyReplicated(s)) return
   for (const peer of s.peers.values()) if (!peer.isQuiescent) return
@@ -50,9 +55,12 @@ export function tryQuiesce(s: State): void {
 }
 
 /**
- * Whether a quiescent (idle) member can skip ticks. The member must have nothing pending, and its bonds (links to
- * peers) must have been active within the last `ms`. A leader checks all its bonds, a follower only the one with its
- * leader. `heard` maps each peer to the milliseconds since its bond was last active.
+ * Whether a member of an idle (quiescent) group can skip ticks. Such a group sends no heartbeats, so traffic on the
+ * links between nodes must show that the peers are alive. `heard` maps each peer to the milliseconds since its link was
+ * last active.
+ *
+ * The member can skip ticks if it has nothing pending, and its links were active within the last `ms`. A leader checks
+ * the links to all peers. A follower checks only the link to its leader.
  */
 export function canQuiesce(s: State, heard: ReadonlyMap<PeerId, number>, ms: number): boolean {
   if (!s.isQuiescent || s.closing !== undefined || s.reads.asked !== undefined || s.installing !== undefined) return false
@@ -63,8 +71,9 @@ export function canQuiesce(s: State, heard: ReadonlyMap<PeerId, number>, ms: num
 }
 
 /**
- * Counts any traffic on the link to a peer (its bond) as contact with that peer. This applies only while the group is
- * quiescent: idle, and sending no heartbeats. `heard` holds the milliseconds since each bond was last active.
+ * Counts any traffic on the link to a peer as contact with that peer, even traffic of other groups. This replaces the
+ * group's own heartbeats while the group is idle and sends none (quiescent). `heard` holds, for each peer, the
+ * milliseconds since the link was last active.
  */
 export function noteBondActivity(s: State, heard: ReadonlyMap<PeerId, number> | undefined): void {
   s.heard = heard
@@ -72,9 +81,11 @@ export function noteBondActivity(s: State, heard: ReadonlyMap<PeerId, number> | 
   if (s.leading !== undefined) {
     for (const peer of s.peers.values()) peer.lastContactAt = Math.max(peer.lastContactAt, s.now - (heard.get(peer.id.peerId) ?? Infinity))
   } else if (s.leader !== undefined) {
-    // Work out the last contact with the leader from how long the link to it has been silent. The core's own clock
-    // lags, because an idle group gets few ticks. Trust the link's silence only up to half an election timeout: a
-    // longer one may come from a stall of this process.
+    // Set the time of the last contact with the leader from how long the link to the leader has been silent. The Raft
+    // core cannot measure this itself: its clock advances only on ticks, and an idle group gets few of them.
+    //
+    // A long silence may only mean that this process was stalled. So cap the silence at half an election timeout, or at
+    // the time that the core has itself counted since the last contact, whichever is longer.
     const silence = heard.get(s.leader) ?? Infinity
     const counted = Math.max(s.now - s.lastContactAt, s.options.timing.electionTimeout / 2)
     s.lastContactAt = s.now - Math.min(silence, counted)

@@ -127,7 +127,8 @@ export function onReadResponse(s: State, m: ReadResponse): void {
   const { reads } = s
   if (reads.asked?.ticket !== m.ticket) return
   const { ids } = reads.asked
-  // After a refusal, wait for a new leader or for one heartbeat interval before asking again.
+  // A response without an index means that the leader has refused the read. Ask again after one heartbeat interval, or
+  // earlier if a new leader appears.
   if (m.index === undefined) return void (reads.asked = { ticket: 0, ids, until: s.now + s.options.timing.heartbeatInterval })
   reads.asked = undefined
   for (const id of ids) reads.positioned.push({ id, index: m.index })
@@ -136,9 +137,10 @@ export function onReadResponse(s: State, m: ReadResponse): void {
 /**
  * Retries a read request that has timed out.
  *
- * Also checks again whether a majority has confirmed the pending ReadIndex round. After a change of voters, the
- * confirmations already received may be enough. Followers do not confirm a round twice, so no message would trigger
- * this check.
+ * On the leader, it also checks again whether a majority of the voters has confirmed the pending ReadIndex round. That
+ * check normally runs when a confirmation arrives. But after a change of voters, the confirmations already received may
+ * form a majority. No further confirmation would then arrive to trigger the check, because a follower confirms each
+ * round only once.
  */
 export function retryReads(s: State): void {
   const { reads } = s

@@ -86,8 +86,8 @@ function receiveAnyLineage(s: State, peer: Peer, m: Message): boolean {
 }
 
 /**
- * Handles the messages that copy log entries between members while there is no leader. Their terms are not checked.
- * Returns false for any other type of message.
+ * Handles the messages with which members fetch log entries from each other while there is no leader. Unlike other Raft
+ * messages, these are handled whatever their term. Returns false for any other type of message.
  */
 function receiveWithoutLeader(s: State, peer: Peer, m: Message): boolean {
   if (m.type === 'fetch') onFetch(s, peer, m)

@@ -81,8 +81,9 @@ export function onAppendResponse(s: State, peer: Peer, m: AppendResponse): void 
   if (m.hint === undefined) {
     if (m.index > s.log.lastIndex) return
     if (progress.matched(m.index, s.now)) advanceCommit(s)
-    // The follower may have installed an older snapshot than the one last offered. That is enough if the log still has
-    // the entries after it.
+    // Resume sending entries to a follower that was waiting for a snapshot, once the leader's log has the entries that
+    // it needs next. The follower may have installed an older snapshot than the one last offered. It then need not
+    // fetch the newer one too.
     if (progress.state === 'snapshot' && progress.match + 1 >= s.log.first) progress.restart()
     s.mustReplicate = true
     return
@@ -98,14 +99,16 @@ export function onHeartbeatResponse(s: State, peer: Peer, m: HeartbeatResponse):
   confirmRound(s, peer, m.round)
   peer.isQuiescent = m.idle
   if (m.idle && !s.isQuiescent) tryQuiesce(s)
-  // Check for lost appends at most twice per heartbeat interval. The limit is needed because this handler also runs for
-  // responses to ReadIndex rounds, which arrive far more often.
+  // The code below checks whether appends to this follower were lost. Run it at most twice per heartbeat interval.
+  // Without this limit it would run far more often, because the responses to ReadIndex rounds also arrive at this
+  // handler.
   if (s.now - progress.resumedAt < s.options.timing.heartbeatInterval / 2) return
   const isStalled = progress.match === progress.matchAtHeartbeat
   progress.matchAtHeartbeat = progress.match
   progress.resumedAt = s.now
   if (progress.match >= s.log.lastIndex) return
-  // A follower that keeps acknowledging entries is merely slow, and has lost nothing.
+  // Do not resend if the follower's match index has advanced since the last check. Such a follower is merely slow, and
+  // has lost no appends.
   if (progress.state === 'replicate' && !isStalled) return
   if (progress.state === 'replicate' && progress.next > s.log.lastIndex) sendProbe(s, peer, progress)
   progress.resume(s.now)

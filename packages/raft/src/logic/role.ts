@@ -15,15 +15,18 @@ export function setTerm(s: State, term: Term): void {
 
 export function setLeader(s: State, leader: PeerId | undefined): void {
   if (leader === s.leader) return
-  // Other lineages and recovering members need to know whether this lineage has a leader.
+  // If this member has just gained or lost a leader, tell its peers in a `hello` message. Other lineages and recovering
+  // members need to know whether this lineage has a leader.
   if ((leader === undefined) !== (s.leader === undefined)) s.mustSendHello = true
   s.leader = leader
   if (leader !== undefined) s.fastElectionsLeft = 0
-  // There is a leader now, so stop fetching log entries from other members. The leader may extend this member's log
-  // beyond the entries being fetched. A late response to the fetch would then truncate committed entries.
+  // A member without a leader may be fetching log entries from other members, in order to recover. Cancel that fetch
+  // once there is a leader. The leader may extend this member's log beyond the entries being fetched, and a late
+  // response to the fetch would then truncate committed entries.
   if (leader !== undefined) s.recovery.fetching = undefined
-  // End quiescence (the idle mode without heartbeats) when the leader is lost. A quiescent group checks its timers only
-  // rarely. If it stayed quiescent, the election timers of all voters would fire at the same moment.
+  // Leave the idle mode (quiescence) when the leader is lost. In that mode, a member checks its timers only rarely. All
+  // voters would then notice their election timeouts at the same moment, despite the randomization, and would compete
+  // in the election.
   if (leader === undefined) s.isQuiescent = false
   s.out.emit({ type: 'leader', leader, term: s.term })
 }
@@ -35,10 +38,12 @@ export function setRole(s: State, role: Role): void {
 }
 
 /**
- * Starts a fast election. Called when the connection to the leader breaks, which usually means that its process has
- * died. The voters request pre-votes one after another, without waiting for the election timeout. If the leader is
- * still alive, its other followers deny these requests and nothing changes. After `FAST_ELECTIONS` attempts, the usual
- * timeout applies again.
+ * Starts a fast election: one that does not wait for the election timeout. Called when the connection to the leader
+ * breaks, which usually means that the leader's process has died.
+ *
+ * The voters request pre-votes one after another. If the leader is in fact alive, the followers that still reach it
+ * deny these requests, and nothing changes. After `FAST_ELECTIONS` attempts, this member goes back to the usual
+ * election timeout.
  */
 export function startFastElection(s: State): void {
   setLeader(s, undefined)

@@ -12,12 +12,15 @@ import type { Index } from './types.ts'
 import { MERGE_VERSION } from './versions.ts'
 
 /**
- * Maximum number of local snapshots that wait for their root hash to be committed. Beyond it, the oldest is dropped.
+ * Maximum number of snapshots that this member has taken and that still wait for confirmation. A snapshot is confirmed
+ * when a majority has reported the same root hash for it, and that hash is committed in the log. Beyond this number,
+ * the oldest waiting snapshot is dropped.
  */
 const MAX_TAKEN = 4
 /**
- * Factor that lengthens the interval between snapshots while the last snapshot's root hash is uncommitted. The commit
- * can be slow, because a large state takes time to hash.
+ * Factor that lengthens the interval between snapshots while the last snapshot is unconfirmed. A snapshot is confirmed
+ * when the members have hashed it and its root hash is committed in the log. That can be slow, because a large state
+ * takes time to hash.
  */
 const PENDING_FACTOR = 8
 /**
@@ -27,15 +30,15 @@ const PENDING_FACTOR = 8
  */
 const CHEAP_CHUNKS = 64
 /**
- * Limits the hashing work for snapshots to this many chunks per `snapshotEntries` log entries. A larger state therefore
- * gets less frequent snapshots. With the default settings, a member hashes on average at most one item of the state per
- * log entry.
+ * Maximum hashing work for snapshots: this many chunks of the state for every `snapshotEntries` log entries. For
+ * example, with a state of 12 chunks, it takes 3 × `snapshotEntries` entries to trigger the next snapshot. With the
+ * default settings, a member thus hashes on average at most one item of the state per log entry.
  */
 const CHUNKS_PER_INTERVAL = 4
 /**
- * Number of chunks above which a state is assumed to exceed the processor's caches. Each further chunk counts twice
- * when the interval between snapshots is computed, so large states get snapshots less often. Otherwise hashing them
- * would take a sixth of a busy member's time.
+ * Size of a state, in chunks, above which it is assumed not to fit into the processor's caches, so that hashing it is
+ * slower. To compensate, each chunk beyond this number counts twice when the interval between snapshots is computed.
+ * Without this rule, a busy member with a large state would spend a sixth of its time hashing snapshots.
  */
 const CACHED_CHUNKS = 16
 /**
@@ -46,7 +49,10 @@ const FETCHER_FACTOR = 8
 
 interface LastSnapshot {
   readonly chunks: number
-  /** Whether the last snapshot's root hash has yet to be committed. */
+  /**
+   * Whether the last snapshot still awaits agreement: the log entry with the snapshot's root hash has not been
+   * committed yet.
+   */
   readonly isPending: boolean
 }
 
@@ -67,8 +73,10 @@ export function takeSnapshot(s: State, mark: Index): void {
 }
 
 /**
- * Returns the metadata for a snapshot at `index`. The metadata names the lineage that wrote the entry at `index`, which
- * may be an ancestor of the current one. `bindingOf` relies on this when it reads the metadata back.
+ * Returns the metadata for a snapshot at `index`.
+ *
+ * Its `lineage` field names the lineage in which the entry at `index` was written. That may be an ancestor of the
+ * current lineage. `bindingOf` relies on this when it rebuilds the log's ancestry from a snapshot's metadata.
  */
 function metaOf({ lineage, log }: State, index: Index, root: string): SnapshotMeta {
   const binding = log.bindingAt(index)
@@ -188,9 +196,10 @@ export function pruneLog(s: State): void {
 }
 
 /**
- * Returns the index of the oldest snapshot that a follower is fetching, or `Infinity` if there is none. The log is not
- * pruned beyond this index, because the follower will need the entries after it. A snapshot does not count if keeping
- * those entries would make the log too long.
+ * Returns the index of the oldest snapshot that a follower is fetching, or `Infinity` if there is none. The leader
+ * keeps the log entries after this index, because the follower will need them once it has the snapshot.
+ *
+ * A snapshot is ignored if those entries exceed `FETCHER_FACTOR` times the normal limits on the retained log.
  */
 function neededByFetchers({ peers, log, commit, options }: State): Index {
   const { tailEntries, tailBytes } = options.limits

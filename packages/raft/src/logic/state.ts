@@ -21,21 +21,21 @@ export interface Leadership {
   transfer: { readonly to: PeerId; readonly until: number; sent: boolean } | undefined
   heartbeatAt: number
   /**
-   * Client sessions that are blocked because the leader has refused one of their proposals. Their later proposals are
-   * refused too, so that they cannot overtake it. A session is unblocked when its client starts to resend (the `again`
-   * flag).
+   * The client sessions from which the leader currently refuses all proposals. A session is added when the leader
+   * refuses one of its proposals. This keeps the session's later proposals from overtaking the refused one. The session
+   * is removed when its client starts to resend, which the client signals with the flag `again`.
    */
   readonly refusing: Set<string>
   /**
-   * The log index at which each client session was opened, so that this leader opens no session twice. Built when the
-   * first proposal of the term is appended.
+   * The log index at which each client session was opened. The leader consults it so that it never opens a session
+   * twice. Undefined until the leader appends the first proposal of its term.
    */
   openings?: SessionOpenings
   /** Each voter's latest snapshot report: the snapshot's log index (`mark`) and its root hash (`root`). */
   readonly reports: Map<PeerId, { readonly mark: Index; readonly root: string }>
   /**
-   * Index of the latest snapshot whose agreed root hash this leader has appended to the log, in a `snapshot-root`
-   * entry.
+   * Log index of the latest snapshot for which this leader has appended a `snapshot-root` entry. That entry records the
+   * snapshot's root hash, once a majority of the voters has computed the same hash.
    */
   rooted?: Index
   /**
@@ -167,8 +167,8 @@ export function committedCursor(s: State): Cursor {
 }
 
 /**
- * Whether enough members satisfy a condition to reach the `quorum` option. The count includes this member, and each
- * bonded peer for which `holds` returns true. Observers never count.
+ * Whether the number of members that satisfy a condition reaches the `quorum` option. The count includes this member,
+ * and each connected peer for which `holds` returns true. Observers never count.
  */
 export function hasQuorumOf({ options, peers }: State, holds: (peer: Peer) => boolean): boolean {
   if (options.quorum === 1) return true
@@ -197,8 +197,8 @@ export interface Vacancy {
   /** Number of voters that should keep their log on disk. It is the number that did so before voters were removed. */
   readonly disks: number
   /**
-   * Time left until the group stops trying to replace the removed voters, in ms. It is measured in real time, because
-   * the Raft core's clock runs slowly while the group is idle.
+   * Time left until the group stops trying to replace the removed voters, in ms. It counts down in real time. It does
+   * not use the Raft core's clock (`State.now`), because that clock falls behind while the group is idle.
    */
   left: number
 }
@@ -229,9 +229,11 @@ interface ReadRound {
 }
 
 /**
- * The pending linearizable reads. A read starts in `waiting`. On the leader it then joins a ReadIndex `round`; on a
- * follower it moves to `asked` while its read index is requested from the leader. Once the read index is known, the
- * read waits in `positioned` until that index is applied.
+ * The pending linearizable reads. A read passes through three stages:
+ * 1. It starts in `waiting`.
+ * 2. It gets its read index. On the leader, the read joins a ReadIndex `round` for that. On a follower, it stays in
+ *    `asked` while the follower requests the index from the leader.
+ * 3. It waits in `positioned` until the log is applied up to that index.
  */
 export interface ReadState {
   waiting: number[]

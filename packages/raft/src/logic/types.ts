@@ -17,8 +17,9 @@ export interface Cursor {
 }
 
 /**
- * One incarnation of a node in a group. A node that has lost state that it acknowledged must rejoin as a new
- * incarnation.
+ * Identifies a member of a group: a node, together with the id of its current incarnation. An incarnation lasts as long
+ * as the node keeps its log. A node that has lost state that it acknowledged must rejoin as a new incarnation, and so
+ * counts as a different member.
  */
 export interface MemberId {
   readonly peerId: PeerId

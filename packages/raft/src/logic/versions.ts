@@ -7,8 +7,9 @@ import type { State } from './state.ts'
 export const MERGE_VERSION = 2
 
 /**
- * The first protocol version that merges the states of two lineages, using per-write metadata (stamps). It also added
- * the `absences` and `departure-answer` messages.
+ * The first protocol version that can merge the states of two lineages. For this, it records which write stored each
+ * entry of the state; these records are called stamps. This version also added the `absences` and `departure-answer`
+ * messages.
  */
 export const STAMPS_VERSION = 3
 
@@ -36,8 +37,8 @@ export function everyVoterKnows(s: State, version: number): boolean {
 /**
  * Whether every connected voter supports protocol `version`. Unlike `everyVoterKnows`, this ignores absent voters.
  *
- * Ignoring them is safe once lineages have merged, because every voter supported the version before the merge. An
- * absent voter cannot have been downgraded since then: older software could not open its store.
+ * Use it only after a merge of lineages, for a version that the merge required. Every voter supported that version
+ * before the merge. An absent voter cannot have been downgraded since, because older software could not open its store.
  */
 export function noVoterLacks(s: State, version: number): boolean {
   return s.log.configuration.voters.every((voter) => {

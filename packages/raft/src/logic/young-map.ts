@@ -1,6 +1,6 @@
 /**
- * Minimum number of insertions before `YoungMap` replaces its underlying Map with a copy. Each entry that the Map holds
- * raises this threshold by `INSERTIONS_PER_ENTRY`.
+ * Threshold at which `YoungMap` replaces its underlying Map with a fresh copy, to reduce garbage-collection work. The
+ * threshold is `MIN_INSERTIONS` insertions, plus `INSERTIONS_PER_ENTRY` for each entry that the Map holds.
  */
 const MIN_INSERTIONS = 1_024
 const INSERTIONS_PER_ENTRY = 4
@@ -9,8 +9,10 @@ const INSERTIONS_PER_ENTRY = 4
  * A Map for short-lived entries, which reduces garbage-collection work by periodically copying itself to a new Map.
  * Callers must not insert while they iterate.
  *
- * A long-lived Map keeps its hash table in V8's old generation, and each replacement table is allocated there too. The
- * discarded tables then keep their entries alive until a full collection.
+ * An ordinary long-lived Map causes this work as follows. Its hash table ends up in V8's old generation. Whenever the
+ * Map rebuilds the table, V8 allocates the new one there too. Each discarded table still refers to its entries, and
+ * keeps them alive until the next full collection. A newly created Map starts in the young generation, which avoids
+ * this.
  */
 export class YoungMap<K, V> {
   #map: Map<K, V>

@@ -9,16 +9,17 @@ import { segmentNumber, segmentPath } from './wal/segment.ts'
 import { LogState, readRange } from './wal/state.ts'
 
 /**
- * Limits on the number of ended lineages that stay on disk. An ended lineage is "handed over" once its commands have
- * been resubmitted to the current lineage. Such a lineage is kept while it is among the latest 3. Any other is kept
- * while it is among the latest 16.
+ * Limits on the number of ended lineages (former histories of the group) whose logs stay on disk.
+ * - A lineage is "handed over" once its commands have been resubmitted to the current lineage. Its log is then kept
+ *   while it is one of the 3 most recently ended lineages.
+ * - A lineage that is not handed over is kept while it is one of the 16 most recently ended lineages.
  */
 const MAX_HANDED_OVER = 3
 const MAX_NOT_HANDED_OVER = 16
 
 /**
- * Returns the list of ended lineages with `next` appended. Lineages that are due for deletion stay in the list, so that
- * `archiveEnded` can find and delete them.
+ * Returns the list of ended lineages with `next` appended. The result may still list lineages whose archives are now
+ * too old to keep. They must stay listed, because `archiveEnded` reads this list to find the archives to delete.
  */
 export function withEnded(ended: readonly ArchivedLineage[], next: ArchivedLineage): readonly ArchivedLineage[] {
   return [...ended, next].slice(-MAX_NOT_HANDED_OVER - 1)
@@ -29,13 +30,15 @@ export function retainedLineages(ended: readonly ArchivedLineage[]): readonly Ar
 }
 
 /**
- * Archives the most recently ended lineage by moving its remaining files into its archive directory. This also
- * completes a move that a crash has interrupted. Then deletes the archives that are no longer retained.
+ * Finishes the switch from one lineage to the next on disk. The method also completes a switch that a crash has
+ * interrupted.
  *
- * A new lineage takes effect when its first segment file is durable. All earlier segment files therefore belong to the
- * ended lineage.
+ * The switch takes effect as soon as the new lineage's first segment file is durable. All earlier segment files belong
+ * to the lineage that has ended. This function then:
  *
- * `accept` receives the new lineage's start record before any file is changed, and may throw to abort.
+ * 1. Passes the new lineage's start record to `accept`, which may throw to abort before any file is changed.
+ * 2. Moves the ended lineage's remaining files into its archive directory.
+ * 3. Deletes the archives that are too old to keep.
  */
 export async function archiveEnded(disk: Disk, directory: string, accept: (start: SegmentStart) => void): Promise<void> {
   const names = await disk.list(directory)
@@ -114,9 +117,11 @@ export function endedLog(disk: Disk, root: string, ended: ArchivedLineage, hande
 const HEAD_BYTES = 512
 
 /**
- * Reads the start record of a log segment, if the record is alone in the segment's first frame. Only such a segment can
- * begin a new lineage. Returns undefined for any other segment. Throws if the segment has a newer format than this
- * version can read.
+ * Returns the start record of a log segment that may begin a new lineage. A start record holds the state of the store
+ * at the beginning of its segment. A segment can begin a lineage only if its first frame contains that record and
+ * nothing else. For any other segment, the result is undefined.
+ *
+ * Throws if the segment has a newer format than this version can read.
  */
 async function readStart(disk: Disk, directory: string, number: number): Promise<SegmentStart | undefined> {
   const path = segmentPath(directory, number)

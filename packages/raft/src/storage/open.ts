@@ -152,8 +152,8 @@ class DirectoryStore implements OpenStore {
   }
 
   async close(): Promise<void> {
-    // Wait for a running switch of lineage (`succeed`). Its error is ignored here, because the caller of `succeed`
-    // receives it.
+    // If `succeed` is still switching the store to a new lineage, wait for it. Its error is ignored here, because the
+    // caller of `succeed` receives it.
     await this.#succeeding?.catch(() => {})
     const { directory } = this.#options
     const both = Promise.allSettled([this.snapshots.close(), this.journal.close()])

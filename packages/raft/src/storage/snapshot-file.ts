@@ -75,8 +75,11 @@ export async function writeSnapshot(disk: Disk, directory: string, number: numbe
 }
 
 /**
- * Reads and verifies a whole snapshot. `names` lists the files in the directory. A snapshot may have an annex, which is
- * an extra file of chunks. An annex that was written for a different snapshot is ignored, even if its number matches.
+ * Reads and verifies the snapshot with this `number`. `names` lists the files in the directory.
+ *
+ * Besides its main file, a snapshot may have a second file of chunks, called its annex. The annex records the checksum
+ * of the main file that it belongs to. If that checksum does not match, the annex was written for a different snapshot,
+ * and is ignored even though it has the same number.
  */
 export async function openSnapshot(disk: Disk, directory: string, number: number, names: readonly string[]): Promise<SnapshotFile> {
   const main = await openPart(disk, `${directory}/${snapshotName(number)}`, false)

@@ -41,9 +41,11 @@ export interface NewSnapshot {
   /** The state, in chunks of up to 16 MiB each. `readSnapshot` returns the same chunks. */
   readonly chunks: Iterable<Uint8Array> | AsyncIterable<Uint8Array>
   /**
-   * Number of leading chunks that older releases cannot read. To allow rolling back an upgrade, a store may keep these
-   * chunks where older releases do not look. `fileLog` does so. `readSnapshot` returns all chunks either way. Default
-   * 0.
+   * Number of chunks at the start of `chunks` that older releases of Mosaik cannot read. Default 0.
+   *
+   * A store may save these chunks in a separate place that older releases ignore, as `fileLog` does. An older release
+   * can then still read the snapshot, so an upgrade can be rolled back. `readSnapshot` returns all chunks, wherever
+   * they are saved.
    */
   readonly annexChunks?: number
 }
@@ -109,9 +111,10 @@ export interface Opened {
   /**
    * The incomplete write that `open` removed from the end of the log, if any.
    *
-   * `open` assumes that a crash interrupted the last write if bytes are missing in one of three places: at the end of a
-   * disk sector, at the end of the write, or at the end of the file. Such a write was never acknowledged, unless the
-   * disk itself lost the bytes afterwards.
+   * A crash can leave bytes of the last write missing in three places: at the end of a disk sector, at the end of the
+   * write, or at the end of the file. `open` treats such damage as an interrupted write. Removing an interrupted write
+   * is safe, because it was never acknowledged. However, the same damage could also come from a disk that lost the
+   * bytes of an acknowledged write.
    */
   readonly cut: CutTail | undefined
 }
@@ -217,8 +220,9 @@ export interface LogStore extends AsyncDisposable {
    */
   succeed?(snapshot: NewSnapshot, next: NextHistory): Promise<{ readonly directory: string }>
   /**
-   * Returns the archived lineages whose commands may still have to be resubmitted (see `EndedLog.handedOver`), oldest
-   * first. The list survives reopening. A store has this method if and only if it has `succeed`.
+   * Returns the logs of ended lineages that this store has archived, oldest first. It lists only those whose commands
+   * may still have to be resubmitted to the current lineage (see `EndedLog.handedOver`). The list survives reopening
+   * the store. A store must implement either both this method and `succeed`, or neither.
    */
   ended?(): Promise<readonly EndedLog[]>
   /** Returns the store's directory and the free space on its disk. Optional: a store in memory has neither. */

@@ -5,12 +5,13 @@ import type { SnapshotItem, SnapshotSource } from '../types.ts'
 import { sectionOf } from './chunks.ts'
 import { count, flag, listOf, malformed, optional, toCanonical, struct, type Shape, text, UnsupportedError } from './shape.ts'
 
-// The annex of a snapshot holds the metadata that is needed to merge states. The annex is not part of the snapshot's
-// root hash, so members of older versions compute the same hash.
+// The annex of a snapshot is extra data that is saved with it, and that is needed to merge the states of two lineages.
+// The annex is left out of the snapshot's root hash. Members of older versions, which have no annex, therefore compute
+// the same root hash.
 
 /**
- * Section numbers of the merge metadata that is saved with a snapshot (its annex). They continue after the section
- * numbers of the state itself.
+ * Numbers of the sections in a snapshot's annex: the extra data that is saved with a snapshot and is needed to merge
+ * lineages. They start at 2, because the lower numbers belong to the sections of the state itself.
  *
  * `CONTRIBUTION` holds the states that this member had in other lineages and that are not merged yet. That section is
  * stored locally, but never sent to peers.
@@ -29,35 +30,47 @@ export interface Records {
   readonly entries: Iterable<Uint8Array>
 }
 
-/** The parts of a state from another lineage that have arrived through the log, but have not been merged yet. */
+/**
+ * A state from another lineage that is waiting to be merged. Such a state arrives in parts, as a series of log entries.
+ * This object holds the parts that have arrived so far.
+ */
 export interface Staged extends Records {
   readonly id: string
   readonly entries: readonly Uint8Array[]
 }
 
-/** A state that this member has brought from another lineage, and that its current lineage has not merged yet. */
+/**
+ * The state that this member held in a former lineage (a diverged history of the group). The member keeps this state
+ * until it has been merged into the state of the current lineage.
+ */
 export interface Contribution extends Records {
-  /** Id of this state. All members that have brought the same state from another lineage compute the same id. */
+  /**
+   * Id of the state that is to be merged. Several members may have brought the same state from another lineage; they
+   * all compute the same id for it.
+   */
   readonly id: string
   /** Names of the lineages that have ended and whose writes are included in this state. */
   readonly lineages: readonly string[]
   /**
-   * Id of the log entry that last changed the state that this member has brought from another lineage. Absent if that
-   * state combines the writes of several former lineages.
+   * Id of the last log entry that changed this state, in the lineage that the state comes from. Absent if this state
+   * combines the writes of several former lineages.
    */
   readonly lastWrite?: BatchName
 }
 
 /**
  * The extra data that is saved with a snapshot so that its state can later be merged with another lineage's state. It
- * includes the stamps, which identify the command that made each write.
+ * includes the stamps: for each entry of the state, the id of the command that wrote it.
  *
- * `Stamps` is the type that holds the stamps: a view of the state machine's stamps when a snapshot is written, and a
- * list of items when one is received.
+ * The type parameter `Stamps` is the form in which the stamps are held. When a snapshot is written, it is a view into
+ * the state machine. When a snapshot is received, it is a list of items.
  */
 export interface Annex<Stamps> {
   readonly coverage: readonly StampRange[]
-  /** The stamps, which record the command behind each write. Undefined if the state machine does not merge states. */
+  /**
+   * For each entry of the state, the id of the command that wrote it (its stamp). Undefined if the state machine does
+   * not merge states.
+   */
   readonly stamps: Stamps | undefined
   readonly staged: readonly Staged[]
   /** Ids of the most recent states that were received from other lineages and merged into this state, oldest first. */
@@ -96,7 +109,10 @@ export function encodeCoverage(ranges: readonly StampRange[]): Uint8Array[] {
   return Array.from({ length: recordsOf(ranges) }, (_, number) => coverageRecord(ranges, number))
 }
 
-/** Decodes one record of command ranges, as written by `encodeCoverage`. Throws `ERR_PROTOCOL` if it is malformed. */
+/**
+ * Decodes one record of a state's coverage: the set of writes that the state has seen. The record lists those writes as
+ * ranges of command numbers, each for one client session. Throws `ERR_PROTOCOL` if it is malformed.
+ */
 export function decodeCoverage(bytes: Uint8Array): readonly StampRange[] {
   return rangesShape(decodeCanonical(bytes), 'coverage')
 }
@@ -136,9 +152,11 @@ function numbered(length: number, valueAt: (number: number) => Uint8Array): Snap
 }
 
 /**
- * Returns the snapshot section that stores contributions. A contribution is a state that this member has brought from
- * another lineage and that is not merged yet. Each key begins with the number of its contribution. `count` is NaN: no
- * item count is needed, because the section is always read in order from the start.
+ * Returns the snapshot section that stores contributions. A contribution is a state that this member had in a former
+ * lineage, and that has not been merged into the current lineage yet.
+ *
+ * Each contribution is stored as several items, whose keys begin with its position in `contributions`. The item count,
+ * `count`, is left as NaN. It is not needed, because the section is always read in order from the start.
  */
 function contributionSource(contributions: readonly Contribution[]): SnapshotSource {
   return {
@@ -165,8 +183,8 @@ export function isAnnexChunk(chunk: Uint8Array): boolean {
 }
 
 /**
- * Rebuilds a snapshot's merge metadata (its annex) from the received items. Its methods throw `ERR_PROTOCOL` for
- * malformed input.
+ * Rebuilds a snapshot's annex from the received snapshot items. The annex is the extra data that is needed to merge
+ * lineages, such as which write stored each entry. The methods throw `ERR_PROTOCOL` for malformed input.
  */
 export class AnnexReceiver {
   #head: Head | undefined

@@ -29,8 +29,11 @@ export class FieldWriter {
   #end = 0
 
   /**
-   * Starts a frame with its `kind` byte. For a long-lived frame, pass its exact `size` and an `allocate` function that
-   * bypasses Node's shared buffer pool.
+   * Starts a frame with its `kind` byte.
+   *
+   * By default, a small frame is allocated from Node's shared buffer pool, and keeps a whole block of that pool in
+   * memory for as long as it lives. So for a long-lived frame, pass its exact `size` and an `allocate` function that
+   * bypasses the pool.
    */
   constructor(kind: number, size: number = SMALLEST, allocate: Allocate = Buffer.allocUnsafe) {
     this.#memory = allocate(size)

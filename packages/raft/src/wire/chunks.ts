@@ -13,8 +13,9 @@ const MAX_RECORD_BYTES = 2 ** 32 - 1
 /** Flag in a chunk's first byte: the chunk holds part of an item that is too large for one chunk. */
 const PIECE = 0x80
 /**
- * Maximum size in bytes of a chunk's first item for the chunk to be encoded by the fast path (the snapshot source's
- * `packItems` method). The fast path encodes the first item three times, which is too costly for a larger item.
+ * Size limit in bytes for using the fast path, in which the snapshot source encodes a chunk's items itself
+ * (`packItems`). The limit applies to the first item of the chunk. With the fast path, that item gets encoded three
+ * times, which is too costly for a larger item.
  */
 const MAX_PACKED_BYTES = 2_048
 
@@ -201,8 +202,9 @@ export class Unchunker {
     if (this.#filled < record.length) return []
     this.#record = undefined
     const items = readRecords(record)
-    // The key of a split item is known only once the item is complete. Add it now to the start positions of all chunks
-    // that hold a part of the item.
+    // This item was too large for one chunk, and was split across several. `starts` records the item at which each
+    // chunk begins, but a split item's key is known only once the item is complete. So fill in the key now, for every
+    // chunk that holds a part of this item.
     for (let i = this.starts.length - 1, offset = -1; offset !== 0; i--) {
       offset = (this.starts[i] as ChunkStart).offset
       this.starts[i] = { section, key: copyOf(items[0]), offset }

@@ -83,7 +83,10 @@ const number: Shape<number> = (value, what) => {
   return value
 }
 
-/** Validates a log entry in a `fetched` message. Appends use the faster encoding in `replication-codec.ts`. */
+/**
+ * Validates and decodes a log entry in a `fetched` message, the response to a peer's request for missing entries.
+ * Append messages do not use this format; they use the faster one in `replication-codec.ts`.
+ */
 const entryShape: Shape<Entry> = (value, what) => {
   const { index, term, data } = struct<{ index: number; term: number; data: Uint8Array }>({ index: count, term: count, data: bytes })(
     value,

@@ -46,8 +46,9 @@ const ENTRIES: ListLayout = {
   continues: (frame, first, at) => countAt(frame, at) === countAt(frame, first),
 }
 /**
- * The layout of the proposals in a `forward` frame. Consecutive commands are decoded into one object (a run) only if
- * their ids are consecutive. A proposal with the `again` (retransmission) flag always starts a new run.
+ * The layout of the proposals in a `forward` frame. The decoder packs neighbouring commands into one object, called a
+ * run. `continues` tells whether a proposal may join the current run: its id must be the next in sequence, and its
+ * `again` (retransmission) flag must not be set.
  */
 const PROPOSALS: ListLayout = {
   prefixBytes: PROPOSAL_HEADER_BYTES,
@@ -173,8 +174,9 @@ export function encodeAppend(message: Envelope & AppendRequest, allocate?: Alloc
 }
 
 /**
- * Writes a run of consecutive commands into the frame with a single memory copy, then fills in each entry's header. The
- * run's buffer must have a gap for the header before each entry.
+ * Writes a run (consecutive commands of one client session) into the frame. The run's entries lie in one buffer, which
+ * must have a gap for a header before each entry. The whole range is copied at once, and the headers are then filled
+ * in.
  */
 function copyRun(to: FieldWriter, term: Term, { memory, bounds }: RunData): void {
   const first = (bounds[0] as number) - ENTRY_HEADER_BYTES
@@ -268,9 +270,9 @@ function decodeAppend(from: FieldReader, frame: Uint8Array): Of<'append'> {
 }
 
 /**
- * Reads a run: consecutive commands of one client session, returned as one object. The run starts with `first`, the
- * entry just read, and adds at most `more` entries from the frame. Returns `first` itself if no command of its session
- * follows directly.
+ * Reads a run: consecutive commands of one client session, combined into one object. `first` is the entry that was just
+ * read, and starts the run. At most `more` further entries are read from the frame and added to it. Returns `first`
+ * itself if the next entry is not a command of the same session.
  */
 function readRun(first: EntryData, from: FieldReader, frame: Uint8Array, more: number, layout: ListLayout): EntryData | RunData {
   if (more === 0) return first

@@ -32,9 +32,12 @@ export interface ListLayout {
   /** Size of the prefix in bytes. Its last four bytes are the entry's length. */
   readonly prefixBytes: number
   /**
-   * Returns whether an entry may become element `n` of a run, a series of consecutive commands of one client session.
-   * Each entry in `frame` is preceded by a prefix. `at` is the offset of this entry's prefix, and `first` is the offset
-   * of the prefix of the run's first entry.
+   * Checks whether an entry's prefix lets the entry extend a run. A run is a series of consecutive commands of one
+   * client session, decoded into one object.
+   *
+   * `first` and `at` are offsets in `frame`. `first` is where the prefix of the run's first entry starts, and `at` is
+   * where the prefix of the entry to check starts. `n` is the position that this entry would have in the run, counted
+   * from 0.
    */
   readonly continues: (frame: DataView, first: number, at: number, n: number) => boolean
 }
@@ -129,7 +132,10 @@ export class CommandSealer {
   /** The bytes with which each encoded log entry starts: the entry kind and the session name. */
   #name = new Uint8Array(0)
 
-  /** Encodes a batch. The payloads are copied, so the result does not keep their buffers alive. */
+  /**
+   * Encodes a batch of commands as a log entry. `payloads` are the encoded commands. They are copied, so the result
+   * does not keep their buffers alive.
+   */
   seal(session: string, number: number, lowWater: number, payloads: readonly Uint8Array[]): SealedCommands {
     if (session !== this.#session) {
       this.#session = session
@@ -157,8 +163,8 @@ export class CommandSealer {
 
   #reserve(length: number): number {
     if (this.#used + length > this.#bytes.length) {
-      // The buffer can stay uninitialised: the space reserved for each entry's prefix is overwritten when the entry is
-      // sent.
+      // The new buffer need not be zeroed. The caller fills the reserved space, except for a gap before each entry. The
+      // entry's header is written into that gap when the entry is sent.
       const { buffer } = Buffer.allocUnsafeSlow(Math.min(MAX_SLAB_BYTES, 2 * Math.max(length, this.#bytes.length)))
       this.#bytes = new Uint8Array(buffer)
       this.#memory = new DataView(buffer)

@@ -53,7 +53,11 @@ export function* encodePieces(items: Iterable<SnapshotItem>): Generator<Uint8Arr
   if (complete > 0) yield piece.subarray(0, end)
 }
 
-/** Decodes one of the messages that `encodePieces` yields. Throws if it is too short. */
+/**
+ * Decodes one message of a state transfer, as written by `encodePieces`. `complete` is the number of snapshot items
+ * that have been sent in full so far, and `bytes` is the next part of the items' data. Throws if the message is too
+ * short.
+ */
 export function decodePiece(message: Uint8Array): { readonly complete: number; readonly bytes: Buffer } {
   const piece = Buffer.from(message)
   return { complete: piece.readUInt32BE(), bytes: piece.subarray(COUNT_BYTES) }

@@ -14,9 +14,11 @@ export interface AnnouncedStatus extends Required<PeerStatus> {
   /** Id of the member's process, if its operating system provides one. */
   readonly process: Uint8Array | undefined
   /**
-   * Whether the member's lineage may still lack some of the group's writes. This is true in two cases: the member holds
-   * writes from another lineage that are not merged yet, or it started its lineage before it had connected to all
-   * members. Only readiness checks use this flag.
+   * Whether the member's lineage may still lack some of the group's writes. Only readiness checks use this flag. It is
+   * true in two cases:
+   * - The member holds writes from another lineage that are not merged yet.
+   * - The member started its lineage before it had connected to all other members, and those may hold writes of their
+   *   own.
    */
   readonly isHandingOver: boolean
 }

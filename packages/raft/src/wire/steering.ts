@@ -4,8 +4,9 @@ import type { CloseReason, GroupId, NetworkId, PeerId } from '@mosaik/core'
 import { malformed, maybe, oneOf, peerIdShape, toCanonical, struct, uniqueIdShape } from './shape.ts'
 
 /**
- * The protocol with which a node outside a group sends one request to a member. A successful read returns data. For
- * every other outcome, the member responds by closing the link with a close reason.
+ * The protocol with which a node outside a group sends one request to a member: to transfer leadership, to recover the
+ * group, or to read its state. Only a successful read returns data. The member reports all other outcomes by closing
+ * the link, with the outcome as the close reason.
  */
 export const STEER_PROTOCOL = '/mosaik/steer/1.0'
 export const MAX_STEER_BYTES = 1024
@@ -41,8 +42,10 @@ export const encodeSteerRequest = (request: SteerRequest): Uint8Array => canonic
 export const decodeSteerRequest = (bytes: Uint8Array): SteerRequest => REQUEST(decodeCanonical(bytes), 'request')
 
 /**
- * Returns the proof that `caller` knows the group's secret. It needs no nonce: the connection authenticates both peer
- * ids, so only the caller could replay it.
+ * Returns the proof that `caller` knows the group's secret, for an administrative request to `member`.
+ *
+ * The proof needs no nonce against replay. It covers the peer ids of `caller` and `member`, and the connection
+ * authenticates both ids. The proof is therefore useless to any node other than `caller`.
  */
 export function steerProof(
   secret: Uint8Array,

@@ -9,22 +9,28 @@ import { type MemberCall, type MemberRun, type MembersSim, elapse } from './worl
 import { Nemesis, type StaleLeader } from './world/nemesis.ts'
 
 /**
- * Time allowed for the links between members (bonds) to be restored after the faults end, in ms. It covers two delays.
- * A lost link is redialled at most 15 s (10 s × 1.5) after the last attempt. And if a peer has refused one group on a
- * link, that group is offered again only when catalog entries change.
+ * Time allowed for the members to reconnect after the faults end, in ms. It must cover two delays:
+ * - A lost link between two nodes is redialled at most 15 s (10 s × 1.5) after the last attempt.
+ * - All groups of two nodes share that link. If the peer has refused one of the groups, this node tries that group
+ *   again only when a catalog entry changes.
  */
 const BONDS_MS = 30_000
 const ELECTION_MS = 400
 /**
- * Time allowed for electing a leader once bonds are up, in ms. The terms of the sum are, in order:
+ * Time allowed for electing a leader once the members are connected to each other, in ms. The parts of the sum are, in
+ * order:
  *
- *   - the longest bootstrap delay;
- *   - ten election timeouts;
- *   - the default recovery timeout;
- *   - one election timeout for each surviving member that may start a recovery first.
+ * - the longest bootstrap delay;
+ * - ten election timeouts;
+ * - the default timeout before members recover from a lost majority;
+ * - ten more election timeouts: the surviving members attempt that recovery in turn, and each turn takes one election
+ *   timeout.
  */
 const LEADER_MS = 3_000 + 10 * ELECTION_MS + 6_000 + 10 * ELECTION_MS
-/** Time allowed for a write: ten election timeouts, plus two snapshot requests to a member that does not respond. */
+/**
+ * Time allowed for a write, in ms: ten election timeouts, plus the timeouts of two snapshot requests (5 s each) to a
+ * member that does not respond.
+ */
 const WRITE_MS = 10 * ELECTION_MS + 2 * 5_000
 const VOTES_MS = 30_000
 /**
@@ -153,8 +159,9 @@ async function freshWrites<Run extends MemberRun>(sim: MembersSim<Run>, write: S
   const writeOn = async (run: Run, i: number): Promise<void> => {
     const [term, snapshot] = [run.group.term, run.asked.snapshot]
     await write(-1 - i, run, WRITE_MS)
-    // Tolerate an unknown outcome for a member's first call. It can occur if the leader changes and a snapshot is taken
-    // while the call is pending (docs/consistency.md, errors). The member's next call must succeed.
+    // A member's very first call may legitimately end without revealing whether it was applied. That can happen if the
+    // leader changes and a snapshot is taken while the call is pending (docs/consistency.md, errors). In that case,
+    // excuse the call and write again. The second call must succeed.
     const [first, ...others] = sim.calls.filter((call) => call.run === run)
     if (first?.state !== 'unknown' || others.length > 0 || run.group.term === term || run.asked.snapshot === snapshot) return
     excused.add(first)

@@ -11,8 +11,10 @@ const REPLAY: SourceEdit = {
 }
 
 /**
- * A source edit that disables the check of whether the state already includes a command. To choose which commands to
- * resubmit, a merge can then only compare how the two lineages (histories of the group) descend from earlier ones.
+ * A source edit that makes the check "does the state already include this command?" always return false.
+ *
+ * A merge of two lineages (histories of the group) uses that check to choose which commands to resubmit. Without it,
+ * the merge can only go by ancestry: which earlier lineages each of the two descends from.
  */
 const NO_COVERAGE: SourceEdit = {
   file: 'raft/src/driver/lineage/state-merger.ts',

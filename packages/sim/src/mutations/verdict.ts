@@ -10,8 +10,9 @@ export type Verdict =
   | { readonly type: 'invalid'; readonly reason: string }
 
 /**
- * Matches the errors that an outdated mutation causes, when its replacement text no longer fits the surrounding code.
- * The simulator reports such errors as violations, but they do not count as catching the mutation.
+ * Matches the errors that indicate a broken mutation. A mutation is a deliberate bug, inserted by replacing some source
+ * text. After the source has changed, the replacement may no longer fit the code around it, and then causes one of
+ * these errors. The simulator reports the error as a violation, but that does not count as finding the deliberate bug.
  */
 const MISTAKE = /SyntaxError|ReferenceError|is not defined|is not a function|is not iterable|Cannot read properties of/
 

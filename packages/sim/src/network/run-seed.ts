@@ -134,8 +134,9 @@ async function flow(sim: NetworkSim): Promise<void> {
 }
 
 /**
- * Returns the longest time that emptying a producer's queue can take, in ms. It assumes the largest queue and the
- * slowest consumer. A consumer requests one buffer of items per round trip.
+ * Returns the longest time that emptying a producer's queue can take, in ms. In each round trip, a consumer requests as
+ * many items as its buffer holds. The worst case is therefore the largest producer queue together with the smallest
+ * consumer buffer.
  */
 function drainMs({ nodes, world }: NetworkPlan): number {
   const queue = Math.max(0, ...nodes.flatMap(({ producers }) => producers.map(({ bufferSize }) => bufferSize)))

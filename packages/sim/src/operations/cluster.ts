@@ -32,19 +32,22 @@ export interface Process {
   state: 'running' | 'paused' | 'closing' | 'ended'
 }
 
-/** A writer that has been online for this long has been promoted to voter, if the group needs one. */
+/**
+ * Time for which a writer must have been online before the simulator expects it to be a voter, in ms. This applies only
+ * if the group needs another voter.
+ */
 const PROMOTED_MS = 12_000
 /**
- * Time within which a killed voter is replaced by another writer, in ms. This can be expected only if the replacement
- * has been online for at least `CAUGHT_UP_MS`.
+ * Time within which the group must promote another writer to replace a killed voter, in ms. The simulator requires this
+ * only if that writer has been online for at least `CAUGHT_UP_MS`.
  */
 const REFILLED_MS = 5_000
 const CAUGHT_UP_MS = 1_000
 /** Time after which a killed voter has been removed from the voters, even if no learner replaces it, in ms. */
 const REMOVED_MS = 30_000
 /**
- * Time for which the simulator expects a group to keep a departed voter's seat open for a replacement, in ms. The group
- * itself keeps the seat open for longer: one minute.
+ * Time after a voter has left during which the simulator expects the group to give that voter's place to a replacement,
+ * in ms. This is deliberately shorter than the one minute for which the group itself keeps the place open.
  */
 const VACANCY_MS = 50_000
 
@@ -80,7 +83,10 @@ export class OperationsCluster {
     return this.running.filter(({ machine }) => machine.role === 'writer')
   }
 
-  /** Number of writers that could take part in a `quorum`, including paused and closing ones. */
+  /**
+   * Number of writer processes that have not ended, including paused and closing ones. All of them could count towards
+   * the `quorum` of members that must confirm a write.
+   */
   get writerCount(): number {
     return this.processes.filter(({ state, machine }) => state !== 'ended' && machine.role === 'writer').length
   }
@@ -258,9 +264,9 @@ export class OperationsCluster {
   }
 
   /**
-   * Called when a process closes. If the group may have to start a new lineage as a result, tells the availability
-   * check not to treat that as a failure. No new lineage is needed if another writer can take over and the remaining
-   * voters can commit.
+   * Called when a process closes. Sometimes the group can then continue only by starting a new lineage. The
+   * availability check normally reports a new lineage as a failure, so this method tells it to allow one. It does not
+   * do so if another writer can take over and the remaining voters can commit.
    *
    * `i` is the number of the collection. `returns` is true if the process's disk will be opened again.
    */
@@ -315,8 +321,8 @@ function votersOf({ handle }: ObservedReplica): readonly Voter[] {
 }
 
 /**
- * Whether the process is the given voter of collection number `i`. A later incarnation with the same peer id does not
- * count.
+ * Whether the process is the given voter in the group of collection number `i`. A matching peer id is not enough. A
+ * node that has restarted without its log keeps its peer id, but is a new member (a new incarnation).
  */
 function isMember({ network, replicas, machine }: Process, i: number, { peerId, incarnation }: Voter): boolean {
   if (network.local.id !== peerId) return false

@@ -80,9 +80,9 @@ export class Operator {
     const probe = async (): Promise<void> => {
       isProbing = true
       const answers = await Promise.all(cluster.writers.map((writer) => this.#load.add(writer, SHORT_TIMEOUT_MS)))
-      // A Once collection can be written only once. While the scenario saves that write for later (`holdsOnce`), the
-      // test writes above skip the collection. In place of a test write, wait long enough for its group to notice any
-      // fault.
+      // The test writes above may have skipped the Once collection. It can be written only once, and `holdsOnce` means
+      // that the scenario is saving that write for later. Without a test write, nothing shows whether that collection's
+      // group works. Instead, wait long enough for the group to notice any fault.
       if (this.#load.holdsOnce && run.oracles.some(({ kind }) => kind === 'once')) await run.pass(SHORT_TIMEOUT_MS)
       isSettled = answers.every(Boolean) && isUnited()
       isProbing = false
@@ -165,9 +165,10 @@ export class Operator {
     const surplus = this.#draw.some(cluster.writers, Math.max(0, cluster.writers.length - to))
     for (const victims of together ? [surplus] : surplus.map((victim) => [victim])) {
       if (victims.length > 0) await this.#end(victims, ending, false)
-      // Keep the removed machines for reuse, but only if no fault is active. During a fault, a machine's disk may hold
-      // a separate lineage (history of the group). If that machine returned later, the checks would see a second
-      // lineage with no fault to explain it.
+      // Keep the removed machines, with their disks, so that a later scale-up can restart them. Do not keep them while
+      // a fault is active, because the fault may have left a separate lineage (history of the group) on their disks. If
+      // such a machine returned after the fault had healed, the checks would see a second lineage with no fault to
+      // explain it.
       if (this.#run.plan.system.keepsIdentity && this.#run.availability.isCalm) this.#parked.push(...victims.map(({ machine }) => machine))
     }
   }
@@ -214,7 +215,8 @@ export class Operator {
     if (recover) this.recover()
     await run.until(() => cluster.writers.every(isOnline), end - run.now, 250)
     this.#load.holdsOnce = false
-    // Each side of the partition writes more entries than its log retains, both before and after the deployment.
+    // Write on each side of the partition, enough that its log has to prune entries. Do this in two rounds: the second
+    // one starts after the deployment has finished.
     for (const wait of [deployed, undefined]) {
       for (let n = 0; n < 4; n++) {
         this.#load.write(this.#draw.int(0, 8 * sides))

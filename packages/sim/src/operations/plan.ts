@@ -7,8 +7,8 @@ export type OperationsKind = (typeof OPERATIONS_KINDS)[number]
 export type Ending = 'close' | 'kill'
 
 /**
- * A deployment: an operation that must neither split the group into two lineages nor stall it. `gapMs` is how long a
- * new process is online before the next step.
+ * A simulated deployment, such as a rolling update or a restart. The simulation checks that it neither splits the group
+ * into two lineages nor stalls it. `gapMs` is how long a new process is online before the deployment's next step.
  */
 export type Deployment =
   | { readonly type: 'rolling'; readonly ending: Ending; readonly surge: boolean; readonly gapMs: number }
@@ -49,7 +49,10 @@ export interface SystemPlan {
   /** Number of long-running writers at the start. With 0, only short-lived jobs write. */
   readonly writers: number
   readonly readers: number
-  /** The `quorum` option. If it is set, the number of running writers always stays below twice its value. */
+  /**
+   * The `quorum` option. If it is set, the simulation keeps the number of running writers below twice its value. Two
+   * separate sets of writers can then never both reach the quorum.
+   */
   readonly quorum: number | undefined
   /**
    * The group's `retention` option, which limits how much of the log is kept. If undefined, the default limit applies,

@@ -40,8 +40,9 @@ export class ObservedReplica {
   /** The pending calls. The value is true if the replica had been online at some time before the call was made. */
   readonly #pending = new Map<RecordedCall, boolean>()
   /**
-   * The replica's recent states, keyed by version. A `reset` change may be read only after later writes have been
-   * applied, so the state at the reset's version must still be available.
+   * Snapshots of the replica's recent states, keyed by version. When the handle reports a `reset` change, the simulator
+   * needs the state at the version of that reset. The handle may have applied later writes by then, so the simulator
+   * looks the state up here.
    */
   readonly #states = new Map<string, unknown>()
   readonly #answers: CallResults
@@ -109,8 +110,9 @@ export class ObservedReplica {
   }
 
   /**
-   * Checks a running replica. A timer calls this method, so the replica has already processed every change that its
-   * handle has reported.
+   * Runs the checks on a live replica. The checks assume that the replica has processed every change that its
+   * collection handle has reported. That holds because this method is called from a timer, after those changes have
+   * been delivered.
    */
   observe(): void {
     const { handle, oracle } = this
@@ -181,8 +183,9 @@ export class ObservedReplica {
       const { type: _type, result, version, method, ...named } = change
       const write = { method: method as string, args: Object.values(named) }
       this.#answers.reported({ write, version, result })
-      // For a compare-and-exchange, rely on the result that the collection reported. The simulator cannot repeat the
-      // comparison, because its own copy of the content stores large values without their padding.
+      // A compare-and-exchange whose comparison failed has no effect. To find out whether it failed, rely on the result
+      // that the collection reported. The simulator cannot repeat the comparison itself: it pads some values to make
+      // them large, but keeps them without the padding in `this.content`.
       const isMismatch = result === false && write.method.startsWith('compareExchange')
       const effect = isMismatch ? { added: [], removed: [], touched: [] } : this.content.apply(write.method, write.args)
       this.oracle.applied(this.copy, write, version, effect, this.#isCurrent && this.handle.isOnline)

@@ -47,8 +47,9 @@ export async function runOperationsSeed(seed: string, options: RunOptions = {}):
   }
   run.isOver = true
   await world.close()
-  // Close the networks to avoid a memory leak: Node retains a combined AbortSignal, and with it the whole simulation,
-  // until the signal aborts. Do not await the closes; they never finish, since virtual time has stopped.
+  // Close the networks to avoid a memory leak. Node.js keeps a combined AbortSignal (`AbortSignal.any`) alive until it
+  // aborts, and such signals refer to the whole simulation. Closing aborts them. Do not await the closes: they never
+  // finish, since virtual time has stopped.
   for (const { network } of cluster.processes) network.close().catch(() => {})
   return outcome
 }

@@ -20,7 +20,7 @@ export class OperationsRun extends WatchedRun<never> implements RunReporter {
   readonly oracles: readonly Oracle[]
   readonly availability: Availability
   readonly counts: Record<string, number> = Object.fromEntries(COUNTS.map((name) => [name, 0]))
-  /** Names of the newest process of each peer id. */
+  /** For each peer id, the name of the latest process that has run with that id. */
   readonly names: Map<string, string> = new Map()
   /** Prints a line that is too detailed for the run's log. Undefined unless `--logs` was given. */
   readonly detail: ((line: string) => void) | undefined

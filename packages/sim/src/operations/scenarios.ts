@@ -20,7 +20,10 @@ export interface Scenario {
 }
 
 const LONG_TIMEOUT_MS = 120_000
-/** A writer that has stayed for this long has been promoted to voter, if the group needs one. */
+/**
+ * Time after which a newly started writer can be assumed to have become a voter, if the group needs another voter, in
+ * ms.
+ */
 const PROMOTED_MS = 12_000
 
 /** The default configuration of a hand-written scenario. Snapshots are frequent, but no store ever prunes its log. */
@@ -86,8 +89,9 @@ async function killedRollout(stage: ScenarioContext): Promise<void> {
 }
 
 /**
- * Scenario: kills the leader right after a rolling deployment. The group must keep its majority. The new processes have
- * not run long enough for a normal promotion to voter, but they already vote as replacements for the old voters.
+ * Scenario: kills the leader right after a rolling deployment. The group must keep its majority, which requires that
+ * the new processes are already voters. A new process normally has to wait before it is promoted to voter, but that
+ * wait is skipped when it replaces an old voter.
  */
 async function killAfterRollout({ run, cluster, operator }: ScenarioContext): Promise<void> {
   await run.pass(PROMOTED_MS)
@@ -163,8 +167,8 @@ async function growthUnderLoad(stage: ScenarioContext): Promise<void> {
 }
 
 /**
- * Scenario: a paused voter resumes after its lineage has forked twice. It must join the current lineage without
- * starting a child lineage of its own.
+ * Scenario: a voter is paused while the others start a child lineage, and later a child of that child. When the voter
+ * resumes, it must join the newest lineage, and must not start a child lineage of its own.
  */
 async function sleepThroughTwoLineages(stage: ScenarioContext): Promise<void> {
   const { run, cluster, operator } = stage
@@ -184,8 +188,9 @@ async function sleepThroughTwoLineages(stage: ScenarioContext): Promise<void> {
 }
 
 /**
- * Runs short-lived writing jobs one after another, while one reader stays up. Each job must be able to write within the
- * default timeout. It need not wait for the earlier jobs, because the reader knows that they have left.
+ * Scenario: short-lived processes (jobs) write to the group one after another, while one reader stays up. Each job must
+ * be able to write within the default timeout. A new job need not wait for the earlier jobs to return, because the
+ * reader knows that they have left for good.
  */
 async function jobsBesideReader(stage: ScenarioContext): Promise<void> {
   await start(stage, 'reader')
@@ -193,16 +198,18 @@ async function jobsBesideReader(stage: ScenarioContext): Promise<void> {
 }
 
 /**
- * Scenario: a lineage (one history of a group) gets more ancestors than it can record. Short-lived jobs run one after
- * another, and each starts a new lineage that continues the previous one. Only the readers have the whole log.
+ * Scenario: a lineage (one history of a group) gets more ancestors than it can record. Short-lived writing jobs run one
+ * after another. Each job starts a new lineage that continues the previous one, and so adds an ancestor. Two readers
+ * stay up throughout, and are the only members with the whole log.
  */
 async function longAncestry(stage: ScenarioContext): Promise<void> {
   const { cluster, operator } = stage
   await start(stage, 'reader')
   await start(stage, 'reader')
   await runJobs(stage, 18, LONG_TIMEOUT_MS)
-  // Add two writers. The second is only a learner, so it loses all voters in the partition below, and only its side
-  // starts a child lineage. The two sides then have different lists of ancestors.
+  // Add two writers. The first is the only voter, and the second is still a learner. The partition below separates
+  // them, so the second writer cannot reach any voter and starts a child lineage. The first stays in its lineage. The
+  // two sides then have different lists of ancestors.
   for (let n = 0; n < 2; n++) {
     await start(stage)
     await operator.settle()
@@ -212,9 +219,9 @@ async function longAncestry(stage: ScenarioContext): Promise<void> {
 }
 
 /**
- * Scenario: two lineages merge. Each has one member with the whole log, and one that joined late and has only the end
- * of the log. The link between the two members with whole logs is slow, so the late joiners reach the other lineage
- * sooner.
+ * Scenario: two lineages merge. Each lineage has two members: a founder with the whole log, and a late joiner that has
+ * only the end of the log. The link between the two founders is slow, so each late joiner makes contact with the other
+ * lineage before its founder does.
  */
 async function lateJoinersInFork(stage: ScenarioContext): Promise<void> {
   const { run, cluster, operator } = stage
@@ -255,9 +262,9 @@ async function refusedLock(stage: ScenarioContext): Promise<void> {
 }
 
 /**
- * Scenario: a member is closed in the middle of a merge of two lineages. It is the only member of the lineage that is
- * absorbed. It is closed as soon as it follows the other lineage's leader, while it still has several chunks of its
- * state to send.
+ * Scenario: a member is closed in the middle of a merge of two lineages. The member is alone in the lineage that is
+ * being absorbed, so it has to send its state to the surviving lineage. The scenario closes the member as soon as it
+ * follows the surviving lineage's leader, while several chunks of its state are still unsent.
  */
 async function closeDuringMerge(stage: ScenarioContext): Promise<void> {
   const { run, cluster, operator } = stage
@@ -284,7 +291,10 @@ async function joinLargeState(stage: ScenarioContext, role: ProcessRole, bandwid
   return [first, second]
 }
 
-/** Partitions the processes alternately into two sides, and waits until each side has a leader. */
+/**
+ * Splits the network into two sides, with the processes assigned to them in turn. Then waits until each side has its
+ * own leader.
+ */
 async function fork({ run, cluster, operator }: ScenarioContext): Promise<void> {
   run.availability.allow('fork', 'the network is cut')
   await run.pass(100)

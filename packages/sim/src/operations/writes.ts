@@ -15,8 +15,8 @@ export interface DrawnWrite {
 }
 
 /**
- * Keys that all writers use, so that writes in different lineages conflict. Every other key equals the first value that
- * was stored under it.
+ * Keys that all writers use, so that writes made in different lineages conflict when those are merged. The remaining
+ * keys are positive: the generator takes them from the values that it has written.
  */
 const SHARED_KEYS = [-1, -2, -3, -4]
 
@@ -59,8 +59,8 @@ export class WriteSource {
   }
 
   /**
-   * Generates a write that adds an entry and, if the kind of collection allows, removes none. With `bytes`, the value
-   * is padded to a string of that length.
+   * Generates a write that adds an entry. The write removes no other entry, except in kinds of collection where that is
+   * unavoidable, such as a Cell. If `bytes` is not 0, the value is padded to a string of that length.
    */
   addition(bytes = 0): DrawnWrite {
     this.#values = []

@@ -72,7 +72,10 @@ export class ConnectedPeers {
     return new ConditionWatch(this.#changes, this.#test(condition))
   }
 
-  /** Checks all conditions again, after a channel was added or removed or its peer's entry changed. */
+  /**
+   * Re-evaluates `onlineWhen` and all other conditions on the connected peers. Called after a subscription (channel)
+   * was added or removed, or after the catalog entry of a subscription's peer changed.
+   */
   update(): void {
     const online = !this.#leaving && this.#isMet(this.#options.onlineWhen)
     if (online !== this.#online.value) this.#onlineSince = online ? this.#options.clock.monotonic() : undefined

@@ -53,7 +53,7 @@ export interface DatumSource {
 
 export interface ReceivingStream {
   readonly stream: ReadableStream<unknown>
-  /** Ends the stream, after the consumer was closed. */
+  /** Ends the `ReadableStream`. Call it after the consumer has been closed. */
   readonly end: () => void
 }
 

@@ -6,8 +6,9 @@ import { RingBuffer } from './ring-buffer.ts'
  * A producer's queue for one subscription. It holds the sent items that the consumer node has not yet acknowledged,
  * followed by the unsent items.
  *
- * Subscriptions normally share an item's bytes. However, the bytes may be a small part of a large encoder buffer. They
- * are then copied, so that the queue does not keep that whole buffer alive.
+ * The queues of all subscriptions normally refer to the same bytes of an item, without copying them. The exception is
+ * an item whose bytes are a small view into a large buffer of the encoder. The queue copies such an item, because the
+ * view would keep the whole buffer in memory.
  */
 export class Backlog {
   /** The items, each with its sequence number. */
@@ -19,10 +20,11 @@ export class Backlog {
   #sentBytes = 0
 
   /**
-   * If `keeps` is true, sent items are retained until they are acknowledged.
+   * If `keeps` is true, sent items are retained until the consumer acknowledges them.
    *
-   * If `getsAll` is true, items are never copied. Set it when the subscription has no filter and the producer has
-   * already moved each item into a pooled buffer.
+   * Normally the backlog may copy items into its own buffers, to store them compactly. `getsAll` turns that off. Set it
+   * if the producer has already packed the items into shared buffers, and this subscription has no filter and so
+   * receives all of them.
    */
   constructor(keeps: boolean, getsAll: boolean = false) {
     this.#slabs = getsAll ? undefined : createSlabAllocator()
@@ -64,7 +66,10 @@ export class Backlog {
     this.#bytes += bytes.length
   }
 
-  /** Adds an item that was sent without waiting in the queue. The backlog must have no unsent items. */
+  /**
+   * Adds an item that has already been sent directly, without being queued first. Does nothing unless this backlog
+   * keeps sent items until they are acknowledged. The backlog must have no unsent items.
+   */
   pushSent(bytes: Uint8Array, number: number): void {
     if (!this.#keeps) return
     this.push(bytes, number)

@@ -9,8 +9,8 @@ export interface Condition {
 }
 
 /**
- * The properties of a subscription that decide whether its peer counts towards a `Condition`, which requires a minimum
- * number of matching peers.
+ * The properties of a subscription that `isMet` reads. A `Condition` requires a minimum number of matching peers. A
+ * subscription counts towards that number if it is connected and its peer matches.
  */
 export interface Countable {
   readonly connected: boolean

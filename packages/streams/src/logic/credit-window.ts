@@ -44,8 +44,9 @@ export class CreditWindow {
   }
 
   /**
-   * Returns how much more credit to grant, so that the producer's credit covers `room`, the free queue space. Returns
-   * undefined if no grant is needed. Credit is never taken back.
+   * Returns the additional credit (items and bytes that the producer may send) that would let the producer fill `room`,
+   * the free space in the consumer's queue. Returns undefined if the producer already has that much. The result is
+   * never negative, because credit cannot be taken back.
    */
   missing(room: Capacity): Capacity | undefined {
     const items = Math.max(0, room.items - this.#items)
@@ -55,8 +56,9 @@ export class CreditWindow {
 }
 
 /**
- * Combines the free queue space of the consumers that share a subscription. Returns the minimum if the producer waits
- * for slow consumers (`waits`), and otherwise the maximum.
+ * Returns how much the producer may send on a subscription that several consumers share. `rooms` holds the free queue
+ * space of each consumer. If the producer waits for slow consumers (`waits`), the result is the smallest free space.
+ * Otherwise it is the largest.
  */
 export function commonCapacity(rooms: readonly Capacity[], waits: boolean): Capacity {
   const pick = waits ? Math.min : Math.max

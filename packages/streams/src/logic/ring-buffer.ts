@@ -30,12 +30,12 @@ export class RingBuffer<T> {
     return this.#items[(this.#head + index) & (this.#items.length - 1)] as T
   }
 
-  /** Returns the number stored with the item at `index`. */
+  /** Returns the number that was passed to `push` together with the item at `index`. The oldest item has index 0. */
   numberAt(index: number): number {
     return this.#numbers[(this.#head + index) & (this.#items.length - 1)] as number
   }
 
-  /** Returns the number stored with the oldest item. */
+  /** Returns the number that was passed to `push` together with the oldest item in the queue. */
   firstNumber(): number {
     return this.#numbers[this.#head] as number
   }

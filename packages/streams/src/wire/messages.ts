@@ -5,7 +5,10 @@ import { MAX_CREDIT_ITEMS, MAX_CRITERIA_BYTES, WINDOW_BYTES } from './protocol.t
 
 /** The consumer node's first message, which requests a subscription. */
 export interface Subscribe {
-  /** Proof that the sender knows the network id, bound to both peer ids. */
+  /**
+   * Proof that the sender knows the network id. It is derived from that id and the peer ids of sender and receiver, so
+   * other peers cannot reuse it.
+   */
   readonly proof: UniqueId
   readonly stream: StreamId
   /**
@@ -38,9 +41,11 @@ export interface Credit {
 }
 
 /**
- * The message with which a consumer node announces that it can resume after a lost connection. It is a credit message
- * for zero items and bytes. The node sends it right after the Start message, if the producer uses `lagging: 'wait'`.
- * Producers of release 0.1.0 treat it as an ordinary credit, and consumers of that release never send it.
+ * The message with which a consumer node announces that it can resume after a lost connection. The node sends it right
+ * after receiving the producer's Start message, if the producer uses `lagging: 'wait'`.
+ *
+ * The message is a grant of credit for zero items and bytes, which keeps it compatible with release 0.1.0. Producers of
+ * that release treat it as an ordinary grant with no effect. Consumers of that release never send it.
  */
 export const CAN_RESUME: Credit = Object.freeze({ items: 0, bytes: 0 })
 
@@ -148,12 +153,13 @@ function readCredit(view: DataView, at: number): Credit {
 }
 
 /*
- * After the Start message, each message from the producer is the bare payload of one item, with no header. An empty
- * message is an escape: it means that the next message is a control message. There are two kinds:
+ * After the Start message, each message from the producer is the bare payload of one item, with no header. To send a
+ * control message, the producer first sends an empty message, `ESCAPE`. There are two kinds of control message:
  *
- * - A notice with the number of dropped items. As a special case, the number 0 stands for one item with an empty
- *   payload.
- * - The id for resuming the subscription. A producer with `lagging: 'wait'` sends it once, in reply to `CAN_RESUME`.
+ * - A notice with the number of dropped items. The number 0 has a special meaning: it stands for one item with an empty
+ *   payload. Such an item cannot be sent directly, because it would look like `ESCAPE`.
+ * - The id for resuming the subscription. A producer with `lagging: 'wait'` sends it once, after the consumer has
+ *   announced that it can resume (`CAN_RESUME`).
  */
 export const ESCAPE: Uint8Array = new Uint8Array(0)
 const NOTICE_BYTES = 8
@@ -165,9 +171,11 @@ export function encodeNotice(dropped: number): Uint8Array {
 }
 
 /**
- * Decodes a notice, the control message in which a producer reports dropped items, and returns their number. As a
- * special case, the number 0 stands for one item with an empty payload. Throws `ERR_PROTOCOL` if the notice is
- * malformed.
+ * Decodes a notice, and returns the number of dropped items. A notice is the control message in which a producer
+ * reports that it has dropped items. Throws `ERR_PROTOCOL` if the notice is malformed.
+ *
+ * The number 0 has a special meaning: the notice then delivers one item whose payload is empty. Such an item cannot be
+ * sent as an empty message, because an empty message announces a control message.
  */
 export function decodeNotice(bytes: Uint8Array): number {
   if (bytes.length !== NOTICE_BYTES)

@@ -47,8 +47,9 @@ export function initScript({ command, env, modules, hasSsh }: InitSettings): str
   return [
     '#!/bin/sh',
     'export PATH=/usr/sbin:/usr/bin:/sbin:/bin',
-    // Test whether the file /bin/mount exists. `command -v mount` would also find busybox's built-in command, which
-    // only works once /proc is mounted.
+    // If the image has no `mount` program, mount /proc with busybox and install busybox's commands. Test for the file
+    // /bin/mount, and not with `command -v mount`. That command would also find the `mount` built into busybox's shell,
+    // which works only once /proc is mounted.
     'if ! [ -e /bin/mount ]; then busybox mkdir -p /proc; busybox mount -t proc proc /proc; busybox --install -s /usr/bin; fi',
     ...MOUNTS.map(mount),
     ...modules.map((name) => `modprobe ${shellQuote(name)} || echo ${shellQuote(`init: cannot load the module ${name}`)}`),

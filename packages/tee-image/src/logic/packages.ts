@@ -18,16 +18,16 @@ export interface Listed {
 }
 
 /**
- * Matches the names of kernel packages, most of whose dependencies are skipped. Those dependencies are tools that
- * install the kernel on a disk, and an initrd does not need them.
+ * Matches the names of kernel packages. Most dependencies of a kernel package are left out of the image. They are tools
+ * for installing the kernel on a disk, which an initrd does not need.
  */
 const KERNEL = /^linux-/
 const KERNEL_PART = /^linux-(?:image|modules)/
 
 /**
- * Returns the named packages with all their dependencies, each in its newest version. A name may exist in both package
- * formats (`deb` and `apk`). The first repository that lists the name then decides the format. Throws
- * `ERR_INVALID_OPTION` for a package that no repository has.
+ * Returns the named packages with all their dependencies, each in its newest version. If a name exists in both package
+ * formats (`deb` and `apk`), the format of the first repository that lists it is used. Throws `ERR_INVALID_OPTION` for
+ * a package that no repository has.
  */
 export function choosePackages(names: readonly string[], listed: readonly Listed[]): readonly Listed[] {
   const known = new Map<string, Listed>()
@@ -46,7 +46,8 @@ export function choosePackages(names: readonly string[], listed: readonly Listed
     if (!found.some((one) => chosen.has(one))) chosen.add(first)
   }
   for (const name of names) add([name], 'the image')
-  // Dependencies are added to `chosen` during the loop, and are visited too.
+  // `add` inserts each dependency into `chosen` while this loop iterates over `chosen`. The loop therefore also visits
+  // the dependencies, and adds their dependencies in turn.
   for (const { name, needs } of chosen) {
     for (const alternatives of KERNEL.test(name) ? needs.filter((one) => one.some((other) => KERNEL_PART.test(other))) : needs) {
       add(alternatives, name)

@@ -38,7 +38,10 @@ export function isInArchive(address: string): boolean {
   return ARCHIVE.test(address)
 }
 
-/** Moves a URL or a repository line from Ubuntu's current archive to a snapshot. Other addresses stay as they are. */
+/**
+ * Rewrites a URL or an apt repository line so that it points to a dated snapshot of Ubuntu's package archive, instead
+ * of the current archive. Addresses outside that archive stay as they are.
+ */
 export function atSnapshot(address: string, snapshot: string | undefined): string {
   return snapshot === undefined ? address : address.replace(ARCHIVE, `${SNAPSHOT_SERVICE}${snapshot}`)
 }

@@ -25,7 +25,10 @@ const SIGNATURE = 'TDVF'
 const DESCRIPTOR_BYTES = 16
 const SECTION_BYTES = 32
 const MAX_SECTIONS = 64
-/** Maximum size of a section. A guest's initial memory has only a few MiB. */
+/**
+ * Maximum size of a firmware section, in bytes. The limit is generous: all sections together normally fill only a few
+ * MiB of the guest's memory.
+ */
 const MAX_SECTION_BYTES = 2 ** 28
 const MEASURED = 1
 /**
@@ -52,8 +55,9 @@ export function readFirmware(file: Uint8Array): readonly FirmwareSection[] {
 }
 
 /**
- * Returns the distance of the TDX metadata from the end of the firmware file. A table of GUIDs near the end of the file
- * stores this distance. The table is read backwards, starting at the processor's reset vector.
+ * Returns the distance of the TDX metadata from the end of the firmware file. That distance is stored in a table whose
+ * entries are identified by GUIDs. The table ends `TABLE_END` bytes before the end of the file, just before the
+ * processor's reset vector, and is read backwards from there.
  */
 function metadataOffset(bytes: Buffer): number {
   const end = bytes.length - TABLE_END

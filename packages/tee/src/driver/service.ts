@@ -29,8 +29,8 @@ interface Request {
 /** The last result for a URL, and the time at which it expires. */
 interface Recent {
   /**
-   * The cached response. Undefined if requests to the URL are suspended, because the service's rate limit required too
-   * long a wait.
+   * The cached response. Undefined while requests to the URL are suspended. They are suspended when the service
+   * rate-limits a request, and asks for a longer wait than this client allows for retries.
    */
   readonly document: Document | undefined
   readonly until: number

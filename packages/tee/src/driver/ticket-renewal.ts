@@ -23,8 +23,10 @@ export interface IssuedTicket {
   readonly claims: TeeClaims
   readonly evidence: Evidence
   /**
-   * Time at which the ticket's collateral (the vendor's certificates and lists that verify it) expires. The time is 0
-   * if fetching the collateral failed, and infinite if the ticket is not meant to contain collateral.
+   * Time at which the ticket's collateral expires. Collateral is the hardware vendor's certificates and revocation
+   * lists, which are needed to verify the ticket.
+   *
+   * The time is 0 if fetching the collateral failed, and infinite if the ticket is not meant to contain collateral.
    */
   readonly collateralEnds: number
 }
@@ -36,9 +38,9 @@ export interface IssuedTicket {
 const FIRST_RETRY = 1 / 256
 const LONGEST_RETRY = 1 / 16
 /**
- * Caps on the delay between attempts to fetch the vendor's certificates and revocation lists (collateral), in ms: one
- * for the first retry, and one for all later retries. Retries must stay frequent, because peers may refuse this node's
- * attestation ticket while it lacks that data.
+ * Maximum delays before retrying a failed fetch of collateral (the vendor's certificates and revocation lists), in ms.
+ * The first constant applies to the first retry, and the second to all later ones. The delays must stay short, because
+ * peers may refuse this node's attestation ticket as long as the ticket has no collateral.
  */
 const FIRST_FETCH_RETRY_MS = 10_000
 const LONGEST_FETCH_RETRY_MS = 300_000
@@ -101,9 +103,11 @@ export async function keepRenewed(
 }
 
 /**
- * Waits until half of the ticket's lifetime has passed. The ticket's collateral (the vendor's certificates and lists
- * that verify it) may be missing, or may expire before the ticket does. In that case, this function keeps asking the
- * store for newer collateral while it waits.
+ * Waits until the ticket is due for renewal, which is after half of its lifetime.
+ *
+ * A ticket includes collateral: the vendor's certificates and lists that are needed to verify it. If the collateral is
+ * missing, or expires before the ticket does, this function keeps asking the collateral store for a newer version while
+ * it waits.
  */
 async function awaitRenewal(
   settings: TicketSettings,

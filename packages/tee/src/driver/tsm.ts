@@ -27,8 +27,8 @@ const DIRECTORY = '/sys/kernel/config/tsm/report'
 const REPORT_DATA_BYTES = 64
 const PLATFORMS: Readonly<Record<string, Platform>> = { tdx_guest: 'tdx', sev_guest: 'snp', arm_cca_guest: 'cca' }
 /**
- * Size threshold for detecting CBOR-encoded TDX and SNP reports, which are not supported. A report counts as CBOR if it
- * exceeds this size and its first byte has the high bit set. CBOR lists and maps begin with such a byte.
+ * Size above which a TDX or SNP report may be CBOR-encoded, in bytes. Such reports are not supported. A larger report
+ * is taken to be CBOR if its first byte has the high bit set, as the first byte of a CBOR list or map does.
  */
 const MAX_RAW_BYTES = 8 * 1024
 const REASONS: Readonly<Record<string, string>> = {
@@ -120,13 +120,14 @@ async function readEvidence(platform: Platform, entry: string, files: TsmFiles, 
 }
 
 /**
- * Sets the privilege level (VMPL) at which an SEV-SNP report is requested. The default is level 0, the most privileged.
- * The firmware refuses that level if the guest runs at a less privileged one, for example under a Secure VM Service
- * Module (SVSM).
+ * Requests the SEV-SNP report at the most privileged level (VMPL) that this guest may use.
+ *
+ * By default, a report is requested at level 0, the most privileged of all. The firmware refuses that request if the
+ * guest itself runs at a less privileged level, for example under a Secure VM Service Module (SVSM).
  */
 async function setPrivilegeLevel(entry: string, files: TsmFiles): Promise<void> {
-  // The file `privlevel_floor` holds the most privileged level that this guest may request. If it cannot be read, use
-  // level 0. If that level is wrong, reading the report fails later.
+  // The file `privlevel_floor` holds the most privileged level that this guest may request. If the file cannot be read,
+  // keep the default level 0. Should the firmware refuse that level, the error appears later, when the report is read.
   const floor = await files.readFile(`${entry}/privlevel_floor`).then(text, () => '0')
   if (Number(floor) > 0) await files.writeFile(`${entry}/privlevel`, Buffer.from(floor))
 }

@@ -68,16 +68,20 @@ interface PlatformTcb {
 }
 
 /**
- * Returns the platform's patch status (TCB level). `tdx` holds the security version numbers of its TDX components.
+ * Returns the platform's patch status (TCB level). `tdx` holds the security version numbers of the platform's TDX
+ * components.
  *
- * Intel publishes three lists of levels: for the machine and the TDX module (both in `info`), and for the quoting
- * enclave (in `enclave`). The result combines the first matching level of each list. Refuses the platform if a list has
- * no matching level (`no-tcb-level`).
+ * Intel publishes a list of patch levels for each of three parts: the machine, the TDX module, and the quoting enclave,
+ * which signs quotes. The first two lists are in `info`, and the third is in `enclave`. From each list, this function
+ * takes the first level whose minimum versions the platform reaches. It then combines those levels into one.
+ *
+ * Refuses the platform with `no-tcb-level` if it reaches no level of one of the lists.
  */
 export function levelOf(platform: PlatformTcb, tdx: Uint8Array, info: TcbInfo, enclave: EnclaveIdentity): TcbLevel {
   const version = moduleVersion(tdx)
-  // If the TDX module's major version is above 0, the first two security version numbers in `tdx` describe the module.
-  // Skip those two here, because they are checked separately against Intel's patch levels for that module.
+  // If the TDX module's major version is above 0, the first two security version numbers in `tdx` describe the module
+  // rather than the machine. Skip them when looking for the machine's patch level. The module's own patch level is
+  // looked up separately below.
   const first = version > 0 ? 2 : 0
   const machine = info.levels.find(
     (level) =>
@@ -112,8 +116,9 @@ function svnLevelOf(what: string, svn: number, levels: readonly SvnLevel[]): Tcb
 const FINE: readonly TcbStatus[] = ['UpToDate', 'SWHardeningNeeded', 'ConfigurationNeeded', 'ConfigurationAndSWHardeningNeeded']
 
 /**
- * Returns the patch status (TCB level) that applies to a guest. This is normally the platform's status when the guest
- * was launched. If the platform has been updated since, the status may advise relaunching the guest instead.
+ * Returns the patch status (TCB level) that applies to a guest. This is normally the status that the platform had when
+ * the guest was launched. If the platform was out of date then and has been updated since, the returned status advises
+ * relaunching the guest.
  */
 export function guestLevel(
   platform: PlatformTcb,

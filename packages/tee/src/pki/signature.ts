@@ -55,8 +55,8 @@ export function isRawSignature(
 }
 
 /**
- * A public key that has not been parsed yet. Each such key verifies only one signature, so it is parsed during that
- * verification.
+ * A public key that is still in its DER encoding. Such a key is used for only one signature, so parsing it in advance
+ * would save nothing. It is parsed when that signature is verified.
  */
 export interface EncodedKey {
   readonly key: Buffer

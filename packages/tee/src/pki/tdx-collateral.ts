@@ -25,15 +25,18 @@ const PARTS = ['tcbInfo', 'tcbInfoChain', 'qeIdentity', 'qeIdentityChain', 'pckC
 const MAX_CHARACTERS = 2 ** 20
 
 /**
- * Cache of parsed collateral, because parsing takes longer than verifying a quote. `read` is the parsed form. `copy` is
- * a copy of the input, used to detect later changes by the caller.
+ * Cache of parsed collateral (Intel's certificates and lists for verifying a quote). Parsing it takes longer than the
+ * verification itself. `read` is the parsed form. `copy` is a copy of the input, which reveals whether the caller has
+ * modified the input since.
  */
 const remembered = new WeakMap<TdxCollateral, { readonly copy: TdxCollateral; readonly read: ReadTdxCollateral }>()
 
 /**
- * Merges several sets of collateral, taking the newest version of each document, so that old collateral cannot hide a
- * revocation. Refuses if no collateral is given (`no-collateral`), or if a document cannot be parsed (`bad-collateral`,
- * `bad-crl`).
+ * Combines several sets of collateral (Intel's signed documents and revocation lists) into one. It takes the newest
+ * version of each document, so that an old version cannot hide a revocation.
+ *
+ * Throws a refusal with the reason `no-collateral` if no collateral is given. The reason is `bad-collateral` or
+ * `bad-crl` if a document cannot be parsed.
  */
 export function newestTdxCollateral(given: readonly (TdxCollateral | undefined)[]): ReadTdxCollateral {
   const [first, ...others] = given.filter((one) => one !== undefined).map(readTdxCollateral)

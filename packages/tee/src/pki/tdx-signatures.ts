@@ -60,8 +60,9 @@ export function checkSigned(signed: Attributed<Dated>, id: string, version: numb
 }
 
 /**
- * Checks that the quote's signing key belongs to this machine. The quoting enclave's report links the two: it must be
- * signed by the machine's key, and must contain a hash of the quote's signing key.
+ * Checks that the key that signed the quote belongs to this machine. The proof is the report of the quoting enclave,
+ * the Intel enclave that signs quotes. That report must be signed with the machine's key, and must contain a hash of
+ * the key that signed the quote.
  */
 export function checkEnclaveSignature(quote: TdxQuote, machine: Certificate): void {
   const { bytes, reportData } = quote.enclave

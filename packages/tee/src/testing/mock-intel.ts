@@ -174,7 +174,10 @@ function writeQuote(
   return Uint8Array.from(Buffer.concat([signed, uint(4, signatures.length), signatures]))
 }
 
-/** Encodes a quote's header: version 4 for a TDX 1.0 body, and otherwise version 5 with the body's type and size. */
+/**
+ * Encodes a quote's header. `body` is the type of the quote's body. Type 2 (TDX 1.0) gets a version 4 header. The other
+ * types get a version 5 header, which is followed by the body's type and size.
+ */
 function header(body: 2 | 3 | 4): Buffer {
   const version = body === 2 ? 4 : 5
   const vendor = Buffer.from('939a7233f79c4ca9940a0db3957f0607', 'hex')

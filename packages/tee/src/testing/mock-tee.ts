@@ -74,9 +74,10 @@ export function createMockTee(options: MockTeeOptions = {}): MockTee {
     vendor: machine.vendor,
     revoke: () => {
       machine.revoke()
-      // Give the new revocation list a later issue time than the list in any existing ticket, because verifiers use the
-      // newest list. The issue time starts a day before `now`, and each revocation moves it halfway towards `now`. The
-      // step is large so that the list also supersedes those of mocks created after this one.
+      // Date the new revocation list later than the lists in existing tickets, because verifiers use the newest list.
+      // `issued` starts a day before `now`, and each revocation moves it halfway towards `now`. The step must be large,
+      // because a mock that is created later has a later `now`, and so starts with a later date. The new list must
+      // supersede that mock's list too.
       issued = Math.round((issued + now) / 2)
       collateral = undefined
     },

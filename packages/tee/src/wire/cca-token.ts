@@ -21,7 +21,10 @@ export interface CcaToken {
 
 export interface CcaPlatform {
   readonly sign: CoseSign1
-  /** Hash of the realm's public key. By signing this hash, the platform vouches for that key. */
+  /**
+   * Hash of the public key of the realm (the protected virtual machine). By signing this hash, the platform vouches for
+   * that key.
+   */
   readonly challenge: Uint8Array
   readonly instanceId: string
   readonly implementationId: string
@@ -40,8 +43,8 @@ export interface CcaRealm {
    */
   readonly key: Uint8Array
   /**
-   * The algorithm for hashing `key`, the public key of the realm (the protected virtual machine). The hash must equal
-   * the `challenge` claim in the signed platform token.
+   * The hash algorithm that ties the realm (the protected virtual machine) to its platform. Hashing the realm's public
+   * `key` with it must give the `challenge` value in the platform's signed token.
    */
   readonly keyHash: 'sha256' | 'sha384' | 'sha512'
 }

@@ -4,7 +4,7 @@ import { decode, Tagged } from 'cborg'
 /** A parsed COSE_Sign1 message (RFC 9052 section 4.2): its payload, its signature, and the bytes that are signed. */
 export interface CoseSign1 {
   readonly payload: Uint8Array
-  /** The hash function of the algorithm in the protected header. */
+  /** The hash function of the signature algorithm that the message names in its protected (signed) header. */
   readonly hash: 'sha256' | 'sha384'
   readonly signed: Uint8Array
   /** The ECDSA values r and s, concatenated. */

@@ -14,7 +14,9 @@ export interface TdxQuote {
   /** Public key that signs the quote (the attestation key): the coordinates x and y, 32 bytes each. */
   readonly key: Uint8Array
   readonly enclave: EnclaveReport
-  /** Signature of the enclave's report, made with the machine's key. */
+  /**
+   * Signature of `enclave`, the report about the Intel enclave that signs quotes. It is made with the machine's key.
+   */
   readonly enclaveSignature: Uint8Array
   readonly authData: Uint8Array
   /** Certificates of the machine, its CA and the root, as PEM or concatenated DER. */
@@ -28,8 +30,8 @@ export interface TdReport {
   /** Security versions of the TDX components at launch. */
   readonly tcb: Uint8Array
   /**
-   * Current security versions of the TDX components, which differ from `tcb` if the module was updated after launch.
-   * TDX 1.5 only.
+   * Current security versions (patch levels) of the TDX components. `tcb` holds the versions at the guest's launch, so
+   * the two differ if the TDX module has been updated since. Undefined before TDX 1.5.
    */
   readonly currentTcb: Uint8Array | undefined
   readonly moduleSigner: string

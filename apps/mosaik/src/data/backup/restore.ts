@@ -29,8 +29,9 @@ export interface RestoreResult extends Differences {
 }
 
 /**
- * A pass-through codec for a priority queue's priorities. It stands in for an application's custom codec, so that this
- * node can store the priorities as encoded bytes. Only the application's own replicas sort them correctly.
+ * A stand-in for the custom codec with which an application encodes a priority queue's priorities. This tool does not
+ * have that codec, so it passes the encoded bytes through, and represents them as hex. This node's replica may
+ * therefore sort the entries wrongly; the application's own replicas sort them correctly.
  */
 const OPAQUE_PRIORITY: Codec<unknown> = {
   encode: (priority) => (typeof priority === 'string' ? Buffer.from(priority, 'hex') : (priority as Uint8Array)),
@@ -155,10 +156,11 @@ async function restoreOne(
 
 /**
  * Returns whether the application's replicas rejected some of the restored entries. The caller has read a copy of one
- * of those replicas, and found that it differs from the backup.
+ * of those replicas, and found that the copy differs from the backup.
  *
- * This node's own replica serves as the reference, because it has no codecs and so accepts every write. If it equals
- * the backup at the version of that copy, the application must have rejected writes.
+ * To find the cause, this function looks at this node's own replica, at the same version as the copy. This replica has
+ * no codecs, and so accepts every write. If it equals the backup, the log holds the right writes, and the application's
+ * replicas must have rejected some of them.
  */
 async function isRefused(
   handle: Collection<unknown>,

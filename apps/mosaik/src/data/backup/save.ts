@@ -57,8 +57,8 @@ export async function saveCollections(client: NetworkClient, options: SaveOption
 }
 
 /**
- * Returns the groups that cannot be saved although they may hold a collection. No node has reported a collection
- * definition for them.
+ * Returns the groups that may hold a collection, but that the backup cannot include. Saving a collection requires its
+ * definition, and no node has reported one for these groups.
  */
 function unreported({ groups, collections, nodes }: Overview): readonly Candidate[] {
   const described = new Set(collections.map(({ group }) => group))

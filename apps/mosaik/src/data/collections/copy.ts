@@ -115,8 +115,9 @@ async function observe(
   await using handle = await openCollection(client, definitionFor(collection, secret, collection.name), { signal })
   const kind = collection.kind as CollectionKindName
   const entries = [...KIND_ADAPTERS[kind].entries(handle as never)]
-  // Detect a queue that only appears to be empty. Without the application's priority codec, this node cannot sort the
-  // priorities and drops every entry.
+  // Fail if the queue is empty on this node, although the other replicas report entries. This happens if the
+  // application encodes priorities with its own codec. This program lacks that codec, so it cannot sort the priorities
+  // and drops every entry.
   if (kind === 'priority-queue' && entries.length === 0 && collection.size > 0)
     throw new MosaikError(
       'ERR_NOT_SERVED',

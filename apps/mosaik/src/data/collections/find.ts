@@ -41,8 +41,10 @@ export function findCollection(wanted: CollectionQuery, collections: readonly Co
 }
 
 /**
- * Builds a collection's definition from what the nodes report about it. If `name` is undefined, the collection's id is
- * used as the name. In that case the `version` option is left out, because the id already includes the version.
+ * Builds a collection's definition from what the nodes report about it.
+ *
+ * If `name` is undefined, the collection's id is passed in place of the name, and is then used as the id unchanged.
+ * That id was already derived from the version, so the `version` option is left out.
  */
 export function definitionFor(
   { id, kind, definition }: CollectionState,

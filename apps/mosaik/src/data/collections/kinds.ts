@@ -38,8 +38,9 @@ export interface KindAdapter<Handle> {
   /** Deletes the entries that the command-line arguments (`words`) identify, and returns how many existed. */
   delete(handle: Handle, words: readonly string[]): Promise<number>
   /**
-   * Adds the entries in one write. A single entry has the same limits on size and nesting depth as with `set`. For
-   * several entries the depth limit is two levels lower, because the write wraps them in a list.
+   * Adds the entries in one write. If there is only one entry, the same limits on size and nesting depth apply as for
+   * `set`. Several entries are sent as a list of tuples, which takes up two levels of nesting. Their own depth limit is
+   * therefore two lower.
    */
   add(handle: Handle, entries: readonly CollectionEntry[]): Written
 }

@@ -113,8 +113,9 @@ function* inBatches(items: Iterable<StoredItem>, change: keyof Differences): Gen
 
 /**
  * Writes the items as one batch. If the batch is rejected as invalid, splits it in half and retries each half.
- * Splitting helps with a very deeply nested value: a batch adds two levels of nesting, so the value may fit the depth
- * limit only when sent alone.
+ *
+ * Splitting helps with a value that is nested almost to the depth limit. A batch wraps its values in two more levels,
+ * which can exceed the limit. Once such a value is alone, it is sent without that wrapping.
  */
 async function sendOrSplit(items: readonly StoredItem[], send: (items: readonly StoredItem[]) => Promise<unknown>): Promise<void> {
   try {

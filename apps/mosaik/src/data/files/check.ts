@@ -93,9 +93,9 @@ export function quotedValue(value: unknown): string {
 
 function sizeOf(place: FilePosition, entry: CollectionEntry, fields: readonly string[], method: string): number {
   const command = [method, ...fields.map((field) => entry[field])] as CanonicalValue
-  // Compute two encoded sizes: `shared` for the entry inside a batch, and `alone` for the entry as a write of its own.
-  // A batch wraps the entry in four arrays, and a single write in two. Each array adds one byte, so the sizes differ by
-  // 2.
+  // Compute two encoded sizes of the entry: `shared` if it is sent in a batch with others, and `alone` if it is sent as
+  // a write of its own. In a batch, the entry is nested in four arrays (`command` and three more). On its own, it is
+  // nested in two. Each array adds one byte, so the sizes differ by 2.
   const shared = encodedLength([[[command]]])
   const alone = shared === undefined ? encodedLength([command]) : shared - 2
   if (alone === undefined) throw new LineError(place, whyNotStorable(entry, fields))
@@ -122,8 +122,8 @@ function whyNotStorable(entry: CollectionEntry, fields: readonly string[]): stri
 }
 
 /**
- * Detects duplicate keys. If the key was seen before, returns the line of its first occurrence. Otherwise records the
- * key's line in the map `client` and returns undefined.
+ * Detects duplicate keys in a file. The map `client` holds the line number of every key seen so far. If `key` is in it,
+ * returns that line number. Otherwise adds the key and returns undefined.
  */
 function firstLineOf(place: FilePosition, key: unknown, client: Map<unknown, number>): number | undefined {
   if (Number.isNaN(key)) throw new LineError(place, 'NaN cannot be a key, because it is not equal to any value')

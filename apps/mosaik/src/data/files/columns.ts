@@ -74,18 +74,20 @@ export function cellValue(row: TableRow, column: CsvColumn, type: ColumnType): u
 function isNumber(text: string, { isKey, isExport }: CsvColumn): boolean {
   if (!NUMBER.test(text) || !isExact(text)) return false
   const number = Number(text)
-  // Treat an integer beyond 2^53 as an id and keep it as text, even if a double could hold it exactly.
+  // An integer beyond 2^53 is probably an id, so keep it as text, even if a double could hold it exactly.
   //
-  // In an exported file, however, an unquoted 16-digit value outside the key column is a number. It cannot be an id,
-  // because release 0.1 exported 16-digit ids in quotes.
+  // The exception is a 16-digit value outside the key column of a file that `mosaik` has exported. Release 0.1 wrote
+  // 16-digit ids in quotes, so a 16-digit value without quotes must be a number.
   if (/^-?\d+$/.test(text) && !Number.isSafeInteger(number)) return isExport && !isKey && Math.abs(number) < 1e16
   return !isKey || text === String(number) || text === number.toExponential()
 }
 
 /**
- * Decodes a cell in a text column of an exported file. An export writes plain text without JSON quotes, and everything
- * else as JSON. So if a cell holds plain text in quotes, the export did not add those quotes, and they are kept as part
- * of the text.
+ * Decodes a cell in a text column of an exported file. An export writes plain text as it is, and every other value as
+ * JSON. So a cell that holds JSON is normally parsed.
+ *
+ * The exception is plain text in quotes, such as `"hello"`. An export would have written that text as `hello`, so it
+ * did not add the quotes. They are therefore kept as part of the text.
  */
 function exportedValue(row: TableRow, cell: string): unknown {
   const json = jsonOf(cell)

@@ -22,7 +22,7 @@ const MARK = '\0'
 const TEXT_BYTE = 0x74
 const MARK_BYTE = 0
 const OTHER_HEAD = bytesOfLatin1(MARK + OTHER)
-/** Sorts after every key text, since UTF-8 never uses this byte. */
+/** A string that sorts after every encoded key (every result of `keyText`), since UTF-8 never uses the byte 0xff. */
 const ABOVE = '\xff'
 
 /**
@@ -32,7 +32,7 @@ const ABOVE = '\xff'
 export function keyText(key: CanonicalValue): string {
   if (typeof key === 'string') return isPlain(key) ? utf8Latin1(key) : MARK + TEXT + utf8Latin1(key)
   if (typeof key === 'number') return MARK + NUMBER + numberText(key)
-  return latin1(Buffer.concat([OTHER_HEAD, canonical(key)])) // a flat string compares faster than a concatenated one
+  return latin1(Buffer.concat([OTHER_HEAD, canonical(key)])) // join the bytes rather than two strings: V8 compares a string that was built in one piece faster than one built with `+`
 }
 
 /** The inverse of `keyText`. Throws `ERR_INVALID_DATUM` or `ERR_PROTOCOL` for a malformed text. */
@@ -68,8 +68,9 @@ export function writeKeyText(text: string, target: Uint8Array, offset: number): 
 }
 
 /**
- * The inverse of `bytesOfKeyText`. It also accepts bytes that are not a valid key, and preserves their sort order
- * relative to valid keys.
+ * Converts a key's bytes, as stored in a snapshot, to the string that represents the key in memory. This is the inverse
+ * of `bytesOfKeyText`. Bytes that are not a valid key are accepted too: the resulting string sorts among the valid keys
+ * where the bytes would.
  */
 export function keyTextOfBytes(bytes: Uint8Array): string {
   return keyTextAt(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length), 0, bytes.length)
@@ -84,9 +85,11 @@ export function keyTextAt(bytes: Buffer, start: number, end: number): string {
 }
 
 /**
- * Encodes a caller's key for a lookup in `keys`, the set of stored keys. If the key is stored exactly as given, it is
- * used unchanged. Otherwise it is first passed through the schema, as in a write. Returns undefined for a value that
- * cannot be a key.
+ * Returns the encoded form under which to look up a caller's key in `keys`, the set of stored keys. Returns undefined
+ * for a value that cannot be a key.
+ *
+ * A write passes its key through the schema, which may change the key. So if `keys` does not contain the key exactly as
+ * given, this function encodes the schema's output instead.
  */
 export function findKeyText<K>({ dataOf, schema }: Element<K>, key: K, keys: { has(text: string): boolean }): string | undefined {
   const text = tryKeyText(key, dataOf)
@@ -96,8 +99,9 @@ export function findKeyText<K>({ dataOf, schema }: Element<K>, key: K, keys: { h
 }
 
 /**
- * Returns the value stored under a key. The key is first looked up as given, which takes only one tree search. If that
- * fails, the key is passed through the schema and looked up again.
+ * Returns the value stored under a key. The key is first looked up exactly as given, so that the usual case takes one
+ * tree search and no schema call. If it is not found, the schema parses the key, which may convert it, and the result
+ * is looked up.
  */
 export function findValue<K, V>(element: Element<K>, key: K, tree: SortedTree<V>): V | undefined {
   const text = tryKeyText(key, element.dataOf)

@@ -23,7 +23,8 @@ export function numberText(value: number): string {
   view.setFloat64(0, value === 0 ? 0 : value)
   const high = view.getInt32(0)
   const low = view.getUint32(4)
-  // Invert all bits of a negative number, and only the sign bit of a positive one, so that the bytes sort numerically.
+  // Make the bytes of the float sort in numeric order. Flipping the sign bit puts negative numbers before positive
+  // ones. In a negative number, flip all other bits too, so that a larger magnitude sorts first.
   const [a, b] = high < 0 ? [~high, ~low] : [high ^ SIGN, low]
   return String.fromCharCode(a >>> 24, (a >> 16) & 255, (a >> 8) & 255, a & 255, b >>> 24, (b >> 16) & 255, (b >> 8) & 255, b & 255)
 }
@@ -66,7 +67,8 @@ export function afterPriority(value: unknown): string {
 
 /**
  * Encodes a bigint so that the strings sort numerically. The first byte holds the sign and length, and the rest hold
- * the absolute value. For a negative number, those remaining bytes are inverted.
+ * the magnitude. For a negative number, the magnitude is `-1 - value`, and its bytes are inverted so that a larger
+ * magnitude sorts first.
  */
 function bigintText(value: bigint): string {
   const isNegative = value < 0n

@@ -5,14 +5,16 @@ export interface WriteId {
 }
 
 /**
- * A *stamp* records which write stored an entry. Merges need it when only one of the two lineages has the entry. The
- * stamp then shows whether the entry is new, or was removed by the other lineage.
+ * A *stamp* identifies the write that stored an entry. A merge of two lineages needs the stamp when only one of them
+ * has the entry. If the other lineage has never seen that write, the entry is new. If it has seen the write, it must
+ * have removed the entry later.
  */
 export interface EntryStamp extends WriteId {
   /** For a Vec, the element's position among the values added by the same command. Always 0 in other collections. */
   readonly offset: number
   /**
-   * True if the write was unconditional (it did not depend on the previous value). Such a write wins a merge conflict.
+   * True if the write was unconditional (it did not depend on the previous value). This matters when both lineages have
+   * written the same key: the incoming entry replaces the local one only if its write was unconditional.
    */
   readonly isPlain: boolean
 }
@@ -39,21 +41,25 @@ export const NO_STAMP: PackedStamp = 0
 export const CONTENT_SESSION = '='
 
 /**
- * Number of bits that two fields share in a packed stamp (a write's id, encoded as one number). The fields are the low
- * bits of the write's sequence number, and the element's position within the write.
+ * Number of bits that two fields of a packed stamp have between them. A stamp identifies the write that stored an
+ * element, and a packed stamp encodes it as one number. The two fields are:
+ * - the low bits of the write's sequence number;
+ * - the element's position among the values of that write.
  */
 const LOW_BITS = 28
 const BLOCK_RANGE = 2 ** (LOW_BITS + 1)
 /** Maximum value of `EntryStamp.offset`, an element's position within its command. No command can hold more values. */
 export const MAX_OFFSET: number = 2 ** LOW_BITS - 1
 /**
- * Number of unused blocks that a `StampTable` may hold without needing compaction, however small the collection is. A
- * block is a range of sequence numbers of one client session.
+ * Number of unused `Block`s that a `StampTable` may always hold, even for a small collection, before it must be
+ * compacted. A block is a range of sequence numbers of one client session. It is unused if no entry of the collection
+ * refers to it.
  */
 const SPARE_BLOCKS = 1_024
 /**
- * Number of collection entries that allow a `StampTable` one extra unused `Block` before it needs compaction.
- * Compaction scans all entries, so this allowance lets large collections compact less often.
+ * Lets large collections compact their `StampTable` less often. Compaction removes unused `Block`s from the table, but
+ * has to scan all entries of the collection to find them. So the table may hold one extra unused block for every 256
+ * entries before it needs compaction.
  */
 const ENTRIES_PER_SPARE_BLOCK = 256
 
@@ -78,18 +84,23 @@ export function packContent(number: number): PackedStamp {
  * Packs stamps into JavaScript numbers, so that each takes only 8 bytes. A stamp identifies the write that stored a
  * collection entry. Equal stamps are packed into equal numbers.
  *
- * If that write is unknown, the stamp is a hash of the entry's content, and is packed as a negative number. Any other
- * stamp is packed as:
+ * A stamp is normally packed as:
  * - 24 bits for the id of a `Block` (a range of sequence numbers of one client session);
- * - 28 bits shared by the low part of the write's sequence number and the entry's offset within the write;
- * - one bit for `isPlain`.
+ * - 28 bits shared by the low part of the write's sequence number and the entry's position within the write;
+ * - one bit for `isPlain`, which is set if the write did not depend on the previous value.
+ *
+ * If it is unknown which write stored an entry, its stamp is a hash of its content instead. Such a stamp is packed as a
+ * negative number.
  *
  * A table only grows, so snapshots and merges can share it without copying. `compact` returns a new, smaller table.
  */
 export class StampTable {
   readonly #blocks: (Block | undefined)[] = [NO_BLOCK]
   readonly #byName = new Map<string, Block>()
-  /** The most recently used `Block` of each client session, cached to speed up `pack`. */
+  /**
+   * For each client session, the `Block` that `pack` used last. A block is a range of the session's sequence numbers.
+   * Caching it saves `pack` a lookup.
+   */
   readonly #recent = new Map<string, Block>()
   /** The id at which the search for a free block id starts. All lower ids are in use. */
   #nextId = 1
@@ -120,8 +131,9 @@ export class StampTable {
   }
 
   /**
-   * Returns a new table without the unused blocks (ranges of a client session's sequence numbers). A block is kept if a
-   * write id (stamp) in `leaves` refers to it. The packed stamps in `leaves` remain valid in the new table.
+   * Returns a new table that keeps only the blocks that are still in use. A block describes a range of one client
+   * session's sequence numbers. Each packed stamp (the id of a write) refers to one block. A block is in use if a stamp
+   * in `leaves` refers to it, so those stamps remain valid in the new table.
    */
   compact(leaves: Iterable<StampColumns>): StampTable {
     const isUsed = new Uint8Array(this.#blocks.length)

@@ -65,9 +65,11 @@ function firstText(from: Uint8Array | undefined): string | undefined {
 }
 
 /**
- * Returns a receiver that builds a new tree from snapshot items, and passes it to `replace` on commit. The callback
- * `put` adds one item, and throws if the item is malformed. Such items are counted and skipped, just as a write with
- * the same content would have been refused.
+ * Returns a receiver that builds a new tree from snapshot items. On commit, it passes the tree to `replace`.
+ *
+ * The callback `put` adds one item to the tree, and throws if the item is malformed. The receiver skips such an item,
+ * since a write with the same content would have been refused too. `replace` gets the number of skipped items as
+ * `dropped`.
  */
 export function treeReceiver<V>(
   put: (tree: KeyTree<V>, text: string, bytes: Uint8Array, stamp: PackedStamp) => void,

@@ -47,7 +47,8 @@ class Leaf<T> {
 }
 
 /**
- * Returns a copy of the array with one number replaced. Unlike `Array.prototype.with`, it keeps the numbers unboxed.
+ * Returns a copy of `column` with the number at `index` replaced. `Array.prototype.with` is avoided because it would
+ * box the numbers, that is, store each one as a separate heap object.
  */
 function withStamp(column: readonly PackedStamp[], index: number, stamp: PackedStamp): PackedStamp[] {
   const copy = column.slice()
@@ -82,7 +83,9 @@ class Branch<T> {
 
   /**
    * Returns the position of the child that contains element `index`, or of the last child if `index` is past the end.
-   * Children have similar lengths, so estimating the position is faster than a binary search.
+   *
+   * The search starts with a guess that assumes children of equal length, and then steps to the correct child. Children
+   * have similar lengths, so this is faster than a binary search.
    */
   childAt(index: number): number {
     const { ends } = this

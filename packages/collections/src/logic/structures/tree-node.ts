@@ -20,7 +20,10 @@ export class TreeNode<V> {
   /** Identifies the tree that may modify this node in place. Any other tree must copy the node before changing it. */
   readonly owner: object
   readonly keys: string[]
-  /** The values of a leaf. Stays empty in a tree whose values are all undefined. */
+  /**
+   * The values of a leaf, parallel to `keys`. The array stays empty in a tree that stores only keys (all values
+   * undefined), as for a Set.
+   */
   readonly values: V[]
   /** The children of a branch. Undefined in a leaf. */
   readonly children: TreeNode<V>[] | undefined
@@ -80,9 +83,11 @@ export class TreeNode<V> {
   }
 
   /**
-   * Prepares the node for inserting `key`. The node caches the length of its keys' common prefix. If `key` does not
-   * share that whole prefix, the cached length is reduced. The first `common` characters of `key` are already known to
-   * match.
+   * Updates `skip` before `key` is inserted into this node. `skip` is the length of the prefix that all of the node's
+   * keys share, so it must shrink if `key` shares less. For example, inserting `use` among `user1` and `user2` reduces
+   * it from 4 to 3.
+   *
+   * The caller already knows that the first `common` characters of `key` match that prefix.
    */
   widen(key: string, common: number): void {
     if (common >= this.skip) return
@@ -138,8 +143,11 @@ export class TreeNode<V> {
   }
 
   /**
-   * Splits this node if it has too many keys, and returns the new right sibling; otherwise returns undefined. If the
-   * node grew at its end, only the last key is split off, so that repeated appends leave full nodes.
+   * Splits this node if it has too many keys, and returns the new right sibling; otherwise returns undefined. `grownAt`
+   * is the position of the key that was just inserted.
+   *
+   * If that key is at the end of the node, only the last key moves to the sibling. Inserting keys in ascending order
+   * then produces full nodes instead of half-empty ones.
    */
   split(grownAt: number): TreeNode<V> | undefined {
     const { keys, values, children, heads } = this
@@ -157,9 +165,12 @@ export class TreeNode<V> {
   }
 
   /**
-   * Returns the position at which to split this node: the one near the middle where neighbouring keys share the
-   * shortest prefix. The keys in each half then share a long prefix, so the few characters cached after it (`heads`)
-   * can tell them apart. In a priority queue, such a split falls between two priorities.
+   * Returns the position at which to split this node. Among the positions near the middle, it picks the one whose two
+   * neighbouring keys share the shortest prefix. In a priority queue, that position lies between two priorities.
+   *
+   * This choice speeds up searches. For each key, a node caches the few characters that follow the prefix common to all
+   * its keys (`heads`). After such a split, each half has a long common prefix, so the cached characters are enough to
+   * tell its keys apart.
    */
   #splitPoint(): number {
     const { heads } = this
@@ -209,15 +220,20 @@ export class TreeNode<V> {
     heads[at] = headOf(key, this.skip)
   }
 
-  /** Recomputes the prefix that all keys share, and the integers (`heads`) that speed up comparing the keys. */
+  /**
+   * Recomputes `skip`, the length of the prefix that all keys of this node share. Also recomputes `heads`, which speeds
+   * up comparisons: it holds each key's next four characters after that prefix, packed into an integer.
+   */
   measure(): void {
     this.#skipTo(this.#common())
   }
 
   /**
-   * Speeds up searches after this node has been split. Comparisons skip the prefix that all keys share, and the
-   * remaining keys may share a longer one. Skipping more means recomputing `heads`, the integers by which the keys are
-   * compared. This is therefore done only if the prefix grows by at least two characters.
+   * Speeds up searches after this node has been split.
+   *
+   * Comparisons skip the prefix that all of the node's keys share. After a split the node has fewer keys, and they may
+   * share a longer prefix. Using the longer prefix has a cost: `heads`, the integers by which the keys are compared,
+   * must be recomputed. So the prefix is updated only if it grows by at least two characters.
    */
   #narrow(): void {
     const common = this.#common()
@@ -243,8 +259,9 @@ export class TreeNode<V> {
  * Returns a separator between two sibling nodes: a string that is at least every key in `left`, and below every key in
  * `right`.
  *
- * For a leaf, the separator is raised so that future keys that start like the last key of `left` also go to `left`. In
- * `right`, they would shorten the prefix that all its keys share.
+ * The last key of `left` would do, but for leaves a higher separator is better. Between `a17` and `b01`, for example,
+ * it is `a\xff`. A future key `a18` then goes to `left`. In `right`, it would shorten the prefix that all keys there
+ * share, and which comparisons can skip.
  */
 function separatorOf<V>(left: TreeNode<V>, right: TreeNode<V>): string {
   const last = left.keys.at(-1) as string

@@ -21,9 +21,12 @@ function kindOf(value: unknown): string {
 }
 
 /**
- * Adds a schema's defaults and type conversions to stored `data`. `output` is the result of parsing `data` with the
- * schema. A field is taken from `output` only if it is missing in `data` or has a different type there. All remaining
- * fields keep their stored value, so that a transform is not applied twice. Returns `data` itself if nothing changes.
+ * Returns stored `data` with a schema's defaults and type conversions added. `output` is the result of parsing `data`
+ * with the schema. Returns `data` itself if nothing changes.
+ *
+ * A field is taken from `output` only if `data` lacks it (a default), or has it with a different type (a conversion).
+ * All remaining fields keep their stored value, so that a transform is not applied twice. For example, a schema that
+ * doubles numbers has already doubled them when they were stored.
  */
 export function completed(data: unknown, output: unknown): unknown {
   if (output === undefined) return data
@@ -53,8 +56,9 @@ export function completed(data: unknown, output: unknown): unknown {
 }
 
 /**
- * Undoes a schema's type conversions: wherever a field of `output` has a different type than in `input`, the input's
- * value is used. Defaults that the schema added are kept, and fields that it removed stay removed.
+ * Undoes the type conversions that a schema made when it turned `input` into `output`. Wherever a field has a different
+ * type in the two, the result takes the value from `input`. For example, a string that the schema converted to a `Date`
+ * becomes that string again. Defaults that the schema added are kept, and fields that it removed stay removed.
  */
 export function unconverted(output: unknown, input: unknown): unknown {
   if (input === undefined) return output
@@ -66,8 +70,9 @@ export function unconverted(output: unknown, input: unknown): unknown {
 }
 
 /**
- * Whether `given` equals `read` by value, either directly or after a JSON round trip of `read`. Maps and Sets must be
- * directly equal, because JSON loses their content.
+ * Whether the caller's value `given` equals the value `read`. Besides an equal value, a copy of `read` that was
+ * converted to JSON and back also counts. For example, a Date matches its ISO string. Maps and Sets are the exception:
+ * JSON loses their content, so they match only an equal Map or Set.
  */
 export function isCopyOf(read: unknown, given: unknown): boolean {
   const kind = kindOf(read)
@@ -106,8 +111,8 @@ export function hasBytes(value: unknown, test: (bytes: unknown) => boolean = () 
 
 /**
  * Whether decoded data contains a Date or a byte array. Such values change their type when the data is converted to
- * JSON and back. A schema may therefore reject the converted copy, even though `isCopyOf` treats it as equal to the
- * original.
+ * JSON and back; a Date, for example, becomes a string. `isCopyOf` still treats that JSON copy as equal to the
+ * original, but the collection's schema may reject the copy.
  */
 export function hasDatesOrBytes(data: unknown): boolean {
   if (typeof data !== 'object' || data === null) return false

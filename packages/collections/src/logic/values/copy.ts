@@ -28,7 +28,8 @@ function copyOfContainer(data: Container): Container {
     return copy
   }
   if (Object.getPrototypeOf(data) === Object.prototype) {
-    // `{ ...data }` is up to 50 % slower once it has seen objects of several shapes, as it would here.
+    // Use `Object.assign` for speed. A spread (`{ ...data }`) becomes up to 50 % slower once it has copied objects of
+    // several shapes, and this function copies objects of any shape.
     const copy = Object.assign({}, data as Record<string, CanonicalValue>)
     for (const name in copy) {
       const value = copy[name]

@@ -23,8 +23,8 @@ export interface Element<T> {
   /** Validates a caller's value and converts it to data. Throws `ERR_INVALID_DATUM`. */
   accept(value: unknown): CanonicalValue
   /**
-   * Converts received data to a value. The schema is not checked here, so that members with different schemas still
-   * refuse exactly the same data. Throws `ERR_INVALID_DATUM`.
+   * Converts received data to a value. Throws `ERR_INVALID_DATUM` if that is impossible. It does not check the schema:
+   * members may have different schemas, but must all accept and refuse the same commands.
    */
   receive(data: CanonicalValue): T
   /**
@@ -176,8 +176,8 @@ export function encodeElement<T>(element: Element<T>, value: T): Uint8Array {
 }
 
 /**
- * Converts data from a snapshot item to a value, and calls `report` if the schema rejects it. Throws
- * `ERR_INVALID_DATUM`.
+ * Converts the data of a snapshot item to a value. If the value does not fit the schema, calls `report` and still
+ * returns the value. Throws `ERR_INVALID_DATUM` if the data cannot be converted.
  */
 export function receiveElement<T>(element: Element<T>, data: CanonicalValue, report: ReportMisfit): T {
   const value = element.receive(data)

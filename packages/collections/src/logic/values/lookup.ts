@@ -11,9 +11,11 @@ import type { Element } from './element.ts'
 type Keys = () => { has(text: string): boolean }
 
 /**
- * Returns the converter that turns a key argument into its stored form, for a write that may add the key. If the
- * collection already contains the key, the converter leaves it unchanged, even if the schema would reject it or add a
- * default.
+ * Returns the converter that turns a key argument into its stored form, for a write that may add the key.
+ *
+ * A new key goes through the schema. A key that the collection already contains is left unchanged, even if the schema
+ * would reject it or add a default value to it. The write then addresses the existing entry instead of failing or
+ * creating a second one.
  */
 export function keyToPut<K>(element: Element<K>, keys: Keys): Element<K> {
   const { schema } = element
@@ -27,8 +29,9 @@ export function keyToPut<K>(element: Element<K>, keys: Keys): Element<K> {
 }
 
 /**
- * Returns the converter that turns a key argument into its stored form, for a write that changes or removes an entry.
- * The write then finds the same entry as `get` would for that key.
+ * Returns the converter for the key argument of a write that changes or removes an existing entry. As in `get`, a key
+ * that is stored exactly as given is used unchanged, and any other key goes through the schema. The write thus finds
+ * the same entry as `get`.
  */
 export function keyToFind<K>(element: Element<K>, keys: Keys): Element<K> {
   if (element.schema === undefined) return element
@@ -37,8 +40,11 @@ export function keyToFind<K>(element: Element<K>, keys: Keys): Element<K> {
 }
 
 /**
- * Returns the converter for a key or priority that is only compared and never stored. The converter also accepts values
- * that the schema rejects. The collection may already hold such a value, and the caller may have read it from there.
+ * Returns a converter for a key or priority that a write only compares and never stores, such as a bound of
+ * `removeRange`.
+ *
+ * Unlike `element`, it can accept a value that the schema rejects. This is needed because the collection may already
+ * hold such a value, and the caller may have read it from there.
  */
 export function comparand<T>(element: Element<T>): Element<T> {
   const { schema } = element
@@ -50,8 +56,10 @@ export function comparand<T>(element: Element<T>): Element<T> {
 }
 
 /**
- * Returns the converter for the key argument of `compareExchange`. If the caller expects the key to be absent, the
- * write may insert it. In that case, a key that is not stored yet must pass the schema.
+ * Returns the converter that turns the key argument of `compareExchange` into its stored form.
+ *
+ * Normally the key only selects an existing entry. But if the caller passes no expected value and the key is not stored
+ * yet, the write may insert the key. In that case the key must pass the schema.
  */
 export function keyToExchange<K>(element: Element<K>, keys: Keys): Argument<K> {
   const found = one('key', keyToFind(element, keys))
@@ -61,8 +69,10 @@ export function keyToExchange<K>(element: Element<K>, keys: Keys): Argument<K> {
 
 /**
  * Returns the converter for the `expected` argument of a compare-and-exchange. The callback `current` must return the
- * value that this replica holds now. In a collection with keys, `current` can call its argument `text` to get the
- * encoded key that is being written.
+ * value that this replica holds now.
+ *
+ * In a collection with keys, `current` must know which key is being written. It therefore receives a function, `text`,
+ * which returns that key in encoded form.
  */
 export function expectedValue<T>(element: Element<T>, current: (text: () => string) => T | undefined): Argument<T> {
   const { schema } = element
@@ -80,7 +90,10 @@ export function expectedValue<T>(element: Element<T>, current: (text: () => stri
   }
 }
 
-/** Like `expectedValue`, but undefined means that no value is expected. */
+/**
+ * Like `expectedValue`, but the caller may pass undefined. The compare-and-exchange then succeeds only if no value is
+ * stored.
+ */
 export function expectedOrNone<T>(element: Element<T>, current: (text: () => string) => T | undefined): Argument<T | undefined> {
   const { accept } = expectedValue(element, current)
   return {

@@ -12,20 +12,24 @@ import { completed, hasBytes, hasDatesOrBytes, isCopyOf, isSameData, unconverted
 export class Schema {
   readonly #schema: StandardSchemaV1
   /**
-   * Caches the value that readers see for each stored object. A schema default, such as a random id, must be the same
-   * in every read. Otherwise no `compareExchange` would succeed.
+   * The value that readers see for each stored object, cached so that every read returns the same content. The schema
+   * may fill in a default that differs each time, such as a random id. Without the cache, a value that a caller has
+   * read would never match again, and no `compareExchange` would succeed.
    */
   readonly #views = new WeakMap<object, unknown>()
   /**
-   * Whether this member has stored a value that the schema itself rejects. This can happen because some schemas do not
-   * accept their own output as input. Once it is true, data that the schema rejects is no longer reported as a
-   * mismatch, since this member may have written that data.
+   * Whether this member has stored a value that the schema itself rejects. A write stores the schema's output, and some
+   * schemas do not accept their own output as input.
+   *
+   * Normally, stored data that the schema rejects is reported as a schema mismatch. Once this flag is set, such data is
+   * no longer reported, since this member may have written it.
    */
   #storesRejected = false
   #hasRejectedStored = false
   /**
-   * True if the schema might reject a value that a read has returned, or a JSON copy of that value. Callers may pass
-   * such values back as the `expected` argument of a compare-and-exchange.
+   * True once a read has returned a value that the schema might reject, either as it is or after a round trip through
+   * JSON. A caller may pass such a value back as the `expected` argument of a compare-and-exchange. So once this is
+   * true, an `expected` value that the schema rejects no longer causes an error.
    */
   #mayRejectReads = false
 
@@ -33,7 +37,10 @@ export class Schema {
     this.#schema = schema
   }
 
-  /** Whether a read may have returned stored data that the schema rejects. */
+  /**
+   * Whether the collection has been found to hold data that this schema rejects. If so, a read may have returned such
+   * data to the application.
+   */
   get hasRejectedStored(): boolean {
     return this.#hasRejectedStored
   }
@@ -59,8 +66,8 @@ export class Schema {
   }
 
   /**
-   * Returns the data to store for a key or priority: the schema's output, which decides equality and order. Throws
-   * `ERR_INVALID_DATUM`.
+   * Passes a key or priority through the schema, and returns the output, which is what gets stored. Keys and priorities
+   * are thus compared and ordered by the schema's output, not by the caller's input. Throws `ERR_INVALID_DATUM`.
    */
   storeOutput(value: unknown): unknown {
     const output = this.#output(value)
@@ -71,17 +78,19 @@ export class Schema {
   /**
    * Returns the data to store for a value, which is normally the schema's output. Throws `ERR_INVALID_DATUM`.
    *
-   * Some schemas convert a field's type, and would then reject their own output as input. Such fields are stored
-   * unconverted, as the caller gave them. The schema can then still check the stored value and add defaults to it
-   * later.
+   * The exception is a field whose type the schema converts, for example from a string to a number. The schema would
+   * reject the converted field if it saw the stored value again. So such a field is stored as the caller gave it. The
+   * schema can then still check the stored value later, and add defaults to it.
    */
   store(value: unknown): unknown {
     return this.#stored(value, this.#output(value))
   }
 
   /**
-   * Returns stored data as readers see it: with the schema's defaults and type conversions applied, and with Buffers
-   * restored. Data that the schema rejects is returned unchanged. Callers must copy the result.
+   * Converts stored data to the value that readers see. It applies the schema's defaults and type conversions, and
+   * turns bytes back into Buffers where the schema expects them. Data that the schema rejects is returned unchanged.
+   *
+   * The result may be cached or may be the stored data itself, so callers must copy it.
    */
   view(data: unknown): unknown {
     if (typeof data !== 'object' || data === null) return this.#viewOf(data)
@@ -110,31 +119,37 @@ export class Schema {
    */
   matcher(given: unknown): (data: unknown) => boolean {
     if (typeof given === 'object' || (typeof given === 'string' && isDateJson(given))) return (data) => this.matches(data, given)
-    // Fast path for a scalar `given`: if the stored data has the same type, compare the two without running the schema.
-    // Running it could not change the result. On a read, the schema either leaves a stored scalar unchanged or converts
-    // it to another type. The only other type that can match a scalar is a Date, which matches a date string, and the
-    // line above handles date strings.
+    // `given` is a scalar here. As a fast path, compare it directly with stored data of the same type, without running
+    // the schema. The result is the same, because the schema can do only two things to a stored scalar on a read:
+    // - It leaves the scalar unchanged.
+    // - It converts the scalar to another type, which cannot match `given`. The one exception is a Date, which matches
+    //   a date string, but the line above has already handled date strings.
     return (data) => (typeof data === typeof given ? isSameData(data, given) : this.matches(data, given))
   }
 
   /**
-   * Prepares a compare-and-exchange. Converts the caller's expected value, `given`, to the data that members compare
-   * with their stored value. `current` is the value on this replica.
+   * Prepares the expected value of a compare-and-exchange. Converts `given`, the value that the caller expects, to the
+   * stored form, which members compare with the value that they hold. `current` is the value on this replica.
    *
-   * Throws `ERR_INVALID_DATUM` if `given` does not fit the schema and no read could have returned it. Such a value can
-   * never match, so retrying would be pointless.
+   * Throws `ERR_INVALID_DATUM` if `given` can never match, so that the caller does not retry forever. That is the case
+   * if `given` does not fit the schema and no read could have returned it.
    */
   expected(given: unknown, current: unknown): unknown {
     if (current !== undefined && this.matches(current, given)) return current
     const output = this.#mayRejectReads ? this.parse(given) : this.#output(given)
-    // Send `given` unchanged if the schema rejects it, or if the schema changes values on every parse. It may come from
-    // an outdated read, so the comparison should fail rather than throw. A transformed `given` could match the stored
-    // value by accident.
+    // Use `given` unchanged as the expected value in two cases:
+    // - The schema rejects it. It may still come from an outdated read, so the comparison should fail rather than
+    //   throw.
+    // - The schema changes a value again on every parse, for example by doubling it. The transformed value could then
+    //   match the stored one by accident.
     if (output === undefined || !this.isSettled(output)) return given
     return current !== undefined && this.matches(current, output) ? current : this.#stored(given, output)
   }
 
-  /** Whether parsing an output again leaves it unchanged. False for a schema that doubles numbers, for example. */
+  /**
+   * Whether the schema leaves one of its own outputs alone when it parses that output again. Also true if the schema
+   * rejects the output. False for a schema that doubles numbers, for example: it turns its output 2 into 4.
+   */
   isSettled(output: unknown): boolean {
     const again = this.parse(output)
     return again === undefined || isSameData(again, output)

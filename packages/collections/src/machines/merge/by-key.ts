@@ -82,8 +82,10 @@ function isSameWrite(a: WriteId, b: WriteId): boolean {
 
 /**
  * Merges the entries of two copies of a collection. "Ours" is the copy in the lineage that continues, and "theirs"
- * comes from the lineage that is absorbed. The merge walks both in key order, and edits a draft of the new state
- * wherever the result differs from ours.
+ * comes from the lineage that is absorbed.
+ *
+ * The new state starts as a draft that equals our copy. The merge then walks both copies in key order, and edits the
+ * draft for each key whose merged entry differs from our entry.
  */
 class KeyedMerge<V> {
   readonly #kind: KeyedKind<V>
@@ -91,7 +93,10 @@ class KeyedMerge<V> {
   readonly #before: KeyTree<V>
   readonly #ours: LeafCursor<V>
   readonly #draft: Draft<V>
-  /** Number of keys whose entry in the draft differs from the state before the merge. */
+  /**
+   * Number of keys whose entry the merge has changed so far. The merge builds its result in `#draft`, and `#before` is
+   * the state that it started from.
+   */
   #changes = 0
 
   constructor(kind: KeyedKind<V>, merge: MergeContext) {

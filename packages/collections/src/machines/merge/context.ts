@@ -9,7 +9,8 @@ import type { CollectionCommand, MachineObserver, CollectionReply } from '../typ
 
 const STEP_ENTRIES = 2_000
 /**
- * The cost of one tree edit during a merge, expressed as the number of entries that could be compared in the same time.
+ * The cost of one tree edit during a merge, relative to comparing one entry. An edit takes about as long as comparing
+ * this many entries.
  */
 const ENTRIES_PER_EDIT = 4
 const STEP_BYTES = 256 * 1024
@@ -23,8 +24,11 @@ export interface Mergeable<V> {
   /** Returns, for each given entry, whether the current state holds the same value from the same write. */
   holds(entries: readonly RecordEntry[], table: StampTable): readonly boolean[]
   /**
-   * Prepares a merge incrementally, yielding between steps. Committing the result replaces only the collection's
-   * entries. The caller, `mergingOf`, updates the remaining state and notifies the observer.
+   * Prepares the merge of another lineage's entries (`records`) into this collection. The work is split into steps, and
+   * the generator yields between them.
+   *
+   * Committing the prepared merge replaces the collection's entries and nothing else. The caller, `mergingOf`, updates
+   * the rest of the state machine and notifies its observer.
    */
   merge(records: Iterable<Uint8Array>, merge: MergeContext): Steps<PreparedMerge>
 }
@@ -76,8 +80,8 @@ export class MergeContext {
   }
 
   /**
-   * Decodes one record (a batch of incoming entries). If the record is malformed, counts it as dropped and returns an
-   * empty list.
+   * Decodes one record: a batch of entries from the other lineage's state, which is being merged into this one. If the
+   * record is malformed, adds it to the count of dropped data and returns an empty list.
    */
   read(record: Uint8Array): readonly RecordEntry[] {
     const entries = readMergeRecord(record)
@@ -111,16 +115,22 @@ export class MergeContext {
 
   /**
    * Whether a merge keeps a local entry that the other lineage's state lacks. `stamp` identifies the write that stored
-   * the entry. The entry is dropped only if the other lineage has seen that write, because that lineage must then have
-   * removed the entry later.
+   * the entry.
+   *
+   * If the other lineage has never seen that write, the entry is new, and is kept. If it has seen the write, it must
+   * have removed the entry later, so the entry is dropped. The entry is always kept if part of the other state could
+   * not be read (`#isIncomplete`).
    */
   keepsLone(stamp: WriteId): boolean {
     return this.#isIncomplete || this.isNewToThem(stamp)
   }
 
   /**
-   * Stops later merges from restoring an entry that this merge discards. The write that stored the entry is recorded as
-   * already seen. A later merge then treats the missing entry as removed, not as new.
+   * Makes sure that an entry that this merge discards does not come back in a later merge.
+   *
+   * The merged state records that it has seen the write that stored the entry. If another lineage still has the entry,
+   * a later merge finds that write in the record. It concludes that the entry was removed here, and does not add it as
+   * new.
    */
   drop({ session, number }: WriteId): void {
     this.#coverages.merged.add(session, number)
@@ -138,7 +148,10 @@ export class MergeContext {
   }
 }
 
-/** Implements `StateMerging` for a collection, except for `apply` and `receiver`, which `createMachine` adds. */
+/**
+ * Builds the methods with which a collection's state is merged with that of another lineage (the `StateMerging`
+ * interface). Two methods are left out, `apply` and `receiver`; `createMachine` adds them.
+ */
 export function mergingOf<V>(
   entries: Mergeable<V>,
   stamper: Stamper,

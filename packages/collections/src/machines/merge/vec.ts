@@ -11,8 +11,10 @@ import { type MergeContext, type Mergeable, StepBudget } from './context.ts'
 // that added it, plus its position within that write. Elements with the same stamp have the same value.
 
 /**
- * The status of a local element during a merge. `LONE`: the incoming lineage lacks it. `SHARED`: both lineages have it.
- * `SWAPPED`: the incoming lineage moved it with a swap that the local one has not seen.
+ * The status of a local element while the Vec of another (incoming) lineage is merged in:
+ * - `LONE`: only the local Vec has the element.
+ * - `SHARED`: both Vecs have it.
+ * - `SWAPPED`: both have it, but the incoming lineage moved it with a swap that the local lineage has not seen.
  */
 const LONE = 0
 const SHARED = 1
@@ -61,9 +63,12 @@ function* restamp<T>(state: VecStorage<T>, element: Element<T>): Steps<void> {
 }
 
 /**
- * Finds out which of the given elements a Vec lacks. Elements are identified by their stamps (write ids). Each query
- * scans the Vec, which takes a few milliseconds per million elements. Queries arrive in the Vec's order, so a scan
- * starts where the previous one ended and usually finishes early.
+ * Finds out which of the given elements a Vec lacks. An element is identified by its stamp, the id of the write that
+ * stored it.
+ *
+ * Each call of `missing` scans the Vec, and a full scan takes a few milliseconds per million elements. Successive calls
+ * ask for elements in the Vec's order. So each scan starts where the previous one ended, and usually finds all its
+ * elements early.
  */
 class Finder {
   #start = 0
@@ -110,25 +115,29 @@ class VecMerge<T> {
   readonly #indexByKey = new NumberMap()
   /**
    * The status of each element of the local Vec, by index:
-   * - `LONE`: only the local Vec has it;
-   * - `SHARED`: the other lineage's Vec has it too;
-   * - `SWAPPED`: the other lineage has moved it.
+   * - `LONE`: only the local Vec has the element.
+   * - `SHARED`: the other lineage's Vec has it too.
+   * - `SWAPPED`: both have it, but the other lineage has moved it with a `swap` that the local Vec has not seen.
    */
   readonly #marks: Uint8Array
   /**
-   * The elements of the other lineage's Vec that must be inserted into the local Vec, in the other lineage's order.
-   * These are its new elements, and those that it has moved with a swap.
+   * The elements from the other lineage's Vec that the merge must insert into the local Vec, in the order that they
+   * have in the other Vec. They are of two kinds: elements that the other lineage has added, and elements that it has
+   * moved with a swap.
    */
   readonly #placed = new SequenceBuilder<T>()
   /**
-   * The insertion points in the local Vec, in ascending order. Each takes the next `length` incoming elements from
-   * `#placed`. Any incoming elements left over are appended.
+   * The places in the local Vec at which the other lineage's elements (`#placed`) are inserted, in ascending order. At
+   * each place, the next `length` elements of `#placed` are inserted. The elements that remain after the last place are
+   * appended to the Vec.
    */
   readonly #runs: Run[] = []
   #inRuns = 0
   /**
-   * The position in the local Vec at which the next elements from the other lineage's Vec are inserted. Of the elements
-   * found in both Vecs so far, it is just after the one that comes last in the local Vec.
+   * The position in the local Vec at which the next new elements from the other lineage's Vec are inserted.
+   *
+   * The merge reads the other Vec in order. When it reads an element that the local Vec has too, this position moves to
+   * just after the local copy. The position never moves backwards.
    */
   #reached = 0
 

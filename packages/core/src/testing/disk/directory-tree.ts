@@ -147,8 +147,9 @@ export class DirectoryTree {
   }
 
   /**
-   * Makes a directory's first `count` unsynced operations durable. For a move between directories, this also makes the
-   * other directory durable up to and including that move.
+   * Makes a directory's first `count` unsynced operations durable. One of them may be a file's move to or from another
+   * directory. The move must then be durable in that directory too, so that directory's operations are committed as
+   * well, up to and including the move.
    */
   #commit(names: Directory, count: number): void {
     for (const { changes, twin } of names.unsynced.splice(0, count)) {
@@ -164,8 +165,11 @@ export class DirectoryTree {
 }
 
 /**
- * Keeps moves between directories atomic across a power cut. `kept` lists the surviving operations of each directory.
- * This function truncates those lists until every move survives in both of its directories or in neither.
+ * Keeps moves between directories atomic across a simulated power cut. A move consists of two operations, one in the
+ * source directory and one in the target directory.
+ *
+ * `kept` lists, for each directory, the operations that survive the power cut. This function shortens those lists until
+ * each move has either both of its operations in them or neither.
  */
 function keepPairs(kept: Map<string, Step[]>, directories: ReadonlyMap<string, Directory>): void {
   const isHalf = ({ twin }: Step): boolean =>

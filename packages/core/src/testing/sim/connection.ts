@@ -159,8 +159,9 @@ export class ConnectionEnd implements StreamConnection {
     if (this.state !== 'alive' || host.state === 'dead' || (other.state === 'alive' && !isSilent) || other.#sentGoodbye) {
       return this.#cancelLossTimer()
     }
-    // `answered` means that the peer has closed the connection but is still running and reachable. It then rejects the
-    // next keep-alive packet, which reveals the loss. In all other cases, only the idle timeout detects the loss.
+    // Decide how this side will notice that the connection is lost. `answered` is true if the peer has closed the
+    // connection but is still running and reachable. Such a peer rejects the next keep-alive packet, so this side
+    // learns of the loss early. Otherwise this side notices only when its idle timeout expires.
     const answered = other.state === 'dead' && !isSilent && !this.#isCut()
     if (this.#lossTimer !== undefined && (this.#lossTimer.answered || !answered)) return
     this.#cancelLossTimer()

@@ -16,8 +16,9 @@ export interface DialEndpoint extends ConnectionOwner {
   /** Returns this endpoint's end of its connection to `peer`, if it believes that connection to be alive. */
   liveEnd(peer: PeerId): ConnectionEnd | undefined
   /**
-   * Detects simultaneous dials. Returns true if this endpoint has dialled `peer`, has received the handshake's first
-   * reply, and is waiting to be accepted.
+   * Returns true if this endpoint's own dial to `peer` is halfway through its handshake: the first reply has arrived,
+   * but the peer has not accepted the connection yet. This is used to detect that two endpoints are dialling each other
+   * at the same time.
    */
   isAnsweredBy(peer: PeerId): boolean
   /** Registers a verified connection, replacing any older one to the same peer. */

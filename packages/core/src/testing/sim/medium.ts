@@ -35,8 +35,8 @@ export class Medium {
   }
 
   /**
-   * Returns the time after which a silent connection counts as lost. This is the idle timeout plus a random extra of up
-   * to one seventh of it, because a keep-alive packet may be in flight.
+   * Returns the time after which a silent connection counts as lost, in ms. This is the idle timeout plus a random
+   * extra of up to one seventh of it. The extra allows for a keep-alive packet that may still be in flight.
    */
   idleMs(host: SimHost): number {
     return this.#idleMs * (1 + host.prng.float() / 7)

@@ -196,7 +196,9 @@ class DhtMembership implements RendezvousSession {
     return others.length
   }
 
-  /** Like `#ask`, for the public DHT, which only nodes that are online can reach. */
+  /**
+   * Simulates a query of the public DHT, as `#ask` does for other DHT servers. Does nothing while this node is offline.
+   */
   #askPublic<T>(visit: (server: DhtServer) => T, onAnswer: (result: T) => void): number {
     if (!this.#me.online.value) return 0
     this.#me.host.after(ANSWER_MS / 4, 'table', () => onAnswer(visit(this.#hub.publicDht)))

@@ -6,8 +6,10 @@ import { EventQueue, type EventOwner, type SimEvent } from './event-queue.ts'
 const nextTurn: (task: () => void) => unknown = setImmediate
 
 /**
- * Number of simulation steps per event-loop iteration. Running several saves system calls. It is safe because Node
- * drains the microtask queue after each `setImmediate` callback, even within one iteration.
+ * Number of simulation steps per event-loop iteration. Running several steps in one iteration saves system calls.
+ *
+ * Each step must run its microtasks before the next step starts. That still holds, because each step is a separate
+ * `setImmediate` callback, and Node drains the microtask queue after each such callback.
  */
 const STEPS_PER_ITERATION = 32
 /**
@@ -21,7 +23,8 @@ interface Waiter {
   readonly until: number
   readonly onTime: () => void
   /**
-   * Called if the simulation runs out of events before the wait ends. Undefined if the wait is only for time to pass.
+   * Called if the simulation runs out of events before the wait ends, since the awaited result can then never arrive.
+   * Undefined for a plain `sleep`, which needs no events to end.
    */
   readonly onDeadlock: ((error: Error) => void) | undefined
   readonly onFailure: (error: unknown) => void

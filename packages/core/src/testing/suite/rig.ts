@@ -96,7 +96,7 @@ export interface StreamUnderTest {
   readonly far: ByteStream
 }
 
-/** Creates two endpoints and opens a stream between them. Neither end is attached yet. */
+/** Creates two endpoints and opens a stream between them. Neither end of the stream has a reader attached yet. */
 export async function openStream(rig: Rig, protocol = '/mosaik/suite/talk/1.0'): Promise<StreamUnderTest> {
   const [a, b] = [await rig.create(), await rig.create()]
   const [near, far] = await openBoth(rig, a, b, protocol)

@@ -16,9 +16,11 @@ const MIN_TICK_MS = 5
 const GAP_MS = 100
 
 /**
- * Publishes and receives announcements on the network's gossip topic. An announcement carries a statement's head: the
- * small signed part of a peer's entry or departure. The entry's content (its details) is included only if it is short
- * and has changed. Otherwise, receivers that lack the details fetch them.
+ * Publishes and receives announcements on the network's gossip topic. With an announcement, a node publishes a new
+ * version of its catalog entry, or says that it is leaving.
+ *
+ * An announcement always carries a small signed part, called the head. The entry's content (its details) is included
+ * only if it is short and has changed. If it is not included, receivers that lack it fetch it separately.
  */
 export class Announcer {
   /**
@@ -106,7 +108,7 @@ export class Announcer {
         this.onUnfetched(head as Head, from)
         return 'accept'
       case 'taken':
-      case 'same': // this node already has this version of the entry, but other peers may not
+      case 'same': // this node already has this version of the entry; accept it anyway, so that gossip forwards it to peers that may lack it
         return details === null || isOf(head as Head, details) ? 'accept' : this.#rejectDetails()
       case 'invalid':
         return 'reject'
@@ -151,8 +153,8 @@ export class Announcer {
   }
 
   /**
-   * Renews this node's entry if that is due. In a large network, each node has an assigned renewal time, and this
-   * method sets a timer for it.
+   * Renews this node's catalog entry if the renewal is due. In a large network, each node has an assigned renewal time.
+   * If that time is near, this method sets a timer for it.
    */
   #renewInTime(): void {
     this.#cancelRenewal()
@@ -162,9 +164,10 @@ export class Announcer {
     const { updatedAt } = state.own.version
     const now = endpoint.clock.now()
     const slot = nextRenewalSlot(updatedAt, interval, purgeAfter, livePeers, this.#position)
-    // Compute the time until this node must renew its catalog entry. In a small network, the node has no assigned
-    // renewal time (`slot`), and only checks once per interval. It therefore renews up to one interval early, because
-    // the next check would come after the entry is due.
+    // Compute the time until this node must renew its catalog entry.
+    // - In a large network, the node renews at an assigned time, `slot`.
+    // - In a small network, `slot` is undefined, and the node checks only once per `interval`. It subtracts one
+    //   interval from the due time, so that it renews at the last check before the entry is due.
     const wait = (slot ?? updatedAt + renewAfter(interval, purgeAfter, livePeers) - interval) - now
     // Renew the entry if it is due. Also renew it if its timestamp is in the future, which means that the clock was set
     // back.

@@ -26,8 +26,8 @@ export type IngressOutcome = 'taken' | 'same' | 'older' | 'unfetched' | 'refused
 export interface IngressResult {
   readonly outcome: IngressOutcome
   /**
-   * The signed part of the statement, or undefined if it could not be decoded. Its signature has been verified if the
-   * outcome is `taken` or `unfetched`.
+   * The signed part of the received catalog entry or departure notice, or undefined if it could not be decoded. Its
+   * signature has been verified if `outcome` is `taken` or `unfetched`.
    */
   readonly head: Head | undefined
 }
@@ -51,8 +51,9 @@ export class StatementIngress {
   readonly #warned = new Set<PeerId>()
   #reclaimedAt = Number.NEGATIVE_INFINITY
   /**
-   * Timestamp of the newest catalog entry that another process has signed with this node's key. The signer may be an
-   * earlier run of this node. Undefined once this node's own entry is newer than that entry.
+   * Timestamp of the newest catalog entry that competes with this node's own. Such an entry was signed with this node's
+   * key by another process, for example by an earlier run of this node. Undefined once this node's own entry is newer
+   * than the competing one.
    */
   #contested: number | undefined
 
@@ -90,13 +91,13 @@ export class StatementIngress {
   }
 
   /**
-   * Tries again to supersede a catalog entry that another process has signed with this node's key. It does so by giving
-   * this node's own entry a later date.
+   * Tries again to replace a conflicting catalog entry: one that another process has signed with this node's key. Peers
+   * keep the entry with the later date, so this node dates its own entry after the conflicting one.
    */
   reclaim(): void {
     const { clock } = this.#endpoint
-    // Stop trying to outdate the other process's entry if it is dated too far ahead. This node's entry would need an
-    // even later date, which peers would refuse.
+    // `#contested` is the date of the other process's entry. Give up replacing that entry if its date is too far in the
+    // future. This node's entry would need an even later date, which peers would refuse.
     if (isFuture({ updatedAt: this.#contested ?? 0 }, clock.now(), this.#rules)) this.#contested = undefined
     if (this.#contested === undefined || clock.monotonic() - this.#reclaimedAt < RECLAIM_MS) return
     this.#reclaimedAt = clock.monotonic()
@@ -155,8 +156,9 @@ export class StatementIngress {
     }
     const change = this.#state.store.put({ head, details })
     if (change === false) return this.#refuse('full')
-    // Pass the peer's addresses to the endpoint, unless the entry was only renewed. After the peer restarts, pass them
-    // again, because the endpoint may have forgotten them.
+    // Pass the peer's addresses to the endpoint. Skip this if the entry was only renewed, since the endpoint already
+    // has them. An entry from a restarted peer never counts as a renewal, because the endpoint may have forgotten the
+    // peer's addresses by then.
     const isRenewal = details === known && head.startedAt === before?.head.startedAt
     if (details !== undefined && !isRenewal && details.addresses.length > 0) this.#endpoint.learn(head.peerId, details.addresses)
     this.#state.commit(change)
@@ -185,7 +187,10 @@ export class StatementIngress {
     return 'older'
   }
 
-  /** Warns of an entry that is dated too far from now: once per peer, and only if the peer really signed it. */
+  /**
+   * Warns that a peer's entry is dated too far in the future or the past. The warning is logged once per peer, and only
+   * if the entry's signature is valid.
+   */
   #reportUntimely(head: Head): void {
     if (this.#warned.has(head.peerId) || !verifyHead(head) || !this.#warnOnce(head.peerId)) return
     const ahead = head.updatedAt - this.#endpoint.clock.now()
@@ -206,8 +211,9 @@ export class StatementIngress {
   }
 
   /**
-   * Whether the signature equals the one stored for this peer. If a known entry arrives with a different signature,
-   * that signature must be verified before the entry is forwarded.
+   * Whether a received entry has the same signature as the stored entry of that peer. If so, the signature need not be
+   * verified again. A copy of a known entry with a different signature must be verified before it is forwarded to other
+   * nodes.
    */
   #hasKnownSignature({ peerId, signature }: Head): boolean {
     const known = this.#state.store.get(peerId)?.statement.head.signature

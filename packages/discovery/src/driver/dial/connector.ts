@@ -25,8 +25,10 @@ const MAX_HINTS = 8
  */
 const REDIAL_BACKOFF = { initial: 1500, factor: 1.5, max: 7500, jitter: 0.33 }
 /**
- * An isolated node redials in rounds. Each round tries this many addresses of previously connected peers, as many other
- * peers, and all bootstrap addresses.
+ * Limit for one round of redials by an isolated node. Each round dials:
+ * - all bootstrap addresses;
+ * - up to this many peers that the node was connected to before;
+ * - up to this many other peers.
  */
 const KNOWN_PER_ROUND = 4
 /**
@@ -52,11 +54,12 @@ const MAX_NAMES = 128
  */
 const FAILURES = { burst: 16, everyMs: 1000 }
 /**
- * Limits dialling while many peers are joining, because the ideal neighbours then change faster than they can be
- * dialled. The limit applies while new peers arrive less than `quietMs` apart, for at most `longestMs`.
+ * Settings that limit dialling while many peers are joining the network. During such a burst, a node's ideal neighbours
+ * change faster than it can dial them. A burst lasts while new peers arrive less than `quietMs` apart, but no longer
+ * than `longestMs`.
  *
- * During that time, a node with at least `connections` connections dials no neighbour. A node with fewer dials only
- * one: the next peer on the ring of hashed peer ids.
+ * During a burst, a node that has at least `connections` connections dials no neighbour. A node with fewer connections
+ * dials only one: the peer that follows it when all hashed peer ids are arranged in a ring.
  */
 const GROWTH = { quietMs: 2000, longestMs: 60_000, connections: 2 }
 
@@ -178,8 +181,8 @@ export class Connector {
   }
 
   /**
-   * Whether the catalog already lists the peer at one of these addresses. If so, the peer has already joined the
-   * network.
+   * Whether the catalog has an entry for the peer that includes at least one of these addresses. If so, the peer has
+   * already joined the network, and need not be dialled to bring it in.
    */
   #isListed(peer: PeerId, addresses: readonly string[]): boolean {
     const listed = this.#node.state.store.get(peer)?.entry?.addresses ?? []
@@ -212,7 +215,10 @@ export class Connector {
     this.#failed.delete(peer)
   }
 
-  /** Dials one or two lost peers, so that the halves of a partitioned network reconnect even if no node is isolated. */
+  /**
+   * Dials one or two peers that this node has lost contact with. This reconnects the two halves of a partitioned
+   * network, even if every node still has peers in its own half.
+   */
   probe(): void {
     const { prng } = this.#node.endpoint
     const { bootstrap, known, heardOf } = this.#lost()
@@ -235,10 +241,10 @@ export class Connector {
 
   /**
    * Releases unused connections, such as those made for a single request or while the network was smaller. Connections
-   * to this node's chosen neighbours are kept, and so are those for which `isNeeded` is true.
+   * to this node's chosen neighbours are kept, and so are connections to peers for which `isNeeded` is true.
    *
-   * A connection must be unused in two consecutive calls. Nothing is released until all chosen neighbours are
-   * connected.
+   * A connection is released only if the previous call of this method also found it unused. Nothing is released until
+   * all chosen neighbours are connected.
    */
   releaseIdle(isNeeded: (peer: PeerId) => boolean): void {
     const { endpoint, state } = this.#node

@@ -55,8 +55,11 @@ export class DnsNameDialer {
   #syncs = 0
   #hasAnswered = false
   /**
-   * Monotonic time at which DNS lookups, or dials of the addresses they return, began to fail. It is cleared when a
-   * lookup succeeds but lists no other node, since there is then nothing to dial.
+   * Monotonic time at which this DNS name began to fail, either in a lookup or in a dial of one of its addresses. A
+   * failure that may be temporary is reported only `STARTUP_MS` after this time.
+   *
+   * The time is cleared when a lookup succeeds but lists no other node. There is then nothing to dial, so nothing is
+   * failing.
    */
   #failingSince: number | undefined
   #isRefreshing = false
@@ -84,7 +87,8 @@ export class DnsNameDialer {
       const isConclusive = await this.#lookUp(signal)
       this.#hasLookedUp ||= isConclusive || clock.monotonic() - startedAt >= RESOLVER_RETRY_MS
       this.#checkBootstrapped()
-      // Sleep in short steps, so that a node that loses its peers resolves the name again soon.
+      // Sleep in short steps, and check after each whether this node still has peers. A node that has lost them all
+      // stops waiting and resolves the name again.
       for (let rest = pause; rest > 0; rest -= PAUSE_MS.alone) {
         await sleep(clock, jittered(Math.min(rest, PAUSE_MS.alone), JITTER, prng), { signal })
         if (this.#hooks.isAlone()) break
@@ -130,7 +134,10 @@ export class DnsNameDialer {
     }
   }
 
-  /** Dials one address of the DNS name. `isReplica` is true if the name also resolves to this node. */
+  /**
+   * Dials one of the addresses that the DNS name resolves to. `isReplica` is true if this node is itself one of the
+   * nodes behind the name. The others may then still be starting, so a failure to reach one is not reported at once.
+   */
   async #dial(address: string, isReplica: boolean, signal: AbortSignal): Promise<void> {
     const { endpoint, log, metrics } = this.#node
     metrics.dials.add()

@@ -12,8 +12,8 @@ import { SuspicionGossip } from './suspicion-gossip.ts'
  */
 const RECONNECT_MS = 1000
 /**
- * Maximum number of attempts to reconnect to a peer. An attempt is repeated only if a newer entry of the peer arrived
- * during the previous one.
+ * Maximum number of attempts to reconnect to a peer. A failed attempt is repeated only if a newer catalog entry of the
+ * peer has arrived during that attempt.
  */
 const MAX_ROUNDS = 3
 /**
@@ -22,14 +22,15 @@ const MAX_ROUNDS = 3
  */
 const MAX_AWAITED = 64
 /**
- * Limits how often a failed dial makes this node report a peer as suspected: a burst of 8, then one per 30 s. A
- * suspected peer must renew its entry to prove that it is alive. Without the limit, one node that cannot dial would
- * force all peers to do so.
+ * Rate limit on reporting peers as unreachable after a failed dial: a burst of 8 reports, then one per 30 s. Each
+ * reported peer must renew its catalog entry to prove that it is alive. Without the limit, a single node that cannot
+ * dial anyone would force all peers to renew their entries.
  */
 const UNDIALABLE = { burst: 8, everyMs: 30_000 }
 /**
- * For this many ms after joining, a node trusts the age that its neighbours report for a suspicion. It cannot know the
- * age itself, because the suspicion may have been gossiped before it joined.
+ * Time after joining during which a node trusts its neighbours about the age of a suspicion (a report that a peer is
+ * unreachable), in ms. Normally a node counts that age from when it receives the suspicion. A newcomer cannot do that,
+ * because the suspicion may have been circulating before it joined.
  */
 const NEWCOMER_MS = 10_000
 /**
@@ -93,7 +94,7 @@ export class PeerFailureDetector {
 
   /**
    * Marks a new gossip neighbour as reachable, and tells it which peers are currently suspected of being unreachable.
-   * That list may include the neighbour itself.
+   * If the neighbour itself is suspected, it is told that too, so that it can refute the suspicion.
    */
   neighbourAdded(peer: PeerId): void {
     this.sendSuspicionsTo(peer)
@@ -155,7 +156,8 @@ export class PeerFailureDetector {
     const { endpoint, state } = this.#node
     const key = keyOf(peer)
     const now = this.#now()
-    // Never suspect a node of release 0.1.0 (for which `#latest` is undefined), because it cannot refute a suspicion.
+    // Among other cases, make no report if `#latest` is undefined. That is so for a peer that runs release 0.1.0. Such
+    // a peer cannot refute a report that it has failed, so it must never be reported.
     if (this.#neighbours().size === 0 || this.#latest(key) === undefined || this.#suspicions.has(key) || this.#undialable.nextAt() > now)
       return
     this.#undialable.spend(now)
@@ -221,14 +223,17 @@ export class PeerFailureDetector {
   }
 
   /**
-   * Refutes a suspicion against this node by renewing its entry. `statement` is the abbreviated id of the entry version
-   * that the suspicion refers to.
+   * Responds to a suspicion: a peer's report that this node is unreachable. This node shows that it is alive by
+   * announcing its catalog entry with a new date. `statement` is the shortened id of the version of that entry which
+   * the report names.
    */
   #refute(statement: string): void {
     const { endpoint, state, log, scope } = this.#node
-    // This node's entry may already be newer than the version under suspicion. Renew it anyway, because the newer
-    // version may have reached no peer, for example if this process was paused. Skip the renewal only if the entry is
-    // newer and this node has just refuted a suspicion.
+    // A suspicion names one version of this node's entry, and the current entry may already be newer. That alone is no
+    // reason to skip the renewal: the newer version may have reached no peer, for example if this process was paused.
+    //
+    // So skip the renewal only if the entry is newer and this node has also refuted a suspicion within the last
+    // `ECHO_MS`. The report is then probably a late copy of the suspicion that was refuted.
     const isAnswered = !state.statement().head.id.startsWith(statement) && this.#now() - this.#refutedAt < ECHO_MS
     if (this.#isRefuting || isAnswered) return
     this.#isRefuting = true
@@ -289,8 +294,11 @@ export class PeerFailureDetector {
   }
 
   /**
-   * Returns the id of the latest signed version of a peer's catalog entry. Returns undefined if the peer runs release
-   * 0.1.0, because that release cannot refute a suspicion (a report that the peer is unreachable).
+   * Returns the id of the latest signed version of a peer's catalog entry. A suspicion (a report that the peer is
+   * unreachable) takes effect only if it names this id.
+   *
+   * Returns undefined if the peer runs release 0.1.0. That release cannot refute a suspicion, so none must take effect
+   * against it.
    */
   #latest(key: string): string | undefined {
     const statement = this.#node.state.store.byKey(key)?.statement

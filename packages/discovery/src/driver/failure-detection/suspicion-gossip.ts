@@ -30,7 +30,8 @@ const SEND_TIMEOUT_MS = 5000
 const RATE_LIMIT = { burst: MAX_SUSPICIONS_PER_MESSAGE, everyMs: 50 }
 
 /**
- * Sends and receives suspicions. New ones are gossiped to all nodes; the full list is sent to single peers over a link.
+ * Sends and receives suspicions: reports that a peer is unreachable. A new suspicion is gossiped to all nodes. The full
+ * list of current suspicions is not gossiped, but sent directly to individual peers.
  */
 export class SuspicionGossip {
   /**
@@ -92,8 +93,8 @@ export class SuspicionGossip {
   }
 
   /**
-   * Drops the state of all disconnected peers. This is needed for peers that were never neighbours, because nothing
-   * else calls `forget` for them.
+   * Drops what this class remembers about peers that are no longer connected. `forget` is otherwise called only when a
+   * gossip neighbour is lost, so the records of all other peers would stay forever.
    */
   prune(): void {
     const connected = this.#node.endpoint.connections.value
@@ -133,7 +134,9 @@ export class SuspicionGossip {
   }
 
   /**
-   * Decodes a message and applies the rate limit. Returns the keys of the newly suspected peers. Throws `ERR_PROTOCOL`.
+   * Decodes a message of suspicions (reports that a peer is unreachable), and drops those that exceed the sender's rate
+   * limit. Returns the hashed ids of the peers that were not suspected before. Throws `ERR_PROTOCOL` if the message is
+   * malformed.
    */
   #receive(message: Uint8Array, from: PeerId): readonly string[] {
     this.#node.metrics.lossesHeard.add()

@@ -16,20 +16,22 @@ const MAX_NEIGHBOUR_SYNCS = 8
  */
 const NEIGHBOUR_DELAY_MS = 100
 /**
- * When a catalog sync brings something new, this node passes it on by syncing with this many other neighbours. It first
- * waits `SPREAD_MS`, so that one round covers several such syncs.
+ * Number of other neighbours with which this node syncs its catalog after a sync has brought new information. This
+ * spreads the information through the network. The node first waits `SPREAD_MS`, so that information from several syncs
+ * is passed on together.
  */
 const SPREAD = 2
 const SPREAD_MS = 100
 const MAX_RECENT = 1024
 /**
- * Time for which this node remembers that it has synced its catalog with a peer, in ms. `syncWithNewNeighbour` uses the
- * record to skip a peer that was just synced. It needs only records from the last 2 × `NEIGHBOUR_DELAY_MS`.
+ * Time for which this node remembers that it has synced its catalog with a peer, in ms. `syncWithNewNeighbour` uses
+ * this memory to skip a peer that was just synced. That method looks back only 2 × `NEIGHBOUR_DELAY_MS`, so this time
+ * is long enough.
  */
 const RECENT_MS = 1000
 /**
- * Maximum number of catalog syncs that are deferred while many peers are joining. Further syncs are dropped, since they
- * would bring the same entries.
+ * Maximum number of catalog syncs that are postponed while many peers are joining at once. Further syncs are dropped.
+ * The postponed ones are enough, because more syncs would only bring the same entries.
  */
 const MAX_DEFERRED = 8
 const JOIN_BACKOFF = { initial: 500, factor: 2, max: 60_000, jitter: 0.25 }
@@ -108,8 +110,9 @@ export class AntiEntropy {
   }
 
   /**
-   * Runs a few syncs at growing intervals after this node has gained its first neighbour. Other nodes may be joining at
-   * the same moment, and their announcements can be lost while gossip is still being set up.
+   * Syncs the catalog a few more times, at growing intervals, after this node has gained its first gossip neighbour.
+   * Other nodes may be joining at the same moment, and their announcements can be lost while gossip is still being set
+   * up. These syncs fetch the entries that were missed.
    */
   syncAfterJoining(): void {
     const round = ++this.#round

@@ -31,8 +31,9 @@ export class DetailsFetcher {
    */
   want(head: Head, from: PeerId): void {
     const { endpoint, metrics } = this.#node
-    // Ask the peer that passed on the announcement. Also ask the entry's owner, but only if it is already connected.
-    // Otherwise anyone could announce an address and make all nodes dial it.
+    // Fetch from the peer that forwarded the announcement. Also use the peer that the entry describes, but only if it
+    // is already connected. If nodes dialled that peer for the fetch, anyone could announce a victim's address and make
+    // all nodes dial it.
     const sources = endpoint.connections.value.has(head.peerId) ? [from, head.peerId] : [from]
     const now = endpoint.clock.monotonic()
     if (this.#queue.add(head, sources, now)) this.#wakeAt(now + GATHER_MS)

@@ -11,7 +11,10 @@ const MAX_STATEMENTS = MAX_CATALOG_PEERS + MAX_TOMBSTONES + 1
 
 /** Callbacks through which the sync protocol notifies the rest of discovery. */
 export interface SyncHooks {
-  /** Called when the signed head of an entry has been verified, but arrived without the entry's content. */
+  /**
+   * Called when a peer's entry has arrived without its content, which must then be fetched. `head` is the entry's small
+   * signed part, whose signature has been verified.
+   */
   readonly onUnfetched: (head: Head, from: PeerId) => void
   /**
    * Called when a peer sends a departure (a node's signed notice that it has left the network) directly to this node.

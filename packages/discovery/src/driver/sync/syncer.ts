@@ -32,8 +32,9 @@ interface Run {
 }
 
 /**
- * Opens and serves exchanges of the sync protocol, each with a deadline. At most one outbound catalog sync per peer
- * runs at a time.
+ * Runs the sync protocol, through which two nodes exchange catalog entries. It starts exchanges with peers and serves
+ * the exchanges that peers start. Every exchange has a deadline. This node starts at most one catalog sync per peer at
+ * a time.
  */
 export class Syncer {
   /**
@@ -53,8 +54,9 @@ export class Syncer {
   }
 
   /**
-   * Syncs catalogs with `peer`, and resolves when done. If a sync is already running, another one follows it. Callers
-   * that wait at the same time share that next sync.
+   * Syncs catalogs with `peer`, and resolves when done. Only a sync that starts after this call counts. If a sync with
+   * the peer is already running, the call waits for it to end and then starts another. All calls that are waiting at
+   * that point share the new sync.
    */
   async sync(peer: PeerId, signal: AbortSignal = this.#node.scope.signal): Promise<void> {
     const asked = ++this.#asked
@@ -170,7 +172,10 @@ export class Syncer {
     }
   }
 
-  /** Runs one side of an exchange within its deadline. Any failure closes the link with the matching reason. */
+  /**
+   * Runs `work`, which is this node's side of one catalog sync, with a time limit of `EXCHANGE_MS`. If it fails or
+   * times out, the link is closed with a reason that describes the error.
+   */
   async #within<T>(stream: ByteStream, what: string, signal: AbortSignal, work: (sync: SyncStream) => Promise<T>): Promise<T> {
     const { clock } = this.#node.endpoint
     if (signal.aborted) {

@@ -14,7 +14,10 @@ export function aboutOf(parts: Partial<About>): About {
   return Object.freeze({ ...NOTHING, ...parts })
 }
 
-/** Returns `about` with the name of `id` set, or removed if `name` is undefined. */
+/**
+ * Returns a node's display information (`about`) with a new display name for the stream or group `id`. If `name` is
+ * undefined, the existing name is removed.
+ */
 export function rename(about: About | undefined, id: UniqueId, name: ReadableName | undefined): About | undefined {
   if (about === undefined || (name === undefined && !about.names.has(id))) return about
   const names = new Map(about.names)

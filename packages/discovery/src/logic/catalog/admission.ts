@@ -41,9 +41,9 @@ export function admit(
   if (isFuture(candidate, now, rules)) return 'future'
   if (candidate.updatedAt < now - rules.purgeAfter) return 'stale'
   if (known === undefined) return 'new'
-  // Accept the new entry of a peer whose clock was set back, even though the stored entry has a later date. Two signs
-  // identify this case: `startedAt` has changed, and the stored entry is dated in the future. Entries with the same
-  // `startedAt` need no such exception, because their dates only increase.
+  // Handle a peer whose clock was ahead and has been set back. Its new entry must count as newer, although the stored
+  // entry has a later date. Two signs identify this case: `startedAt` has changed, and the stored entry is dated in the
+  // future. While `startedAt` stays the same, a peer's dates only increase, so the normal comparison below works.
   if (candidate.startedAt !== known.startedAt && isFuture(known, now, rules)) return 'newer'
   const order = compareStatementVersions(candidate, known)
   return order > 0 ? 'newer' : order === 0 ? 'same' : 'older'

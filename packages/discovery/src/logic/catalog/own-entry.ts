@@ -6,9 +6,10 @@ import { createEntry, freezeDetails } from './entry.ts'
 import type { Details } from './statement.ts'
 
 /**
- * How far the date of this node's catalog entry may run ahead of the clock, in ms. Each change normally advances the
- * date by at least 1 ms, so rapid changes can outrun the clock. Beyond this limit, changes that have not been signed
- * yet share one date.
+ * Limit on how far rapid changes may push the timestamp of this node's catalog entry ahead of the clock, in ms.
+ *
+ * Each change normally raises the timestamp by at least 1 ms, so more than one change per ms makes it outrun the clock.
+ * Once it is this far ahead, further changes keep the same timestamp until the entry is next signed.
  */
 const MAX_LEAD_MS = 1000
 
@@ -36,8 +37,9 @@ export interface OwnInitialState {
 }
 
 /**
- * This node's own entry. Each effective change creates a new entry with a later version; a method that changes nothing
- * returns false. A change that would exceed a limit throws and leaves the entry as it was.
+ * This node's own catalog entry. Each change of the content creates a new entry with a later version. A method that
+ * leaves the content as it was returns false. A change that would exceed a limit throws, and leaves the entry
+ * unchanged.
  */
 export class OwnEntry {
   readonly #identity: OwnIdentity
@@ -48,7 +50,7 @@ export class OwnEntry {
   readonly #groups = new Map<GroupId, number>()
   #details: Details
   #updatedAt: number
-  /** Whether the current version has been signed. */
+  /** Whether the current version of this node's entry has been signed, so that peers may have received it. */
   #published = false
   #entry: PeerEntry | undefined
 
@@ -75,7 +77,10 @@ export class OwnEntry {
     return { startedAt: this.#startedAt, updatedAt: this.#updatedAt }
   }
 
-  /** Marks the current version of the entry as signed, so that the next change gets a later version. */
+  /**
+   * Records that the current version of the entry has been signed. Peers may now hold that version, so the next change
+   * must get a later date.
+   */
   publish(): void {
     this.#published = true
   }
@@ -144,8 +149,9 @@ export class OwnEntry {
   }
 
   /**
-   * Tries to make this node's entry newer than the timestamp `updatedAt`, and returns whether it now is. The entry's
-   * own timestamp never exceeds `limit`, the latest time that peers accept.
+   * Tries to give this node's catalog entry a date later than `updatedAt`, the date of a conflicting entry. Returns
+   * whether the entry's date is now later. That can fail, because the date is not raised beyond `limit`, the latest
+   * date that peers accept.
    */
   overtake(updatedAt: number, now: number, limit: number): boolean {
     if (this.#updatedAt > updatedAt) return true

@@ -4,8 +4,8 @@ import type { About } from '../../types.ts'
 import { MemoCache } from '../memo-cache.ts'
 
 /**
- * The content of a peer's entry, without its version. It is immutable, and shared by all versions with the same
- * content.
+ * The content of a peer's catalog entry, without the timestamps that make up the entry's version. It is immutable, so
+ * successive versions of an entry share this object as long as the content does not change.
  */
 export interface Details {
   readonly addresses: readonly string[]
@@ -27,13 +27,16 @@ export interface EncodedDetails extends Details {
   readonly bytes: Uint8Array
 }
 
-/** The fields that order the signed entries and departures of one peer. */
+/**
+ * The fields that decide which of two signed messages from one peer is newer. Such a message is the peer's catalog
+ * entry, or its notice that it has left.
+ */
 export interface StatementVersion {
   readonly startedAt: number
   readonly updatedAt: number
   /**
-   * Digest of the signed bytes. It breaks the tie if two nodes with the same key sign at the same moment, so that all
-   * peers keep the same version.
+   * Digest of the signed bytes. It decides the order of two versions that have the same timestamps, so that all peers
+   * keep the same one. Such a tie occurs if two processes with the same key sign at the same moment.
    */
   readonly id: string
 }
@@ -74,8 +77,9 @@ export const KEY_DIGITS = 32
 const keys = new MemoCache<string>(4096)
 
 /**
- * Returns a peer's key: the first 16 bytes of the hash of its peer id string, in hex. The key selects the peer's bucket
- * in the catalog digest, and its position on the ring from which neighbours are chosen.
+ * Returns a peer's key: the first 16 bytes of the hash of its peer id string, in hex. The key has two uses:
+ * - Catalogs are compared bucket by bucket, and the key selects the bucket of the peer's entry.
+ * - Nodes choose their neighbours by arranging all peers in a ring, and the key gives the peer's position in it.
  */
 export function keyOf(peerId: PeerId): string {
   return keys.get(peerId) ?? keys.add(peerId, uniqueId(peerId).slice(0, KEY_DIGITS), peerId)

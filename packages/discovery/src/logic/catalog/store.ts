@@ -54,15 +54,17 @@ export class Store {
   readonly #unsigned = new Map<PeerId, PeerEntry>()
   readonly #unreachable = new Set<PeerId>()
   /**
-   * Substitute dates for stored entries and departures that are dated in the future because the local clock was set
-   * back. Each substitute is the time at which this node noticed the problem. Expiry is computed from the substitute
-   * until the clock catches up with the real date.
+   * Substitute dates for stored catalog entries and departure notices that are dated in the future. Such dates appear
+   * when the local clock is set back, and they would delay expiry.
+   *
+   * The substitute is the time at which this node noticed the future date. Expiry is computed from the substitute until
+   * the clock catches up with the real date.
    */
   readonly #redated = new WeakMap<Head, number>()
   /**
-   * A time that is at least as late as the date of every stored entry and departure notice of other peers. If the local
-   * clock shows an earlier time, the clock may have been set back. Where `#redated` has a substitute date, that date
-   * counts instead of the real one.
+   * An upper bound on the dates of all stored entries and departure notices of other peers. It is used to detect that
+   * the local clock was set back, because this date then lies in the future. If `#redated` has a substitute date for an
+   * entry, the bound uses the substitute.
    */
   #latestDate = Number.NEGATIVE_INFINITY
   #bytes = 0
@@ -160,9 +162,11 @@ export class Store {
   }
 
   /**
-   * Removes entries older than `purgeAfter`, and returns them. Also removes a departure (the record that a peer has
-   * left) once it is no longer needed. A departure is needed until the peer's earlier entries are too old to be
-   * accepted again.
+   * Removes entries older than `purgeAfter`, and returns them.
+   *
+   * Also removes departures (records that a peer has left) that are no longer needed. A departure keeps a late copy of
+   * the peer's earlier entry from being accepted again. It can go once such a copy would be refused anyway for being
+   * too old.
    */
   purge(now: number): PeerEntry[] {
     const stale: PeerEntry[] = []
@@ -209,8 +213,11 @@ export class Store {
   }
 
   /**
-   * Whether there is room to store an unknown peer's entry, or its departure (the notice that it has left). If the
-   * limit on departures is reached, the new departure is refused, so that it cannot evict that of a known peer.
+   * Whether there is room for a peer that is not stored yet. `head` is either the peer's entry or its departure (the
+   * notice that it has left), and each kind has its own limit.
+   *
+   * At the limit on departures, the departure of an unknown peer is refused. Storing it would evict the departure of a
+   * peer that this node did know.
    */
   #hasRoomFor(head: Head): boolean {
     if (head.details === undefined) return this.#departed.size < this.#rules.maxDeparted
@@ -243,8 +250,9 @@ export class Store {
   }
 
   /**
-   * Returns the time until which a peer's entry or departure (its signed notice that it has left) is kept. A departure
-   * is kept longer, until the peer's earlier entries are all too old to be accepted again.
+   * Returns the time until which the store keeps a peer's entry, or its departure (a signed notice that it has left). A
+   * departure is kept `maxTimeDrift` longer than an entry. By then, all of the peer's earlier entries are too old to be
+   * accepted, so none of them can bring the peer back.
    */
   #lastMoment(head: Head): number {
     return this.#dateOf(head) + this.#rules.purgeAfter + (head.details === undefined ? this.#rules.maxTimeDrift : 0)

@@ -2,14 +2,18 @@ import { type AdmissionRules, admit, isFuture } from '../catalog/admission.ts'
 import { compareStatementVersions, type Statement } from '../catalog/statement.ts'
 import type { Held, Store } from '../catalog/store.ts'
 
-/** Length of the abbreviated digests in a summary, in hex digits. */
+/**
+ * Number of hex digits to which digests are shortened in a `SummaryItem`, the short description of a catalog entry that
+ * nodes compare during a sync.
+ */
 export const ABBREVIATED_DIGITS = 16
 /** Placeholder for the digest of an entry's content, used for a peer that has left or is unknown. */
 const NO_DETAILS = '0'.repeat(ABBREVIATED_DIGITS)
 
 /**
- * A summary of one peer's entry or departure. It suffices to decide which side of a sync has the newer version, and
- * whether the entry's content must be sent.
+ * A short description of one peer's catalog entry, or of its announcement that it has left. Two nodes compare these
+ * summaries when they sync their catalogs. A summary is enough to tell which node has the newer version, and whether
+ * the entry's content must be sent.
  */
 export interface SummaryItem {
   readonly key: string
@@ -22,8 +26,8 @@ export interface SummaryItem {
 }
 
 /**
- * A request for a peer's signed entry. It includes the digest of the content that the requester already has, so that
- * this content need not be sent again.
+ * A request for one peer's signed catalog entry. `key` is that peer's hashed id. `details` is the digest of the entry's
+ * content as the requester knows it. If the content is unchanged, the reply omits it.
  */
 export interface WantedStatement {
   readonly key: string
@@ -46,7 +50,10 @@ function summarize(held: Held): SummaryItem {
   return { key: held.key, startedAt, updatedAt, id: id.slice(0, ABBREVIATED_DIGITS), details: detailsOf(held) }
 }
 
-/** Summarizes every entry and departure in the given buckets of the catalog digest. */
+/**
+ * Returns a summary of the given parts (buckets) of the catalog, for a peer to compare with its own catalog. The
+ * summary has one item for each catalog entry or departure notice in those buckets.
+ */
 export function summarizeBuckets(store: Store, buckets: Iterable<number>): SummaryItem[] {
   return [...heldIn(store, buckets)].map(summarize)
 }
@@ -83,7 +90,8 @@ export function deltaOf(
 }
 
 /**
- * Returns the requested entries and departures that the store has. Content that the requester already has is omitted.
+ * Returns the catalog entries and departure notices that a peer has requested, as far as the store has them. An entry's
+ * content is left out if the peer already has that content; only the entry's small signed part is then sent.
  */
 export function statementsFor(store: Store, wanted: Iterable<WantedStatement>): OutgoingStatement[] {
   const parcels: OutgoingStatement[] = []

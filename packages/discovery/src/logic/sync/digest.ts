@@ -15,7 +15,10 @@ const hashes = new MemoCache<Uint8Array>(1024)
  * they differ. Hashes are computed on demand, and only for buckets that have changed.
  */
 export interface CatalogDigest {
-  /** Records the id of a peer's current entry or departure. `key` is the peer's hashed id. */
+  /**
+   * Records the id that identifies the current version of a peer's catalog entry, or of its notice that it has left.
+   * `key` is the hash of the peer id.
+   */
   set(key: string, id: UniqueId): void
   delete(key: string): void
   /**

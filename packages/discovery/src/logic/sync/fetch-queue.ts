@@ -11,7 +11,10 @@ const MAX_ATTEMPTS = 5
 const FIRST_PAUSE = 60
 
 interface Want {
-  /** The signed header of the entry's latest announced version. It holds a digest of the content to fetch. */
+  /**
+   * The signed header of the latest announced version of a peer's catalog entry. It holds a digest of the content that
+   * is to be fetched.
+   */
   head: Head
   /** The peers to ask, in rotation. */
   readonly sources: PeerId[]
@@ -21,9 +24,11 @@ interface Want {
 }
 
 /**
- * Queues announced entries whose content has yet to be fetched. Attempts rotate between the entry's author and the
- * peers that forwarded the announcement. Each of these sources gets one fetch at a time, and a few fetches run
- * concurrently. After `MAX_ATTEMPTS`, an entry is left to the next catalog sync.
+ * A queue of catalog entries that were announced by gossip, but whose content this node still has to fetch.
+ *
+ * Each attempt asks the next of the entry's sources: the node that the entry describes, and the peers that forwarded
+ * the announcement. A few fetches run at once, but only one per source. After `MAX_ATTEMPTS` failures, the entry is
+ * dropped from the queue, and the next catalog sync has to bring it.
  */
 export class FetchQueue {
   readonly #wants = new Map<string, Want>()
@@ -75,8 +80,8 @@ export class FetchQueue {
   }
 
   /**
-   * Ends the fetch from `source`. Entries that are still missing are retried later or abandoned. Returns the number
-   * abandoned.
+   * Records that the fetch from the peer `source` has ended. Each requested entry that is still missing is scheduled
+   * for a retry, or abandoned after `MAX_ATTEMPTS` attempts. Returns the number of abandoned entries.
    */
   settle(source: PeerId, now: number): number {
     let givenUp = 0

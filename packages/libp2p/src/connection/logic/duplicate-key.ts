@@ -8,9 +8,11 @@ const MAX_PEERS = 4096
  */
 const MAX_FORMER = 3
 /**
- * Maximum number of times that an already connected peer may connect again with an outdated incarnation id (one from
- * before its latest restart). Further such connections are refused. They suggest that two nodes share a key, but the
- * first one does not prove it. The second and third are accepted so that both nodes can be notified.
+ * Maximum number of times that a connected peer id may connect again with an outdated incarnation id. A peer chooses a
+ * new incarnation id whenever it restarts, so an outdated one suggests that two running nodes share a key.
+ *
+ * The first such connection is accepted because it does not prove a shared key. The second and third are accepted so
+ * that both nodes can be told about the shared key. Further ones are refused.
  */
 const MAX_RETURNS = 3
 
@@ -33,8 +35,9 @@ export class DuplicateKeyDetector {
    * Records a connection attempt by a peer, and returns whether to accept it. `incarnation` is the random id that the
    * peer chose at startup. `isConnected` is true if this peer id already has a connection.
    *
-   * Two nodes that share a secret key keep replacing each other's connection. That is allowed until both have been told
-   * about the duplicate key. From then on, the node that is not connected is refused.
+   * If two nodes share a secret key, they have the same peer id, and each new connection replaces the other node's. The
+   * first few of these replacements are accepted, so that both nodes can be told about the duplicate key. After that,
+   * the node that is connected keeps its connection, and the other one is refused.
    */
   admits(peer: PeerId, incarnation: string, isConnected: boolean): boolean {
     const seen = this.#peers.get(peer) ?? { current: incarnation, former: [], returns: 0 }

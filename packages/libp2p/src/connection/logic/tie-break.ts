@@ -4,11 +4,11 @@
 // so a connection can be dropped without loss until then. A node numbers its hellos, and has at most one pending per
 // peer.
 //
-// When both nodes send a hello at the same time, the node with the smaller id wins:
-//
-// - The node with the larger id acks the winner's hello and drops its own attempt. The ack carries the number of the
-//   last hello that this node has sent. Its hellos up to that number are then obsolete.
-// - The node with the smaller id does not answer the hello that it received until its own hello gets a reply.
+// When both nodes send a hello at the same time, the dial of the node with the smaller id wins. Call that node A, and
+// the other one B:
+// - B acks A's hello and drops its own dial. The ack carries the number of B's last hello, which tells A to ignore B's
+//   hellos up to that number.
+// - A does not answer B's hello until its own hello has got a reply.
 //
 // In all other cases, a new hello means that its sender has lost the existing connection, so the new one replaces it.
 
@@ -20,7 +20,8 @@ export interface TieBreakState {
   /** The outbound connection on which this node has sent a hello frame and is waiting for the reply. */
   readonly pendingHello: ConnectionKey | undefined
   /**
-   * Further outbound connections to the peer. This node sends no hello on them until its hello on `pendingHello` gets a
+   * Additional connections that this node has dialled to the same peer. This node sends a hello (the first handshake
+   * frame) on only one connection at a time. These connections therefore wait until the hello on `pendingHello` gets a
    * reply.
    */
   readonly waiting: readonly Dialled[]
@@ -32,8 +33,9 @@ export interface Current {
   readonly key: ConnectionKey
   readonly incarnation: string
   /**
-   * Highest sequence number that is obsolete for the peer's hello frames (the first frame of each connection). A hello
-   * with this number or a lower one may still arrive, and its connection is then dropped.
+   * The highest sequence number of a hello that the current connection has made obsolete. A hello is the first frame of
+   * each connection that the peer dials, and the peer numbers its hellos in order. If a delayed hello arrives with this
+   * number or a lower one, its connection is dropped.
    */
   readonly floor: number
 }
@@ -142,9 +144,11 @@ function onGone(state: TieBreakState, key: ConnectionKey): Step {
 }
 
 /**
- * Moves on to the next candidate connection to the peer. Does nothing while this node's own hello awaits a reply. If
- * hellos from the peer are still unanswered, this node accepts the latest one. If there are none, it sends a hello on
- * the next waiting outbound connection.
+ * Chooses the next connection to use for the peer. A connection is set up by a handshake: the dialer sends a hello
+ * frame, and the other side accepts it. The first rule that applies decides:
+ * 1. If this node awaits the reply to its own hello, do nothing.
+ * 2. If the peer has sent hellos that this node has not answered, accept the latest one.
+ * 3. If another outbound connection is waiting, send a hello on it.
  */
 function next(state: TieBreakState, effects: TieBreakEffect[]): Step {
   if (state.pendingHello !== undefined) return [state, effects]

@@ -3,9 +3,11 @@ import type { PeerId } from '@mosaik/core'
 /** Time after an unsuccessful hole punch before the next one for the same peer, ms. */
 export const PUNCH_INTERVAL = 30_000
 /**
- * Hop limits (TTL) of the hole-punching datagram; successive attempts alternate between them. The low limit should open
- * this node's NAT without reaching the peer's NAT. That matters because some gateways remember an unsolicited datagram
- * and then map the reply to another port. The high limit is for nodes behind many routers.
+ * Hop limits (TTL) of the hole-punching datagram. Successive attempts alternate between them.
+ *
+ * With the low limit, the datagram should open this node's NAT but expire before it reaches the peer's NAT. That helps,
+ * because some NATs remember an unsolicited datagram, and then send the peer's own datagrams from a different port than
+ * expected. The high limit is for a node that is more than a few routers away from its own NAT.
  */
 const HOPS = [5, 64] as const
 /**
@@ -28,13 +30,14 @@ interface PeerPlan {
 /** Schedules hole punches for each relayed peer. All times are milliseconds of one monotonic clock. */
 export interface PunchPlan {
   /**
-   * Records a hole punch and returns the hop limit for its datagram. Returns undefined if it is too early for another
-   * punch.
+   * Records an attempt to punch a hole in this node's NAT for `peer`. Returns the hop limit (IP TTL) to set on the
+   * datagram that punches the hole. Returns undefined if it is too early for another attempt.
    */
   nextHopLimit(peer: PeerId, now: number): number | undefined
   /**
-   * Records a successful hole punch. The next punch for this peer is not rate-limited, because the success shows that
-   * the peer gave its true address.
+   * Records a successful hole punch, and allows the next punch for this peer without delay. Punches are normally
+   * rate-limited, because the address that a peer gives could be false. A success shows that the address was the peer's
+   * own.
    */
   succeeded(peer: PeerId): void
   /** Records that a punched connection has broken. */
@@ -45,8 +48,8 @@ export interface PunchPlan {
    */
   cooldown(peer: PeerId, now: number): number
   /**
-   * Returns true if the reason `why` has not been given for this peer before. It ensures that each reason for staying
-   * on the relay is logged only once.
+   * Returns true the first time that it is called with this peer and reason. `why` says why the connection to the peer
+   * still goes through a relay. The caller uses the result to log each reason only once.
    */
   isNewReason(peer: PeerId, why: string): boolean
   has(peer: PeerId): boolean

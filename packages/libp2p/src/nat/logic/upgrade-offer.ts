@@ -20,7 +20,10 @@ export interface UpgradeOffer {
   readonly door?: string | undefined
 }
 
-/** Returns the frame for an offer. In version 1.0 (`isOld`), the frame is only the list of addresses. */
+/**
+ * Returns the frame with which this node offers a peer a direct connection. Pass true for `isOld` if the peer speaks
+ * protocol version 1.0, in which the frame is only the list of addresses.
+ */
 export function offerFrame({ addresses, from, door }: UpgradeOffer, isOld: boolean): CanonicalValue {
   return isOld ? addresses : { addresses, ...(from !== undefined && { from }), ...(door !== undefined && { door }) }
 }

@@ -90,9 +90,10 @@ const refuse = async (): Promise<never> => {
 }
 
 /**
- * Settings shared by the public and the private DHT. Only provider records are stored, because arbitrary values would
- * need validators that know who may write. kad-dht does not renew the records; the code that publishes a record must do
- * that.
+ * Settings shared by the public and the private DHT.
+ *
+ * The DHT stores only provider records. Storing arbitrary values would need validators that know who may write them.
+ * With these settings, kad-dht does not renew provider records, so the code that publishes a record must renew it.
  */
 const COMMON: KadDHTInit = {
   validators: { pk: refuse },

@@ -95,10 +95,12 @@ class KadRendezvous implements RendezvousSession {
   readonly #background: readonly Promise<void>[]
   readonly #own: PublishedRecords
   /**
-   * A function that stops exempting DHT peers from Mosaik's handshake.
+   * A function that ends the handshake exemption for DHT peers.
    *
-   * A DHT may include nodes of any network. While this node is in the DHT, it therefore keeps connections to DHT peers
-   * open even if their handshake fails. The exemption does not apply in the private DHT if this node requires a secret.
+   * Mosaik normally closes a connection on which its own handshake fails. A DHT may include nodes of other networks,
+   * which cannot pass that handshake. While this node is in the DHT, it therefore keeps such connections open.
+   *
+   * There is no exemption if this node uses the private DHT and requires a network secret.
    */
   readonly #stopTolerating: () => void
   readonly #releaseRecords: () => void
@@ -121,7 +123,8 @@ class KadRendezvous implements RendezvousSession {
 
   async provide(key: UniqueId, options?: WaitOptions): Promise<void> {
     this.#admit('provide', options)
-    // Do not publish a record without addresses, because its receivers would drop it.
+    // Skip publishing if the published record is still current. Also skip it if this node has no address and is not
+    // waiting for one from a relay, because DHT servers drop a record without addresses.
     if (this.#own.isCurrent(key) || (this.#own.addresses.length === 0 && !this.#own.isWaiting)) return
     const { serve, name } = this.#settings
     const cid = await cidOf(key)
@@ -170,7 +173,7 @@ class KadRendezvous implements RendezvousSession {
         if (next.value.name === 'PROVIDER') yield* this.#fresh(next.value.providers, seen)
       }
     } catch (error) {
-      // A timeout after some results is a normal end of the query.
+      // A timeout is a normal end of the query if some providers have been found already. An abort is still an error.
       if (seen.size > 1 && !this.#isAborted(options)) return
       throw this.#failure('find', options, error)
     } finally {
@@ -267,7 +270,10 @@ async function stored(host: ServiceHost, peer: Libp2pPeerId): Promise<PeerInfo['
 
 const withPeer = (address: string, id: string): string => (address.endsWith(`/p2p/${id}`) ? address : `${address}/p2p/${id}`)
 
-/** Maximum number of keys that are remembered as published. An evicted key is published again at its next `provide`. */
+/**
+ * Maximum number of DHT keys for which this node remembers that it has published a record. Forgetting a key is
+ * harmless: the next `provide` call just publishes the record again.
+ */
 const MAX_KEYS = 64
 
 /** Tracks which records this node has published in one DHT, when, and with which addresses. */

@@ -31,8 +31,9 @@ export function createIdentify(host: ServiceHost): Identify {
     const [{ identify, identifyPush }, { ping }] = await Promise.all([import('@libp2p/identify'), import('@libp2p/ping')])
     await host.recordProtocols()
     const asker = identify({ timeout: IDENTIFY_TIMEOUT })(components)
-    // Pushes are scheduled here and not by the push service, whose debounce timer would keep the process alive after
-    // the service has stopped.
+    // libp2p's identify-push service tells peers when this node's addresses or protocols change. Its automatic pushes
+    // are turned off, and `onUpdate` below schedules them instead. The service's own debounce timer would keep the
+    // process alive after the service has stopped.
     const pusher = identifyPush({ timeout: IDENTIFY_TIMEOUT, runOnSelfUpdate: false, debounce: 0 })(components)
     const onUpdate = (): void => {
       cancelPush()

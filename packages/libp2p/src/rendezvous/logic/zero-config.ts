@@ -17,7 +17,10 @@ export interface DiscoverySources {
   readonly mdns: boolean
   /** Whether BitTorrent's Mainline DHT is used. */
   readonly mainline: boolean
-  /** Whether joining the public Kademlia DHT is allowed. It is joined only on request. */
+  /**
+   * Whether the node may join the public Kademlia DHT. This is only a permission: the node does not join that DHT
+   * unless it is asked to.
+   */
   readonly publicDht: boolean
 }
 

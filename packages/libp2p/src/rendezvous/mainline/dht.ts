@@ -141,14 +141,17 @@ class ReadOnlySocket extends EventEmitter {
     this.#socket.on('close', () => this.emit('close'))
   }
 
-  /** Sends a query with the read-only flag. The first packet binds the socket to a free port. */
+  /**
+   * Sends a DHT query, after inserting the flag that marks this node as read-only (BEP 43). The socket is not bound in
+   * advance: sending the first packet binds it to a free port.
+   */
   send(packet: Buffer, _offset: number, _length: number, port: number, host: string): void {
     if (this.#isClosed) return
     const parts = [packet.subarray(0, -TAIL_BYTES), READ_ONLY, packet.subarray(-TAIL_BYTES)]
     try {
       this.#socket.send(parts, port, host, (error) => void (error !== null && this.emit('error', error)))
     } catch (error) {
-      this.emit('error', error) // Do not throw: the library also sends from its timers.
+      this.emit('error', error) // Emit the error instead of throwing it. The DHT library also calls `send` from its timers, where nothing would catch an exception.
     }
   }
 

@@ -14,12 +14,14 @@ import { isRecordCurrent, type MainlineRecord, decodeRecord, chooseSlot, encodeR
 const ISOLATED_BACKOFF = { initial: 1_000, factor: 1.6, max: 120_000, jitter: 0.25 } as const
 /**
  * Minimum pause between two accesses to the DHT while the node has peers, ms. The actual pause is up to a third longer.
- * A connected node keeps reading and publishing records so that the two halves of a split network can reconnect.
+ *
+ * Even a node with peers keeps reading and publishing DHT records. If the network has split, that lets the two halves
+ * find each other again.
  */
 const SETTLED_MS = 10 * 60_000
 /**
- * Interval at which the node checks whether its connections or addresses have changed, ms. It polls only during the
- * pause between two accesses to the DHT.
+ * Interval at which the node checks whether its connections or addresses have changed, ms. These checks run during the
+ * pause between two accesses to the DHT, so that a change can end the pause early.
  */
 const POLL_MS = 1_000
 /** Time for which the result of looking up a peer is reused, ms. */

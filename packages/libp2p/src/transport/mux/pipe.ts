@@ -10,13 +10,14 @@ export const MAX_STREAM_WINDOW: number = 2 * 1024 * 1024
 /** Size of the send queue at which the writer must wait, bytes. */
 const HIGH_WATER_BYTES = 256 * 1024
 /**
- * Number of bytes above which a stream counts as a bulk transfer and gets lower priority. A stream's count is the bytes
- * that it has queued, plus the bytes that it has sent since the connection's last ping (`Mark` frame).
+ * Threshold, in bytes, above which a stream counts as a bulk transfer and gets lower priority. It is compared with the
+ * sum of two amounts: the bytes that the stream has queued, and the bytes that it has sent since the connection's last
+ * ping (`Mark` frame).
  */
 const BULK_BYTES = 16 * 1024
 /**
- * Threshold for growing the receive window, ms: the window grows whenever the reader consumes a quarter of it in less
- * than this time. This lets a stream use the full bandwidth even on a high-latency path.
+ * Threshold for growing the receive window, ms. Whenever the reader consumes a quarter of the window in less than this
+ * time, the window grows. A larger window lets a stream use the full bandwidth even on a high-latency path.
  */
 const QUARTER_MS = 25
 const MAX_REASON_BYTES = 256
@@ -55,8 +56,11 @@ export class MuxPipe implements Pipe, SendSource {
   readonly #held: Fifo<Uint8Array> = createFifo()
   #inbound: 'open' | 'ended' | 'delivered' | 'stopped' = 'open'
   /**
-   * Receive-side flow control, bytes. `#window` is the window size, and `#allowed` is the peer's remaining credit.
-   * `#taken` counts the bytes read since credit was last granted, at the time `#grantedAt`.
+   * State of the flow control for received data:
+   * - `#window`: the size of the receive window, in bytes.
+   * - `#allowed`: the number of bytes that the peer may still send (its credit).
+   * - `#taken`: the number of bytes read since this side last granted credit.
+   * - `#grantedAt`: the time of that grant.
    */
   #window = INITIAL_STREAM_WINDOW
   #allowed = INITIAL_STREAM_WINDOW

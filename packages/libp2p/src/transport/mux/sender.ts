@@ -8,14 +8,15 @@ import { MuxFrameType, MUX_HEADER_BYTES, MAX_DATA_BYTES, writeHeader } from './f
  */
 export const MIN_FLIGHT_BYTES: number = 512 * 1024
 /**
- * Highest value of the adaptive limit on unacknowledged bulk data, bytes. It is reached on paths with high latency and
- * high bandwidth.
+ * Upper bound for the limit on bulk data that has been sent but not yet read by the peer, in bytes. That limit adapts
+ * to the network path, and grows this far only on paths with high latency and high bandwidth.
  */
 export const MAX_FLIGHT_BYTES: number = 16 * 1024 * 1024
 
 /**
- * Tolerated queueing delay, ms. The limit on bulk data in flight grows only while the measured delay is less than this
- * value plus half a round-trip time.
+ * Tolerated queueing delay, ms. The queueing delay is the time by which a ping's round trip exceeds the shortest recent
+ * one. The limit on bulk data in flight grows only while this delay is less than this value plus half a round-trip
+ * time.
  */
 const TOLERATED_MS = 1
 /**
@@ -55,8 +56,9 @@ export interface MuxWriter {
 /** A stream that has something to send. */
 export interface SendSource {
   /**
-   * Returns true if this stream has sent so much since the connection's last ping (`Mark` frame) that other streams
-   * take priority. `lap` is the number of pings sent so far, which identifies the last ping.
+   * Returns true if this stream has recently sent so much data that other streams should go first. The data is counted
+   * from the connection's last ping (`Mark` frame). `lap` is the number of pings sent so far, so a new value tells the
+   * stream to restart its count.
    */
   isBulk(lap: number): boolean
   /**
@@ -79,8 +81,8 @@ const TURN_BYTES: number = MUX_HEADER_BYTES + MAX_DATA_BYTES + MUX_HEADER_BYTES
 /** Capacity of a batch of frames, bytes: four stream writes of the maximum size, plus one ping (`Mark` frame). */
 const BATCH_BYTES: number = 4 * TURN_BYTES + MUX_HEADER_BYTES
 /**
- * Size up to which a batch of frames is copied before it is written, bytes. The copy lets the batch's buffer be reused
- * at once.
+ * Maximum size of a batch of frames that is written from a copy, bytes. Copying such a small batch frees its buffer for
+ * reuse at once, without waiting for the write to finish.
  */
 const SMALL_BYTES = 4096
 /** Maximum number of batch buffers that are pooled for reuse by all connections of the process. */
@@ -113,9 +115,10 @@ export class FrameBatch {
 }
 
 /**
- * Schedules the frames that a connection sends. Streams that send little go first, and bulk streams share the rest
- * round-robin. Bulk data in flight is limited to what the peer reads within a millisecond or two, so that small
- * messages never wait long behind it.
+ * Decides the order in which a connection sends its frames, so that small messages never wait long behind bulk data.
+ *
+ * Streams that send little go first. Streams that send a lot (bulk streams) take turns in using the remaining capacity.
+ * In addition, the amount of bulk data in flight is limited to what the peer reads within a millisecond or two.
  */
 export class MuxSender {
   readonly #writer: MuxWriter
@@ -125,8 +128,8 @@ export class MuxSender {
   readonly #bulk: Fifo<SendSource> = createFifo()
   readonly #controls: [MuxFrameType, number, Uint8Array][] = []
   /**
-   * One item per unanswered ping (`Mark` frame): the total bulk bytes sent before the ping, and the time at which it
-   * was sent.
+   * The pings (`Mark` frames) that the peer has not answered yet, oldest first. `bulk` is the total number of bulk
+   * bytes that were sent before the ping, and `at` is the time at which the ping was sent.
    */
   readonly #marks: Fifo<{ readonly bulk: number; readonly at: number }> = createFifo()
   #flight: Flight = NO_FLIGHT

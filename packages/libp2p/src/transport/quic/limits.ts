@@ -1,8 +1,9 @@
 /** The limits of the QUIC transport. docs/reference/limits.md lists them. */
 export interface QuicLimits {
   /**
-   * Idle timeout of a connection, ms. The timer restarts when the first unanswered keep-alive is sent, so a killed peer
-   * is detected within `idleMs` plus one keep-alive interval.
+   * Idle timeout of a connection, ms. After a peer is killed, up to one keep-alive interval passes before this node
+   * sends a keep-alive. Sending that first unanswered keep-alive restarts the idle timer. A killed peer is therefore
+   * detected within `idleMs` plus one keep-alive interval.
    */
   readonly idleMs: number
   /** Longest time that a closing listener spends notifying its peers, ms. */
@@ -25,8 +26,9 @@ export interface QuicLimits {
   /** Kernel buffers of a socket, bytes. */
   readonly socketBytes: number
   /**
-   * Number of spare accept calls that a listener keeps pending on the native binding. Each call can serve one new
-   * handshake. The listener also keeps one call pending for each handshake in progress.
+   * Number of new handshakes that a listener is ready to start at any time. The native QUIC binding needs one pending
+   * accept call per handshake. The listener therefore keeps this many spare calls pending, in addition to one for each
+   * handshake in progress.
    */
   readonly handshakes: number
   /**

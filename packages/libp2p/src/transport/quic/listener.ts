@@ -23,8 +23,11 @@ const POLL_MS = 100
 const IDLE_POLL_MS = 500
 
 /**
- * A QUIC listener on one UDP socket. In the native binding, each handshake occupies one pending accept call. The
- * listener always keeps spare calls pending, so that half-open handshakes cannot block other peers.
+ * A QUIC listener on one UDP socket.
+ *
+ * The native binding needs one pending accept call for each incoming handshake, and the call stays occupied until that
+ * handshake ends. Stalled handshakes could thus occupy all calls and lock out other peers. The listener prevents this
+ * by always keeping spare accept calls pending.
  */
 export class QuicListener extends TypedEventEmitter<ListenerEvents> implements Listener {
   readonly #init: ListenerInit
@@ -81,9 +84,9 @@ export class QuicListener extends TypedEventEmitter<ListenerEvents> implements L
   }
 
   /**
-   * Keeps enough accept calls pending in the native QUIC binding, where each handshake occupies one. It starts one call
-   * for each unfinished handshake, plus `limits.handshakes` spare ones for new peers. Returns the number of unfinished
-   * handshakes.
+   * Makes sure that the listener can accept new connections. In the native QUIC binding, each handshake occupies one
+   * pending accept call until it finishes. So this method starts calls until there is one for each unfinished
+   * handshake, plus `limits.handshakes` spare ones for new peers. Returns the number of unfinished handshakes.
    */
   #provide(server: NativeServer): number {
     if (this.#server !== server) return 0

@@ -7,12 +7,13 @@ import type { ResolvedOptions } from '../../options.ts'
 export interface NativeStream {
   id(): number
   /**
-   * Reads at most `max` bytes, and allocates that many while it waits. Returns null at a clean end, and also after an
-   * earlier read has failed.
+   * Reads at most `max` bytes. A buffer of `max` bytes stays allocated while the call waits for data. Returns null when
+   * the stream has ended cleanly, and also if an earlier read has failed.
    */
   read(max: number): Promise<Uint8Array | null>
   /**
-   * Resolves when the native side has accepted all bytes. Only one write may be pending, and `resetWrite` waits for it.
+   * Resolves when the native QUIC library has accepted all bytes. Only one write may be pending at a time. A call of
+   * `resetWrite` waits until the pending write has finished.
    */
   write(bytes: Uint8Array): Promise<void>
   finishWrite(): Promise<void>

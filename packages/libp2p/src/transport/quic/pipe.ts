@@ -270,9 +270,11 @@ export function quicStreams(native: NativeConnection): PipeSource {
 }
 
 /**
- * Accepts the streams that the peer opens. Each native accept call yields only one stream per event-loop iteration, so
- * with a single call a busy node would need seconds for a burst of streams. The number of pending calls therefore
- * starts at one and grows with the number of open streams.
+ * Accepts the streams that the peer opens, and passes each one to `onPipe`.
+ *
+ * Several calls of `native.inboundStream()` may be pending at once. One call yields at most one stream per event-loop
+ * iteration. With only one pending call, a busy node would need seconds to accept a burst of streams. So the number of
+ * pending calls starts at one, and grows with the number of open streams.
  */
 function acceptAll(native: NativeConnection, onPipe: (pipe: Pipe) => void): void {
   let open = 0

@@ -3,7 +3,10 @@ import type { QuicConnection } from './connection.ts'
 
 /** Time after which a hole-punched port closes if its peer has not connected, ms. */
 const WAIT_MS = 10_000
-/** Number of accept calls that are kept pending. Each unfinished handshake ties up one of these calls. */
+/**
+ * Number of concurrent calls that wait to accept a connection on the port. A call stays busy until its handshake has
+ * finished, so with only one call, a stalled handshake would block the port.
+ */
 const PENDING_ACCEPTS = 2
 /** Maximum total number of handshakes that a hole-punched port accepts, from all senders together. */
 const MAX_HANDSHAKES = 16

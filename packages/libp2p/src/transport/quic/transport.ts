@@ -37,7 +37,10 @@ export function quic(limits: Partial<QuicLimits> = {}): (components: TransportCo
 
 /** The methods that Mosaik's QUIC transport has in addition to libp2p's interface. */
 export interface OwnQuic {
-  /** Listens on a port for one peer. libp2p does not know this listener, so its address is not advertised. */
+  /**
+   * Listens on a hole-punched UDP port, on which only `peer` may connect. The listener is not registered with libp2p,
+   * so its address is not advertised.
+   */
   listenFor(peer: string, udpAddress: Pick<UdpAddress, 'family' | 'port'>, onClosed: () => void): PunchPort
   /** Opens a raw QUIC connection that bypasses libp2p. */
   connectTo(udpAddress: UdpAddress, signal: AbortSignal): Promise<NativeConnection>

@@ -67,9 +67,10 @@ export async function createCertificate(identity: PrivateKey): Promise<{ readonl
  */
 export async function verifyCertificate(certificate: X509Certificate | undefined): Promise<PeerId> {
   if (certificate === undefined) throw new Error('the peer presented no certificate in the TLS handshake')
-  // Find libp2p's certificate extension with a plain byte search. This is safe even if the search matches elsewhere in
-  // the certificate. The bytes found must still contain a signature of this connection's key, and only the owner of the
-  // peer id can make that signature.
+  // Find libp2p's certificate extension by searching the raw bytes for its object id, instead of parsing the
+  // certificate. The search could match in another field, but an attacker gains nothing from that. Whatever follows the
+  // match must still hold a signature of the certificate's public key, and only the owner of the peer id can make that
+  // signature.
   const at = certificate.raw.indexOf(OID.identity)
   if (at === -1) throw new Error('the TLS certificate names no peer id, because it lacks the libp2p extension')
   const behind = certificate.raw.subarray(at + OID.identity.length)

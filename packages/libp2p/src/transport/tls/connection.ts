@@ -134,9 +134,11 @@ export class TlsConnection extends AbstractMultiaddrConnection {
 }
 
 /**
- * A faster `socket.on('data', onChunk)`. It bypasses the socket's Readable while that is flowing and empty. The
- * Readable schedules a tick for each TLS record, which takes about a tenth of a busy reader's time. Node's `onread`
- * option would avoid that, but accepted TLS sockets do not have it.
+ * A faster `socket.on('data', onChunk)`.
+ *
+ * Node's Readable stream schedules a tick for each TLS record, which takes about a tenth of a busy reader's time. This
+ * function passes chunks directly to `onChunk` instead, whenever the stream is flowing and has nothing buffered. Node's
+ * `onread` option would have the same effect, but accepted TLS sockets do not support it.
  */
 export function readChunks(socket: Readable, onChunk: (chunk: Buffer) => void): void {
   const push = socket.push.bind(socket)

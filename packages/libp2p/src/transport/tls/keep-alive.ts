@@ -9,15 +9,17 @@ const QUIET_MS = 1000
  */
 const BUSY_MS = QUIET_MS / 64
 /**
- * Traffic thresholds, in reads and writes per check interval. The interval is halved after at least `MANY` reads and
- * writes, and doubled after fewer than `FEW`.
+ * Thresholds for adapting how often a connection is checked for silence. They count the reads and writes in one check
+ * interval. With at least `MANY`, the interval is halved. With fewer than `FEW`, it is doubled.
  */
 const [MANY, FEW] = [16, 4]
 
 /**
- * Returns the next check interval, ms. `traffic` is the number of reads and writes in the last interval. The interval
- * is adjusted to span several messages. The peer is pinged only after a whole interval of silence, so pings then add
- * little traffic.
+ * Returns the next interval between keep-alive checks, ms. `traffic` is the number of reads and writes in the last
+ * interval.
+ *
+ * The interval grows or shrinks until it covers several messages. The peer is pinged only after a whole interval of
+ * silence. With such an interval, the normal gap between two messages triggers no ping, so pings add little traffic.
  */
 function nextInterval(interval: number, traffic: number): number {
   if (traffic < FEW) return Math.min(QUIET_MS, interval * 2)
@@ -32,8 +34,9 @@ const SILENT_MS = 2000
 export interface KeepAliveInit {
   readonly clock: Pick<Clock, 'after' | 'monotonic'>
   /**
-   * True on the side that dialled. On a connection with little traffic, only the dialer sends pings. If both sides did,
-   * each reply would trigger another ping.
+   * True on the side that dialled. On a connection with little traffic, only that side sends pings. A side pings when
+   * it has sent data and heard nothing back. If both sides did that, every reply to a ping would count as unanswered
+   * data, and the pings would never stop.
    */
   readonly isDialer: boolean
   /** Pings the peer's process. */
@@ -45,8 +48,8 @@ export interface KeepAliveInit {
 }
 
 /**
- * Pings a peer that has fallen silent. The busier the connection, the sooner the ping is sent. No timer runs while
- * nothing is sent.
+ * Pings a peer that has fallen silent. The more traffic the connection had before the silence, the sooner the ping is
+ * sent. An idle connection, on which nothing is sent, needs no timer.
  *
  * A ping also speeds up recovery from packet loss. TCP retransmits a lost packet as soon as a later packet, such as the
  * ping, reaches the peer. Without a later packet, TCP waits 200 ms.
@@ -108,8 +111,9 @@ export class KeepAlive {
   }
 
   /**
-   * Delay until the next check, ms. Normally it is the check interval. Once the peer has been silent for longer than
-   * that, the delay equals the length of the silence so far, up to `QUIET_MS`.
+   * Delay until the next check, ms. Normally it is the check interval. While the peer stays silent, the checks back
+   * off: the delay equals the length of the silence so far, once that exceeds the interval. The delay is at most
+   * `QUIET_MS`.
    */
   get #wait(): number {
     return Math.min(QUIET_MS, Math.max(this.#interval, this.#silence))

@@ -85,7 +85,7 @@ export function withTls(given: Listener, acceptor: TlsAcceptor): Listener {
       gone()
       socket.unshift(bytes)
       if (bytes[0] === HANDSHAKE) void acceptor.accept(socket)
-      else if (server.listening) plain?.(socket) // libp2p throws if it is given a socket after its listener has closed.
+      else if (server.listening) plain?.(socket) // Pass other traffic to libp2p, but only while the listener is open: libp2p throws if it is given a socket after that.
       else socket.destroy()
     }
     if (waiting.add(socket).size > MAX_HANDSHAKES) socket.destroy()
@@ -95,8 +95,9 @@ export function withTls(given: Listener, acceptor: TlsAcceptor): Listener {
       .once('close', gone)
     socket.setTimeout(HANDSHAKE_MS, () => socket.destroy())
   }
-  // Force `exclusive: true` on every `listen` call, because libp2p passes no listen options for Unix sockets. In a
-  // node:cluster worker, a socket that is not exclusive would belong to the primary process.
+  // Make this process own its listening socket. In a node:cluster worker, the socket would belong to the primary
+  // process unless `listen` gets `exclusive: true`. libp2p passes no listen options for Unix sockets, so wrap `listen`
+  // to add that option to every call.
   const listen = server.listen.bind(server)
   Object.assign(server, { listen: (options: ListenOptions, done: () => void) => listen({ ...options, exclusive: true }, done) })
   server.removeAllListeners('connection').on('connection', onSocket)

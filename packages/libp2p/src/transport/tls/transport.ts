@@ -125,9 +125,11 @@ function expectSoon(socket: Socket): void {
   const check = (): void => {
     if (socket.connecting) socket.destroy(new Error(`no answer over TCP within ${NEAR_MS} ms`))
   }
-  // Count the timeout in short steps, so that a long block of the event loop uses up only one step. The socket may
-  // connect during such a block, and the runtime must get time to report that before `check` runs. One `setImmediate`
-  // is enough for Node, but Deno needs more event-loop iterations.
+  // Count the timeout as several short timer steps, so that a blocked event loop does not cause a false timeout. The
+  // socket may connect while the loop is blocked, and the runtime needs time to report that before `check` runs. A long
+  // block uses up only one step, and the remaining steps give the runtime that time.
+  //
+  // A single timer followed by one `setImmediate` would be enough for Node, but Deno needs more event-loop iterations.
   let steps = 0
   const timer = setInterval(() => ++steps === NEAR_STEPS && setImmediate(check), STEP_MS)
   socket.once('connect', () => clearInterval(timer)).once('close', () => clearInterval(timer))
@@ -146,7 +148,8 @@ function detectStall(socket: TLSSocket, host: string, port: number, onStalled: (
   let isOver = false
   let probe: Socket | undefined
   let timer: NodeJS.Timeout | undefined
-  // If this process was busy, the response may be waiting unread. `setImmediate` lets Node read it before `task` runs.
+  // Runs `task` after `ms`, unless the handshake has ended by then. If this process was busy, the peer's response may
+  // already have arrived unread when the timer fires. `setImmediate` lets Node read it first.
   const ifLate = (ms: number, task: () => void): void => {
     if (!isOver) timer = setTimeout(() => setImmediate(() => isOver || task()), ms)
   }

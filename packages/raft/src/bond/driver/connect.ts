@@ -94,7 +94,10 @@ function isReason(value: unknown): value is CloseReason {
  */
 const PENDING = { total: 256, perPeer: 4 }
 
-/** Accepts incoming bonds, up to the `PENDING` limits. A bond is refused if the dialling peer is not in the catalog. */
+/**
+ * Accepts bonds that peers have dialled. A bond is the link between two nodes that have groups in common. `PENDING`
+ * limits how many bonds may be in setup at once. A bond is refused if the dialling peer is not in the catalog.
+ */
 export class BondAcceptor {
   readonly #context: BondContext
   readonly #take: (link: Link, start: StartFrame) => void

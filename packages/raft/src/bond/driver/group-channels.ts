@@ -91,7 +91,10 @@ export class GroupChannels {
 /** The parts of a bond that `ChannelOpener` uses. */
 export interface ChannelOpenerHost {
   readonly peerId: PeerId
-  /** True if this node opens the channels. Otherwise it asks the peer to open them. */
+  /**
+   * True if this node is the side of the bond that opens the groups' channels. Only one of the two nodes may do that;
+   * the other has to ask it to open a channel.
+   */
   readonly isPacer: boolean
   /** Returns the local group that the peer asks for, or the reason for refusing the peer. */
   admit(groupId: GroupId): LocalGroup | CloseReason
@@ -124,7 +127,10 @@ export class ChannelOpener {
     this.#host = host
   }
 
-  /** Opens a channel for the group, or asks the peer to open one. */
+  /**
+   * Starts opening a channel for the group. Only the node with the lower peer id (`isPacer`) may open channels. If that
+   * is the peer, this node asks the peer to open it.
+   */
   request(group: LocalGroup): void {
     if (this.#host.isPacer) this.#open(group)
     else this.#host.sendFrame({ type: 'ask', groupId: group.groupId })
@@ -175,8 +181,8 @@ export class ChannelOpener {
   #onDeny({ groupId, reason }: Of<'deny'>): void {
     if (this.#host.isPacer)
       throw bondViolation('received a deny frame from the peer with the higher id; only the peer with the lower id may deny a channel')
-    // No retry is needed here, because a timer repeats the request after a backoff anyway. Just count and log the
-    // denial.
+    // The peer has refused this node's request to open a channel for a group. Only count and log the refusal. There is
+    // no need to retry here, because a timer repeats the request after a backoff anyway.
     this.#context.metrics.groupEnded(reason.name)
     this.#context.logger.debug(
       'peer %s refused to open a channel for group %s: %s %s',

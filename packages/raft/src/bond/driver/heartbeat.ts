@@ -48,7 +48,8 @@ export class Heartbeat {
     if (channel.group.status !== undefined) this.#pendingStatuses.add(channel)
     this.retime()
     // Exchange heartbeats immediately, because they carry the group's status message. Each side needs the other's
-    // status to know which messages it may send.
+    // status to know which messages it may send. Only one of the two nodes (`isPacer`) starts an exchange; the other
+    // one replies.
     if (this.#host.isPacer) this.#due()
   }
 
@@ -70,8 +71,9 @@ export class Heartbeat {
   }
 
   /**
-   * Handles a heartbeat from the peer, which also acknowledges this node's heartbeats. Returns the send time of the
-   * newest acknowledged one, or undefined if nothing new is acknowledged. Throws `ERR_PROTOCOL`.
+   * Handles a heartbeat from the peer, which also acknowledges this node's heartbeats. Returns the time at which this
+   * node sent the newest heartbeat that is now acknowledged, or undefined if nothing new is acknowledged. Throws
+   * `ERR_PROTOCOL` for an invalid heartbeat.
    */
   received(beat: Beat): number | undefined {
     const sentAt = this.#timer.detector.received(beat)
@@ -101,9 +103,10 @@ export class Heartbeat {
    * Builds the next heartbeat from the current state, or returns undefined if none is due. Heartbeats never pile up: at
    * most one is due at a time.
    *
-   * `isCaughtUp` is false while frames of the bond protocol itself are still queued. The groups' status messages then
-   * wait for a later heartbeat. Otherwise a channel's status could overtake the last frame of its handshake, and the
-   * peer would end the bond.
+   * A heartbeat can also carry the status messages of groups. They are left for a later heartbeat if `isCaughtUp` is
+   * false, which means that handshake frames or other frames of the bond protocol itself are still queued. A heartbeat
+   * is sent ahead of queued frames. A group's status could therefore arrive before that group's handshake has finished,
+   * and the peer would then close the link (bond).
    */
   next(isCaughtUp: boolean): Beat | undefined {
     if (!this.#isDue) return undefined
@@ -131,8 +134,8 @@ export class Heartbeat {
 }
 
 /**
- * The heartbeat timer of one bond. It runs at the shortest interval among the bond's groups, and stops while no channel
- * is up.
+ * The heartbeat timer of one bond: the link to a peer, shared by all groups that both nodes are in. The timer runs at
+ * the shortest heartbeat interval among those groups, and stops while no group is active on the link.
  */
 class HeartbeatTimer {
   readonly detector: BondFailureDetector

@@ -182,7 +182,10 @@ export class BondNode implements PeerStateHost, PeerFollower {
   }
 }
 
-/** The fields of a peer's catalog entry that affect bonding. */
+/**
+ * The fields of a peer's catalog entry that affect this node's bond with the peer. A bond is the link that the groups
+ * of two nodes share.
+ */
 interface BondingFields {
   readonly startedAt: number
   readonly groups: ReadonlySet<string>

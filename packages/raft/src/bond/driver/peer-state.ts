@@ -69,7 +69,8 @@ class DesiredGroups {
   }
 
   /**
-   * The groups in phase `now`: their channel to this peer is either open already, or should be opened without delay.
+   * The groups that need a channel to this peer and are not waiting to retry (phase `now`). For each of them, the
+   * channel is either open already or should be opened without delay.
    */
   get due(): LocalGroup[] {
     return [...this.#desiredGroups].filter(([, { phase }]) => phase === 'now').map(([group]) => group)
@@ -80,8 +81,10 @@ class DesiredGroups {
   }
 
   /**
-   * Adds a group that needs a channel to this peer. Returns whether to try opening that channel now. Set `hasChanged`
-   * if something has changed that could make a previously failed attempt succeed. This cancels any pending backoff.
+   * Records that a group needs a channel to this peer. Returns whether the caller should try to open that channel now.
+   *
+   * After a failed attempt, the group normally waits for a backoff delay. Pass true for `hasChanged` to skip that wait,
+   * if something has changed that could make the next attempt succeed.
    */
   add(group: LocalGroup, hasChanged: boolean): boolean {
     const desired = this.#desiredGroups.get(group)
@@ -108,8 +111,10 @@ class DesiredGroups {
   }
 
   /**
-   * Schedules another attempt to open the group's channel after a backoff. A call to `up` or `add` can cancel the
-   * attempt. `upAt` is the time at which the previous channel came up, if it ever did.
+   * Schedules another attempt to open the group's channel to this peer, after a backoff delay. A call to `up` or `add`
+   * can cancel the attempt.
+   *
+   * `upAt` is the time at which the previous channel became usable, or undefined if it never did.
    */
   later(group: LocalGroup, reason: CloseReason | undefined, upAt: number | undefined): void {
     const desired = this.#desiredGroups.get(group)
@@ -162,8 +167,9 @@ export class PeerState implements BondHost {
   readonly #redial: Retry
   #bond: PeerBond | undefined
   /**
-   * Which side dialled the current link (bond) to the peer, and the ids from that dial. They decide which link is kept
-   * when both sides dial at the same time.
+   * The record of the dial that created the current link (bond) to the peer: which side dialled, and the ids that were
+   * exchanged. If another dial arrives from the peer, as when both sides dial at the same time, this record decides
+   * which link is kept.
    */
   #origin: ExistingBond | undefined
   #dial: BondDial | undefined
@@ -249,13 +255,16 @@ export class PeerState implements BondHost {
     const before = this.#bond
     this.#bond = undefined // Cleared first, so that the end of the old bond does not trigger a redial.
     void before?.close(GroupCloseReasons.Replaced)
-    if (this.#isClosed) return void link.close(CloseReasons.GracefulShutdown) // A group's callback may have closed the node when the old bond ended.
+    if (this.#isClosed) return void link.close(CloseReasons.GracefulShutdown) // Closing the old bond runs the groups' callbacks, and one of them may have closed this node.
     this.#seen = start.token
     link.send(encodeFrame({ type: 'welcome', run: this.#context.run }))
     this.#begin(link, { dialledBy: 'them', started: true, token: start.token, run: start.run })
   }
 
-  /** Closes the bond and stops all attempts. Resolves when the peer has closed its side, within 2 s. */
+  /**
+   * Closes the bond (the groups' link to this peer), and stops dialling the peer. Resolves when the peer has closed its
+   * side, or after 2 s at the latest.
+   */
   async close(): Promise<void> {
     this.#isClosed = true
     this.#desiredGroups.clear()
@@ -325,8 +334,8 @@ export class PeerState implements BondHost {
       return this.#releaseIfUnused()
     }
     if (this.#bond === undefined) this.#ensureDial()
-    // `request` returns false if it could only ask the peer to open the group's channel. The peer may never respond, so
-    // schedule a retry now.
+    // In some cases this node cannot open the group's channel itself. `request` then asks the peer to open it, and
+    // returns false. The peer may never respond, so schedule a retry now.
     else if (!this.#bond.request(group)) this.#desiredGroups.later(group, undefined, undefined)
   }
 

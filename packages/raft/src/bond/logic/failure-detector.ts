@@ -5,20 +5,22 @@ interface Sent {
 }
 
 /**
- * Maximum number of unacknowledged heartbeats whose send time is stored. For later heartbeats, the newest stored send
- * time serves as an estimate.
+ * Maximum number of unacknowledged heartbeats whose send time is stored. If more heartbeats are unacknowledged, the
+ * send times of the later ones are not stored. The newest stored send time then stands in for theirs.
  */
 const MAX_UNANSWERED = 64
 /**
- * The sender inserts an extra heartbeat after this many bytes of data. Receiving this many bytes also counts as a sign
- * of life from the peer, like an acknowledged heartbeat.
+ * Amount of data between two extra heartbeats, in bytes. On a slow link, regular heartbeats would be delayed behind
+ * large amounts of data, so the sender inserts an extra one after this many bytes. For the receiver, the arrival of
+ * this much data also counts as a sign of life from the sender.
  */
 const STRIDE_BYTES = 16 * 1024
 
 /**
- * Numbers the heartbeats of a bond (the link between two nodes), and measures how long the peer has been silent. A late
- * timer tick adds at most twice its planned duration to that silence, so that a pause of this process is not blamed on
- * the peer.
+ * Numbers the heartbeats of a bond (the link between two nodes), and measures how long the peer has been silent.
+ *
+ * A pause of this process must not be blamed on the peer. So if the timer fires late, at most twice its planned delay
+ * is added to the silence.
  *
  * On a slow link, heartbeats would be delayed behind large amounts of data. The sender therefore inserts extra
  * heartbeats between the data, and the receiver acknowledges them as they arrive. For the receiver, the incoming data
@@ -55,9 +57,11 @@ export class BondFailureDetector {
   }
 
   /**
-   * Handles a heartbeat from the peer, which also acknowledges this node's heartbeats. Returns the send time of the
-   * newest acknowledged one, or undefined if nothing new is acknowledged. Returns `impossible` if the peer's heartbeat
-   * is a duplicate, is out of order, or acknowledges a heartbeat that was never sent.
+   * Handles a heartbeat from the peer. Its `ack` field acknowledges this node's heartbeats up to that number. Returns:
+   * - the time at which this node sent the newest heartbeat that is now acknowledged;
+   * - undefined if nothing new is acknowledged;
+   * - `impossible` if the peer's heartbeat is a duplicate, is out of order, or acknowledges a heartbeat that was never
+   *   sent.
    */
   received({ sequence, ack }: { readonly sequence: number; readonly ack: number }): number | undefined | 'impossible' {
     if (ack > this.#sequence || ack < this.#acked || sequence <= this.#received) return 'impossible'
@@ -86,8 +90,9 @@ export class BondFailureDetector {
   }
 
   /**
-   * Adds the time since the last timer tick to the time for which the peer has been silent. `expected` is the planned
-   * time between the two ticks, in ms. A late tick adds at most twice that.
+   * Advances the count of how long the peer has been silent, by the time since the last timer tick. `expected` is the
+   * planned time between two ticks, in ms. A late tick adds at most twice that, so that a pause of this process is not
+   * mistaken for silence of the peer.
    */
   tick(now: number, expected: number): void {
     this.#ms += Math.min(now - this.#lastTick, 2 * expected)

@@ -52,7 +52,10 @@ export class Handshake {
     return this.#ourProof()
   }
 
-  /** On the opener: verifies the responder's proof. After `ok`, the opener calls `prove`. */
+  /**
+   * Verifies the proof that the peer has sent in response to this node's handshake. Called only on the side that opened
+   * the handshake. If the result is `ok`, that side must next call `prove` and send its own proof.
+   */
   answered(theirNonce: Uint8Array, proof: Uint8Array): HandshakeResult {
     if (this.#phase !== 'opened') return 'out of turn'
     this.#theirNonce = theirNonce

@@ -1,8 +1,9 @@
 import { createFifo } from '@mosaik/core'
 
 /**
- * The next item to send on a bond (the link that all groups of two nodes share). Type `ready` is an already encoded
- * frame of the bond's own protocol. The other types carry all or part of one group's frame.
+ * The next item to send on a bond (the link that all groups of two nodes share).
+ * - `ready`: a frame of the bond's own protocol, such as a handshake frame. It is already encoded.
+ * - `control`, `part` and `bulk`: all or part of a frame of one group. `n` is the number of that group's channel.
  */
 export type QueuedFrame =
   | { readonly type: 'ready'; readonly bytes: Uint8Array }
@@ -30,7 +31,8 @@ export interface SendQueueLimits {
    */
   readonly totalBytes: number
   /**
-   * Bytes that one group may always queue, regardless of other groups. Control and bulk frames each have this reserve.
+   * Number of bytes that one group may always queue, even if other groups have used up `totalBytes`. The reserve
+   * applies separately to the group's control (high-priority) and bulk (low-priority) frames.
    */
   readonly reservedBytes: number
 }
@@ -215,8 +217,9 @@ export class SendQueue {
   }
 
   /**
-   * Ends a channel's round-robin turn once it has sent `pieceBytes` bytes. Those may be one fragment or several small
-   * frames. The channel then moves to the back of the order.
+   * Lets the channels take turns in sending large (bulk) frames. Adds `sent` to the bytes that the channel has sent in
+   * its current turn. Once these reach `pieceBytes`, the turn ends and the channel moves to the back of the line. A
+   * turn may consist of one fragment of a frame, or of several small frames.
    */
   #endTurn(channel: ChannelQueue, sent: number): void {
     channel.turn += sent

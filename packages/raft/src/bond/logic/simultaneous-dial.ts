@@ -14,8 +14,9 @@ export interface ExistingBond {
 }
 
 /**
- * The fields of an incoming `start` frame that resolve a simultaneous dial. `run` changes whenever the peer restarts.
- * `seen` is the id of the last dial that the peer accepted from this node.
+ * The fields of an incoming `start` frame that show whether two nodes have dialled each other at the same time.
+ * - `run` is an id that changes whenever the peer restarts.
+ * - `seen` is the id of the last dial that the peer accepted from this node.
  */
 export interface IncomingStart {
   readonly run: bigint
@@ -23,12 +24,15 @@ export interface IncomingStart {
 }
 
 /**
- * Decides whether an incoming dial replaces the existing bond (`accept`) or is rejected (`refuse`).
+ * Decides whether a peer's incoming dial replaces the existing link (bond) to that peer (`accept`), or is rejected
+ * (`refuse`).
  *
  * A peer dials only while it has no bond with this node. An incoming dial therefore normally means that the peer has
- * given up the existing bond. The exception is a simultaneous dial: the peer has not restarted, and it sent its `start`
- * frame before it received this node's. In that case both sides keep the bond that was dialled by the node with the
- * lower peer id.
+ * given up the existing bond, and the dial is accepted.
+ *
+ * The exception is that both nodes dialled at the same time. This is the case if the peer has not restarted, and sent
+ * its `start` frame before it received this node's `start` frame. Both sides then keep the bond that the node with the
+ * lower peer id has dialled.
  */
 export function resolveSimultaneousDial(
   existing: ExistingBond | undefined,

@@ -3,7 +3,8 @@ import { YoungMap } from '../../logic/young-map.ts'
 
 /**
  * Maximum number of new abort signals per `PERIOD_MS` that get an event listener immediately. Further signals are
- * polled at first. The limit saves time: in Node, adding a listener costs about as much as a whole call to the group.
+ * polled instead, and get a listener only if their calls take long (see `MAX_POLLS`). The limit saves time: in Node,
+ * adding a listener costs about as much as a whole call to the group.
  */
 const MAX_LISTENERS = 500
 const PERIOD_MS = 100
@@ -28,7 +29,11 @@ class Listener<T extends Waiter<T>> {
   readonly signal: AbortSignal
   first: T | undefined
   last: T | undefined
-  /** Number of times that the signal will still be polled. 0 once `handle` is registered as its event listener. */
+  /**
+   * Number of remaining polls of the signal. When new signals arrive at a high rate, each is polled for an abort at
+   * first, instead of getting an event listener. The number is 0 once `handle` has been registered as the signal's
+   * listener.
+   */
   pollsLeft = 0
   readonly #onAbort: (waiter: T, reason: unknown) => void
 
@@ -45,10 +50,10 @@ class Listener<T extends Waiter<T>> {
 
 /**
  * Calls `onAbort` for each pending call (a *waiter*) when its `AbortSignal` aborts. All waiters of a signal share one
- * listener, because Node scans all listeners to add or remove one.
+ * listener, because Node.js scans all of a signal's listeners to add or remove one.
  *
- * When new signals arrive at a high rate, they are polled instead. An abort may then be reported slightly late, so
- * check a waiter's signal before settling the waiter.
+ * If callers pass new signals at a high rate, the tracker polls those signals instead of adding listeners. It may then
+ * report an abort slightly late. So before resolving a waiter, check whether its signal has aborted.
  */
 export class AbortTracker<T extends Waiter<T>> {
   readonly #clock: Clock
@@ -73,8 +78,9 @@ export class AbortTracker<T extends Waiter<T>> {
       return
     }
     const listener = new Listener(signal, waiter, this.#onAbort)
-    // Poll only a real `AbortSignal`. Anything else gets a listener right away, so that an invalid signal throws to the
-    // caller instead of later in the polling timer.
+    // Adding an abort listener is rate-limited (`#mayListen`). Beyond that rate, the signal's state is polled on a
+    // timer instead. An object that is not a real `AbortSignal` always gets a listener at once. If the object is
+    // invalid, the error then reaches the caller instead of being thrown later in the timer.
     const isNative: boolean = (signal as unknown) instanceof AbortSignal
     if (this.#mayListen() || !isNative) signal.addEventListener('abort', listener.handle)
     else {
@@ -93,7 +99,10 @@ export class AbortTracker<T extends Waiter<T>> {
     return this.#listenersLeft-- > 0
   }
 
-  /** Stops tracking a waiter. Must be called exactly once for every waiter that finishes. */
+  /**
+   * Stops watching `signal` on behalf of a waiter (a pending call that the signal can abort). Must be called exactly
+   * once for every waiter that finishes.
+   */
   release(signal: AbortSignal, waiter: T): void {
     const listener = this.#listeners.get(signal) as Listener<T>
     const { earlier, later } = waiter

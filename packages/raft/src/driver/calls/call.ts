@@ -11,7 +11,8 @@ export interface CallOutcome {
 export interface CallMethod<Result> {
   readonly kind: 'execute' | 'feed'
   /**
-   * Converts the outcome to the caller's result. If this function throws, only the call that it was converting fails.
+   * Converts the outcome of a call to the value that the caller receives. If the conversion throws, that call fails,
+   * and other calls are not affected.
    */
   readonly resultOf: (outcome: CallOutcome) => Result
   /** Converts `error` to the error that the caller sees, and rejects with it. */

@@ -20,21 +20,26 @@ const WINDOW_BYTES = 8 * 1024 * 1024
 /** Approximate framing overhead of one proposal, in bytes. */
 const PROPOSAL_BYTES = 24
 /**
- * Limit on how far the low-water mark may lag behind a new call's number before the mark is recomputed. The mark tells
- * the group that all calls below it have finished. The group caches the outcomes of all later calls, so an outdated
- * mark costs memory.
+ * Limit on how outdated the low-water mark may become, in command numbers.
+ *
+ * Each call carries this mark, which tells the group that all calls with lower numbers have finished. The group caches
+ * the outcomes of all calls from the mark on, so an outdated mark costs memory. Calls that are proposed together share
+ * one mark, until a new call's number is this far ahead of it. The mark is then recomputed.
  */
 const MAX_STALE_CALLS = 1_024
 
 type AnyCall = PendingCall<unknown>
 
 /**
- * Tracks this member's commands until their outcome is known. Each command gets a number within a client session, so
- * that the group applies it only once. Commands are proposed in order, and retried until they are applied. A `feed`
- * call ends earlier, as soon as the leader has appended its command.
+ * Tracks the commands that this member submits, until their outcome is known. Commands are proposed in order, and
+ * retried until they are applied. Each command gets a number within a client session, so that the group recognizes a
+ * retry and applies the command only once.
+ *
+ * A call to the group's `feed` method does not wait until its command is applied. It ends as soon as the leader has
+ * appended the command.
  *
  * All calls made in one event-loop iteration are proposed together at the end of that iteration. On a node with many
- * busy groups, one such batch may cover several iterations.
+ * busy groups, one such batch may collect the calls of several iterations.
  */
 export class PendingProposals {
   readonly #context: DriverContext
@@ -136,11 +141,15 @@ export class PendingProposals {
   }
 
   /**
-   * Returns a lower bound on the numbers of the pending commands, or `next` if no command is pending. It searches
-   * upwards from the previous result, because finding the first key of a map with many deleted entries is slow.
+   * Returns a sequence number below which no command is pending any more. The result may be lower than the number of
+   * the oldest pending command. `next` is the number that the next command will get, and so the highest possible
+   * result.
    *
-   * Calls that are proposed together get the same bound. Only then can their log entries share one object in memory (a
-   * run).
+   * The search goes upwards from the previous result. Taking the first key of `#calls` would be slow, because that map
+   * has many deleted entries.
+   *
+   * Calls that are proposed together all get the same result. The result is stored in each call's log entry, and
+   * consecutive entries can share one object in memory only if it is the same in all of them.
    */
   #lowest(next: number): number {
     if (this.#isFlushDue && next - this.#low < MAX_STALE_CALLS) return this.#low
@@ -169,7 +178,10 @@ export class PendingProposals {
     if (hasLeader) this.#proposeNext(true)
   }
 
-  /** Called when the leader has appended the call with this number. */
+  /**
+   * Called when the leader has appended a pending call's commands to its log, at `index`. `number` is the call's
+   * sequence number.
+   */
   accepted(number: number, index: Index): void {
     const call = this.#calls.get(number)
     if (call === undefined) return
@@ -180,9 +192,9 @@ export class PendingProposals {
       this.#calls.delete(number)
       this.#resolve(call, { index, replies: [] })
     }
-    // Propose the next waiting calls. If a flush is already scheduled, leave them to it, because the state machine may
-    // have made them inside `apply`. Proposing such calls at once would keep a single-member group from ever returning
-    // to the event loop.
+    // Propose the next waiting calls, unless a scheduled flush will propose them anyway. The state machine may have
+    // made those calls from inside `apply`. In a single-member group, proposing them at once could start an endless
+    // cycle of proposing and applying that never returns to the event loop.
     if (!this.#mustRetry && !this.#isFlushDue) this.#proposeNext()
   }
 
@@ -199,8 +211,8 @@ export class PendingProposals {
   }
 
   /**
-   * Called after a snapshot has replaced the state. By then, `opened` and `applied` have been called for the client
-   * sessions and outcomes in that snapshot.
+   * Called after an installed snapshot has replaced the state. The snapshot's content is reported before this call:
+   * `opened` for each of its client sessions, and `applied` for each call whose outcome it remembers.
    */
   restored(): void {
     const { state } = this.#context
@@ -261,8 +273,9 @@ export class PendingProposals {
   }
 
   /**
-   * Called when this member has left its lineage for a new one. A pending call continues in the new lineage only if it
-   * is certain that the call never reached the old lineage. All other calls fail with `error`.
+   * Called when this member has left its lineage (one history of the group) for a new one. A pending call continues in
+   * the new lineage only if it is certain that the call never reached the old lineage. All other calls fail with
+   * `error`.
    *
    * @param mayHave returns whether the old lineage may contain a call that was sent
    * @param keepsStamps whether each call keeps its id (session name and number). The call then takes effect only once,
@@ -274,8 +287,8 @@ export class PendingProposals {
   }
 
   /**
-   * Continues the client session, under the same name, in another lineage. Calls that were never sent stay pending.
-   * Calls that were already sent are removed and returned.
+   * Prepares the client session for use in another lineage. The session keeps its name, but has to be opened again
+   * there. Calls that were never sent stay pending. Calls that were already sent are removed and returned.
    */
   #reopenSession(): readonly AnyCall[] {
     const sent = [...this.#calls.values()].filter((call) => call.sent)
@@ -334,9 +347,11 @@ export class PendingProposals {
   }
 
   /**
-   * Proposes waiting calls in order, until `WINDOW_BYTES` are in flight. `again` marks the first proposal as a retry.
-   * The leader needs that mark: once it has refused a proposal, it refuses the rest of that client session until a
-   * retry arrives.
+   * Proposes waiting calls in order, until `WINDOW_BYTES` are in flight.
+   *
+   * `again` marks the first proposal as a retry. To keep a client session's commands in order, a leader that has
+   * refused one proposal also refuses the session's later ones. It stops refusing them when a proposal with this mark
+   * arrives.
    */
   #proposeNext(again = false): void {
     if (this.#waiting.length === 0 || !this.#isAdmitted()) return
@@ -407,11 +422,12 @@ function appliedElsewhere({ commands }: AnyCall): MosaikError {
 }
 
 /**
- * The client session in which a member numbers its commands. The member sends a `session-open` entry with its commands
- * until it sees that entry applied. The entry may therefore be proposed several times.
+ * The client session in which a member numbers its commands. A session must first be opened by a `session-open` log
+ * entry. The member keeps sending that entry along with its commands until it sees the entry applied, so the entry may
+ * be proposed several times.
  *
- * The group eventually forgets sessions. If a repeated `session-open` reopened a forgotten session, its commands could
- * be applied twice. Two rules prevent that:
+ * That is a risk, because the group eventually forgets a session, and with it which of its commands were applied. If a
+ * repeated `session-open` then reopened the session, those commands could be applied twice. Two rules prevent that:
  *
  * - A leader never opens the same session twice in its term.
  * - Before the member repeats `session-open` in a later term, it applies the entries of earlier terms. They show
@@ -421,14 +437,16 @@ class ClientSession {
   readonly name: string
   #isOpen = false
   /**
-   * The record of this member's attempts to open the session, or undefined before the first. `term` is the latest term
-   * in which the member proposed the `session-open` entry. `reached` is the log's last index at the first such proposal
-   * in that term.
+   * This member's latest attempt to open the session by proposing a `session-open` entry. Undefined before the first
+   * attempt.
+   * - `term`: the term of that attempt.
+   * - `reached`: the log's last index when the member first proposed the entry in that term. If a snapshot beyond this
+   *   index is installed, the member may miss the entry.
    */
   #asked: { readonly term: Term; readonly reached: Index } | undefined
   /**
-   * Whether this member cannot tell if the group has opened this session. Installing a snapshot causes that doubt,
-   * because the skipped log entries may have included the `session-open` entry.
+   * Whether this member cannot tell if the group has opened this session. It normally finds out by applying the
+   * `session-open` entry. But installing a snapshot skips log entries, and that entry may have been among them.
    */
   #isDoubtful = false
 
@@ -444,7 +462,14 @@ class ClientSession {
     this.#isOpen = true
   }
 
-  /** Returns whether commands may be sent in this session now, later or never. */
+  /**
+   * Returns whether commands may be sent in this client session:
+   * - `now`: the session is open, or this member may ask the leader to open it.
+   * - `later`: this member asked to open the session in an earlier term. It must first apply the entries of earlier
+   *   terms, to learn whether that succeeded.
+   * - `never`: this member cannot learn whether the earlier request succeeded, because a snapshot has replaced those
+   *   entries. The caller must start a new session.
+   */
   admits({ term, isCurrent, reached }: ApplyPosition): 'now' | 'later' | 'never' {
     if (this.#isOpen || this.#asked?.term === term) return 'now'
     if (this.#asked !== undefined) {
@@ -456,8 +481,9 @@ class ClientSession {
   }
 
   /**
-   * Called when a snapshot has replaced the state. The log entries that the snapshot skips may have opened this
-   * session. In that case, records that this member cannot tell whether the session was opened.
+   * Called when a snapshot has replaced the state. This member never sees the log entries that the snapshot covers. If
+   * its own pending request to open this session may be among them, it can no longer tell whether the session was
+   * opened. `#isDoubtful` records that.
    */
   skipped({ installing }: ApplyPosition): void {
     if (!this.#isOpen && this.#asked !== undefined && installing > this.#asked.reached) this.#isDoubtful = true

@@ -17,8 +17,9 @@ interface Read extends Waiter<Read> {
 }
 
 /**
- * The strong queries that were made between two flushes, usually in one event-loop iteration. They share one ReadIndex
- * request, which is sent after the last of them was made.
+ * A group of strong (linearizable) queries that share one ReadIndex request. A batch collects queries until it is
+ * submitted to the Raft core, which usually happens once per event-loop iteration. The request is thus sent after every
+ * query in the batch was made, so its result is valid for all of them.
  */
 interface Batch {
   readonly id: number
@@ -128,8 +129,9 @@ export class PendingReads {
     this.#batches.delete(id)
     this.#context.env.metrics.reads.completed(id)
     if (batch.waiting > 1) this.#context.env.metrics.count('raft.reads.gathered', batch.waiting)
-    // `splice` empties the batch so that its reads can be garbage-collected. Removing the batch from `#batches` is not
-    // enough, since an old internal hash table of that map may still refer to it.
+    // Take the reads out of the batch with `splice`, so that they can be garbage-collected. The batch itself may stay
+    // in memory after its removal from `#batches`, because an old internal hash table of that Map may still refer to
+    // it.
     for (const read of batch.reads.splice(0)) {
       if (!read.isOver && read.signal?.aborted === true) this.#fail(read, read.signal.reason)
       if (read.isOver) continue

@@ -25,8 +25,8 @@ export interface AnnexRequest extends Pick<SnapshotFetchOptions, 'meta' | 'onVer
    */
   readonly onDone: (annex: ReceivedAnnex | undefined) => void
   /**
-   * Called when the fetch gives up: no member has delivered the snapshot's annex (the extra data that merges need), but
-   * some member may still have it.
+   * Called when the fetch gives up without a definite result. No member has delivered the snapshot's annex (the extra
+   * data that merges need), but none has reported it as missing either.
    */
   readonly onGivenUp: () => void
 }
@@ -40,7 +40,10 @@ export class AnnexFetcher {
   readonly #context: DriverContext
   readonly #request: AnnexRequest
   readonly #tried = new Set<PeerId>()
-  /** Whether some member has the snapshot, but its annex (the extra data that merges need) is missing or unreadable. */
+  /**
+   * Whether a member was found that has the snapshot but cannot provide its annex (the extra data that merges need),
+   * because the annex is missing or unreadable.
+   */
   #isAbsent = false
   #fetch: SnapshotFetcher | undefined
   #cancel: () => void

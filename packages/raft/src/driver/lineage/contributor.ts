@@ -10,33 +10,39 @@ import type { DriverContext } from '../context.ts'
 import type { StateMerger } from './state-merger.ts'
 
 /**
- * Maximum number of bytes in flight while a member sends its state to be merged into another lineage. The state is
- * split into log entries of type `piece`. Each is in flight from its proposal until it is applied. Entries that would
- * exceed the limit wait, and an entry that is larger than the limit is sent alone.
+ * Maximum number of bytes in flight while a member sends its state for a merge of two lineages.
+ *
+ * The member splits the state into log entries of type `piece`. Such an entry is in flight from its proposal until it
+ * is applied. An entry that would exceed the limit waits. An entry that is itself larger than the limit is sent alone.
  */
 const WINDOW_BYTES = 1024 * 1024
 /**
- * Timeouts for resending a `piece` entry, in multiples of `forwardTimeout`. Such a log entry carries one part of a
- * state that is sent for merging. Both timeouts start when the transfer last made progress. `LOST_AFTER` applies if the
- * entry's proposal is known to be lost. `SILENT_AFTER` applies if there was merely no response.
+ * Timeouts after which a member resends a part of the state that it is sending for a merge, in multiples of
+ * `forwardTimeout`. Each part is proposed as one `piece` log entry. Both timeouts count from the last progress of the
+ * transfer.
+ * - `LOST_AFTER` applies if the proposal is known to be lost.
+ * - `SILENT_AFTER` applies if there was merely no response.
  */
 const [LOST_AFTER, SILENT_AFTER] = [0.125, 5]
 /**
- * Lowest bandwidth that a link is assumed to have, in bytes per ms. The timeout of a proposed `piece` entry is extended
- * by its transfer time at this rate.
+ * Lowest bandwidth that a link is assumed to have, in bytes per ms. It gives large proposals more time before they are
+ * resent. For a merge, a member sends its state as `piece` log entries. The timeout of each is extended by the time
+ * that it would take to transfer at this rate.
  */
 const NARROW_LINK = 10
 /**
- * Timeouts after which the leader discards a partly received state that another lineage sends for a merge, ms. They
- * count from the arrival of the latest part. `ABANDONED_MS` applies if the leader has no link (bond) to the sender, and
- * `STALLED_MS` if it has one.
+ * Timeouts after which the leader abandons a merge, in ms. In a merge, a member sends its state from another lineage in
+ * several parts. If no further part arrives within the timeout, the parts received so far are discarded.
+ *
+ * `ABANDONED_MS` applies if the leader is not connected to that member, and `STALLED_MS` if it is.
  */
 const [ABANDONED_MS, STALLED_MS] = [60_000, 3_600_000]
 const NO_RECORD = new Uint8Array()
 
 /**
- * The next parts of a state that this member sends to be merged. Each part is proposed as one `piece` log entry. `sent`
- * is the number of these parts that have already been proposed.
+ * The next parts to send of a state that this member had in a former lineage. The parts are needed to merge that state
+ * into the current lineage, and each is proposed as one `piece` log entry. `sent` is the number of these parts that
+ * have already been proposed.
  */
 interface Window {
   readonly pieces: PieceData[]
@@ -48,12 +54,12 @@ interface ContributorContext extends DriverContext {
 }
 
 /**
- * Sends this member's state from a former lineage (its contribution) to the current lineage, so that the two states can
- * be merged. The state is proposed as a series of numbered log entries (pieces). The job is done when this member has
- * applied and stored the merge.
+ * Sends the state that this member brought from a former lineage to its current lineage, so that the two states can be
+ * merged. That state is called a contribution. It is split into numbered pieces, and each piece is proposed as a log
+ * entry. The job is done when this member has applied and stored the merge.
  *
- * Members with the same former state produce the same pieces, so any of them can take over from another. Only the
- * member whose piece was accepted last keeps sending.
+ * Several members may have brought the same state. They produce identical pieces, so any of them can continue where
+ * another stopped. To avoid duplicates, only the member that sent the most recently applied piece keeps sending.
  */
 export class Contributor {
   readonly #context: ContributorContext
@@ -62,41 +68,50 @@ export class Contributor {
   #running = new AbortController()
   #wakeUp = Promise.withResolvers<void>()
   /**
-   * Whether some `piece` entries may have been lost after they were proposed and before they were applied. Each such
-   * log entry carries one part of a state that is sent for merging.
+   * Whether a proposal of this member may have been refused or lost while it sends its former state for a merge. That
+   * state is sent as a series of `piece` log entries. If true, the pieces that have not been applied yet are resent
+   * sooner.
    */
   #isLost = false
   /**
-   * Term in which this member proposed the `piece` entries that are not applied yet. Each such entry carries one part
-   * of a state that is to be merged.
+   * The term in which this member proposed its outstanding `piece` entries. Each such log entry carries one part of a
+   * former lineage's state, which is to be merged. If the term has changed since, those entries may be lost, so they
+   * are resent sooner.
    */
   #term = 0
   /**
-   * The member that is sending each incoming state, by the state's id. In a merge, another lineage's state arrives in
-   * pieces; the sender of the latest piece is recorded.
+   * For each state that is arriving for a merge, the member that is sending it, keyed by the state's id. Such a state
+   * comes from another lineage and arrives in parts. If several members send parts of it, the map holds the sender of
+   * the latest part.
    */
   readonly #senders = new Map<string, PeerId>()
   /**
-   * Whether to send the state that is to be merged only one piece (log entry) at a time. True when sending starts, and
-   * after pieces were lost. Resending many pieces at once would fill a slow link, and every member's log, with
-   * duplicates.
+   * Whether this member sends only one part of its former state at a time. For a merge, that state is sent in parts,
+   * one log entry each.
+   *
+   * True when sending starts, and again after parts seem to have been lost. If they were only delayed, resending many
+   * at once would fill a slow link, and every member's log, with duplicates.
    */
   #isProbing = true
   /**
-   * Monotonic time of the last progress in sending this member's former state for a merge. Progress means that sending
-   * began or restarted, or that a part of the state (a `piece` entry) was applied.
+   * Monotonic time at which this member last made progress in sending the state that it had in a former lineage. The
+   * state is sent through the log in parts, so that it can be merged. The time is set when sending starts or restarts,
+   * and whenever a part is applied.
    */
   #progressAt = 0
   /**
-   * The member that proposed the most recently applied part of the state being merged, or undefined if this member did.
-   * Several members may hold the same state from a former lineage, and each may try to send it in parts through the
-   * log.
+   * The member that sent the latest applied part of a former lineage's state, or undefined if this member sent it.
+   *
+   * To be merged, such a state is sent through the log in parts. Several members may hold the same state, and each of
+   * them may try to send it.
    */
   #otherSender: PeerId | undefined
   /**
-   * The states from other lineages that have only partly arrived. The leader uses this map to detect stalled merges.
-   * `pieces` is the number of parts of a state that have arrived, and `since` is the time when that number last
-   * changed.
+   * The progress of unfinished merges, which the leader tracks to detect a merge that has stalled. In a merge, the
+   * state of another lineage arrives through the log in several parts.
+   *
+   * The key is that state's id. `pieces` is the number of its parts that have arrived, and `since` is the time when
+   * that number last changed.
    */
   #waiting = new Map<string, { readonly pieces: number; readonly since: number }>()
 
@@ -114,8 +129,8 @@ export class Contributor {
   }
 
   /**
-   * Stops sending until the next `start`. `contributions` becomes the new queue of this member's former states that
-   * wait to be merged.
+   * Stops sending this member's states from former lineages, until the next call of `start`. These states wait in a
+   * queue to be merged into the current lineage. If `contributions` is given, it replaces that queue.
    */
   hold(contributions: readonly Contribution[] = this.#pending): void {
     this.#running.abort()
@@ -138,7 +153,10 @@ export class Contributor {
     })
   }
 
-  /** Makes the sending loop check its conditions again. */
+  /**
+   * Wakes the loop that sends this member's state from a former lineage, so that the loop checks again whether it can
+   * continue.
+   */
   wake(): void {
     this.#wakeUp.resolve()
   }
@@ -192,9 +210,11 @@ export class Contributor {
   }
 
   /**
-   * Whether the current lineage has already applied the last write that this member's state received in its former
-   * lineage. If so, that state does not need to be merged. The check uses the log rather than the state's set of seen
-   * writes (`Coverage`), because that set forgets old writes.
+   * Whether this member's former state need not be merged, because the current lineage already has its writes. That is
+   * the case if the current lineage has applied the last write (`lastWrite`) of that state.
+   *
+   * The check looks for that write in the log. It cannot use `Coverage`, the set of writes that the current state has
+   * seen, because that set forgets old writes.
    */
   #isInLog({ lastWrite }: Contribution): boolean {
     const state = this.#context.state
@@ -220,9 +240,12 @@ export class Contributor {
   }
 
   /**
-   * Sends a state from another lineage to the group as a series of numbered log entries (pieces). Pieces that are
-   * already applied are skipped. Returns when the state is merged. Also returns if the group has discarded the pieces
-   * sent so far; the caller must then start over.
+   * Sends a state from a former lineage to the group, so that the group can merge it. The state is split into numbered
+   * parts (pieces), each of which is proposed as one log entry. Pieces that the group has already applied are skipped.
+   *
+   * The method returns in two cases:
+   * - The state has been merged.
+   * - The group has discarded the pieces that were sent so far. The caller must then start over.
    */
   async #send(contribution: Contribution, signal: AbortSignal): Promise<void> {
     const { env } = this.#context
@@ -264,9 +287,11 @@ export class Contributor {
   }
 
   /**
-   * Proposes the unsent entries in `window`. Each entry carries one piece of a state that is to be merged.
+   * Proposes the log entries in `window` that have not been sent yet. Each entry carries one part of this member's
+   * former state, which is to be merged into the current lineage.
    *
-   * If pieces that were sent earlier have timed out, only the first one is resent. The others wait until it is applied.
+   * If entries that were sent earlier have timed out, only the first of them is sent again. The others follow once it
+   * has been applied.
    */
   #flush(window: Window): void {
     const { forwardTimeout } = this.#context.env.settings

@@ -34,9 +34,11 @@ const DECODE_BATCH = 4_096
  */
 const MAX_NAMED = 16
 /**
- * Maximum number of states from former lineages that a member queues for merging into its current lineage. If the queue
- * is full, the member combines a new state with the most recently queued one by merging the two locally. If that local
- * merge discards a conflicting value, only this member reports the loss.
+ * Maximum number of states from former lineages that a member queues for merging into its current lineage.
+ *
+ * If the queue is full and another state must be added, the member makes room. It merges the new state with the most
+ * recently queued one, on its own and without the group. That merge may discard a value in a conflict, and then only
+ * this member reports the lost value.
  */
 const MAX_PENDING = 3
 
@@ -57,10 +59,11 @@ interface FormerLineage {
   readonly entries: readonly Entry[]
   readonly coverage: readonly StampRange[]
   /**
-   * The member's former state, prepared for merging into the new lineage:
-   * - a `Contribution` if the state did not record the ids of its writes. Substitute ids were derived from its content;
-   * - `pending` if the `Contributor` has already queued the state for sending;
-   * - undefined if the state cannot be merged.
+   * The member's former state, prepared for merging into the new lineage. The value is one of:
+   * - A `Contribution`, which holds the state. This is used if the state did not record the ids of its writes. Merging
+   *   needs such ids, so substitutes were derived from the state's content.
+   * - `pending`, if the `Contributor` has already queued the state for sending.
+   * - Undefined, if the state cannot be merged.
    */
   readonly contribution: Contribution | 'pending' | undefined
   /**
@@ -88,15 +91,16 @@ export class LineageMigration {
    */
   #hasStoredLineages = false
   /**
-   * Ids of the ended lineages whose writes have already reached the current lineage. Their commands must not be
-   * resubmitted again. The store's own list of ended lineages is not enough to prevent that: it includes a lineage
-   * until the store has durably marked it as done.
+   * Ids of the ended lineages whose writes have already reached the current lineage. This list prevents their commands
+   * from being resubmitted a second time. The log store also tracks which ended lineages are done, but it lags behind:
+   * it lists a lineage as unfinished until the "done" mark is durable.
    */
   readonly #handedOver: string[] = []
   #isMoving = false
   /**
-   * On a leader: the members of other lineages that are expected to join this one, and when each was last seen. The
-   * leader must remember them, because a member's bond closes briefly while that member changes lineage.
+   * The members of other lineages that are expected to join this one, each with the time at which it was last seen.
+   * Used only on a leader. A member disconnects briefly while it changes lineage, and this map lets the leader keep
+   * track of it meanwhile.
    */
   readonly #expected = new Map<PeerId, number>()
   /**
@@ -105,8 +109,8 @@ export class LineageMigration {
    */
   readonly #formerLineages: FormerLineage[] = []
   /**
-   * The log index that this member must apply to catch up with its new lineage. Until then, the member cannot tell
-   * which writes from its former lineage are missing in the new one.
+   * The log index up to which this member must apply entries to catch up with the lineage that it has moved to. Before
+   * it gets there, it cannot tell which writes from its former lineage are missing in the new one.
    */
   #caughtUpAt: { readonly incarnation: Incarnation; readonly index: number } | undefined
 
@@ -185,9 +189,11 @@ export class LineageMigration {
   }
 
   /**
-   * Saves the writes that this member held in the Raft instance (incarnation) that has just ended, so that it can add
-   * them to its next lineage. `isSound` is false if that instance's state has diverged from the majority's. In that
-   * case, only its committed log entries are saved.
+   * Called when this member's Raft instance (incarnation) has ended. Saves that instance's writes, so that the member
+   * can add them to its next lineage.
+   *
+   * `isSound` is false if the instance's state has diverged from the majority's. That state cannot be trusted, so only
+   * the committed log entries are saved.
    */
   async remember({ core: { state } }: Incarnation, isSound: boolean): Promise<void> {
     const { env, applier } = this.#context
@@ -261,9 +267,13 @@ export class LineageMigration {
     const [lineage, heir] = [line.at(-1)?.id, by.line.at(-1)?.id]
     if (lineage === undefined || heir === undefined) return
     const all = unmergedCommandsOf(line, by, entries)
-    // Check whether the current state already includes a command from the former lineage's log. If so, the former state
-    // must not be merged, because that would duplicate the command's write. A merge recognizes duplicates by their
-    // write ids, but this former state has only substitute ids derived from its content, so its writes would look new.
+    // Decide whether it is safe to merge this member's state from the former lineage into the current state. It is not
+    // safe if the current state already includes a command from the former lineage's log, because the merge would
+    // duplicate that command's write.
+    //
+    // A merge normally recognizes such duplicates by their write ids. But if `contribution` is an object, the former
+    // state did not record write ids. It has only substitute ids derived from its content, so all its writes would look
+    // new.
     const isCovered = ({ data }: Entry): boolean => data.kind === 'commands' && applier.merger.covers(data)
     const covered = typeof contribution === 'object' ? entries.findLast(isCovered) : undefined
     const legacy = this.#uncovered(all, covered?.index)
@@ -295,15 +305,17 @@ export class LineageMigration {
           .then((stored) => this.#decode(stored))
           .catch((cause: unknown) => this.#context.fail(unreadable(`ended lineage in ${directory}`, cause)))
         if (left === undefined) return
-        // If the member moved to another lineage while the store was being read, start over on a later tick. `by` would
-        // be outdated, because it describes the log of the lineage that the member has just left.
+        // The member may have moved to another lineage while the store was being read. In that case `by` is outdated,
+        // because it describes the log of the lineage that the member has just left. So stop here, and start over on a
+        // later tick.
         if (this.#context.incarnation !== incarnation) return void (this.#mustResume = true)
         const founded = left.flatMap(({ data }) => (data.kind === 'founding' ? [{ ...data, id: data.lineage }] : []))
         const own = founded.length > 0 ? founded : [{ id: name as Lineage['id'] }]
         const { proposals, isComplete } = this.#uncovered(unmergedCommandsOf(own, by, left))
-        // Resubmission first waits for older commands that the ended lineage had applied but that are no longer in its
-        // log. After a restart, it is unknown which commands those are. So if the start of the log was pruned, assume
-        // that they include all earlier commands of each client session.
+        // The ended lineage may have applied older commands that were since pruned from its log. Other members should
+        // resubmit those first, and `earlier` tells `enqueue` which ones to wait for. After a restart, this member no
+        // longer knows exactly which they are. So if the start of the log was pruned, list all command numbers of each
+        // client session. `enqueue` narrows that to the numbers before those in `proposals`.
         const sessions = new Set(isComplete ? [] : proposals.map((batch) => (batch.caller ?? batch).session))
         const earlier = [...sessions].map((session) => ({ session, from: 1, to: Number.MAX_SAFE_INTEGER, usedAt: 0 }))
         resubmission.enqueue(containmentTestOf(by), proposals, () => this.#done(handedOver()), earlier)
@@ -316,8 +328,9 @@ export class LineageMigration {
     const { state } = incarnation.core
     const [own, by] = [state.lineage, descent.line.at(-1)]
     if (own === undefined || by === undefined || this.#context.incarnation !== incarnation || this.#hasEnded()) return
-    // Cancel the move if it is no longer needed. While the snapshot was being fetched, this member's lineage may have
-    // regained its majority, or the member may already have switched to the target lineage.
+    // Cancel the move to the other lineage (`by`) if it is no longer needed. Things may have changed while that
+    // lineage's snapshot was being fetched: this member may be closing, it may already be in that lineage, or its own
+    // lineage may have regained its majority.
     if (state.closing !== undefined || own.id === by.id || (state.ended === undefined && !needsRecovery(state)))
       return incarnation.runner.submit({ type: 'successor-failed' })
     this.#isMoving = true
@@ -336,9 +349,9 @@ export class LineageMigration {
     const views = installer.commit()
     const legacy = this.#uncovered(all)
     resubmission.enqueue(containmentTestOf(descent), [], () => {})
-    // Keep all data from the former lineage until this member has caught up with the new one. Keep even the entries
-    // that the new lineage's log should already contain, because the snapshot just installed may be older than this
-    // member's former state.
+    // Keep this member's data from its former lineage until the member has caught up with the new lineage. That
+    // includes the entries that the new lineage's log should already contain. The snapshot just installed may be too
+    // old to include them, so this member does not yet have them in its new state.
     if (contribution !== 'pending' && (contribution !== undefined || env.settings.resubmit)) {
       this.#keep({ line, entries: held, coverage, contribution, unreported: undefined })
     }
@@ -365,14 +378,15 @@ export class LineageMigration {
   }
 
   /**
-   * Prepares this member's state for being merged into another lineage. It first applies the uncommitted tail of the
-   * log, which may hold acknowledged writes.
+   * Prepares this member's state for being merged into another lineage. It first applies the log entries after the
+   * commit index, because they may hold writes that were already acknowledged.
    *
-   * A merge needs stamps: the ids of the writes that stored each value. If the state has them, this method queues the
-   * state for sending and returns `pending`. The state goes to the front of the queue, because it may already include
-   * the older states there.
-   *
-   * If the state has no stamps, this method derives them from the state's content and returns the prepared state.
+   * A merge needs stamps: for each value, the id of the write that stored it. The next step depends on whether the
+   * state has them:
+   * - If it does, this method queues the state for sending to the other lineage, and returns `'pending'`. The state
+   *   goes to the front of the queue, because it may already include the older states that are queued.
+   * - If it does not, this method derives stamps from the state's content. It returns the prepared state without
+   *   queueing it.
    */
   async #capture({ log, commit, ended }: State, lineage: LineageId, lastWrite: BatchName | undefined): Promise<Contribution | 'pending'> {
     const { env, applier, contributor } = this.#context
@@ -392,9 +406,11 @@ export class LineageMigration {
   }
 
   /**
-   * Returns the commands of a former lineage that must still be resubmitted. Commands up to index `after` are left out,
-   * and so are commands that the current state already includes. The state itself is checked for these, because
-   * comparing the ancestry of the two lineages would miss some.
+   * Returns the commands of a former lineage that must still be resubmitted to the current one. Two kinds of command
+   * are left out: those up to log index `after`, and those whose writes the current state already includes.
+   *
+   * The second kind is found by asking the state which writes it has seen. Comparing the ancestry of the two lineages
+   * would not find all of them.
    */
   #uncovered({ entries, proposals, isComplete }: UnmergedCommands, after = 0): UnmergedCommands {
     const { merger } = this.#context.applier
@@ -435,9 +451,11 @@ function asFailure(cause: unknown): MosaikError {
 }
 
 /**
- * Returns a function that checks whether the lineage that this member is leaving may have committed a given batch of
- * commands. If that lineage ended in a merge, only batches in `entries` count. If it merely lost its majority, it may
- * have committed any batch, so the function always returns true.
+ * Returns a function that checks whether a batch of commands may have been committed in the lineage that this member is
+ * leaving. There are two cases:
+ * - The lineage has ended in a merge. Its log is final, so the function returns true only for the batches in `entries`.
+ * - The lineage has only lost its majority. Any batch may have been committed without this member's knowledge, so the
+ *   function always returns true.
  */
 function mayContainTest({ ended }: State, entries: readonly Entry[]): (session: string, number: number) => boolean {
   if (ended === undefined) return () => true

@@ -14,8 +14,9 @@ import type { DriverContext } from '../context.ts'
  */
 const CHUNK_BYTES = 1024 * 1024
 /**
- * If a member has pruned older commands from its log, it waits for its peers to resubmit them. This is the timeout, in
- * multiples of `forwardTimeout`. The wait restarts whenever such a command arrives.
+ * How long a member waits for its peers to resubmit older commands, in multiples of `forwardTimeout`. A member must
+ * wait if it has pruned the older commands of an ended lineage from its log, because its own, later commands must not
+ * overtake them. The timeout restarts whenever one of the older commands arrives.
  */
 const EARLIER_TRIES = 5
 
@@ -24,18 +25,21 @@ interface ResubmissionContext extends DriverContext {
 }
 
 /**
- * Proposes the commands of an ended lineage to the current one, in order.
+ * Proposes the commands of an ended lineage (a former history of the group) to the current lineage, in order.
  *
- * Each batch of commands is applied once, however many members resubmit it. All members give the batch the same client
- * session and number (see `logic/lineage/unmerged.ts`), so the group recognizes the duplicates. If the group has
- * forgotten that session, it cannot recognize them, and the batch is dropped with a warning.
+ * Several members may resubmit the same batch of commands, but the group applies it only once. All members label the
+ * batch with the same client session and sequence number (see `logic/lineage/unmerged.ts`), so the group recognizes the
+ * copies as duplicates.
+ *
+ * If the group has forgotten that session, it cannot tell whether the batch is a duplicate. The batch is then dropped
+ * with a warning.
  */
 export class Resubmission {
   readonly #context: ResubmissionContext
   #batches: CommandsData[] = []
   /**
-   * Batches that have been proposed but are not yet known to be applied. They come before the batches that are still
-   * queued.
+   * Batches that have been proposed but are not yet known to be applied. In the order of resubmission, they precede the
+   * batches that still wait in `#batches`.
    */
   readonly #awaited = new Map<string, CommandsData>()
   #triedAt: number | undefined
@@ -44,11 +48,12 @@ export class Resubmission {
   #onDone: (() => void)[] = []
   /**
    * The older commands of the ended lineage that this member is waiting for, if any. This member has pruned them from
-   * its log, so other members must resubmit them. Its own, later commands must not overtake them.
+   * its log, so other members must resubmit them. Meanwhile it holds back the later commands that it still has, to keep
+   * the order.
    * - `ranges`: the numbers of the older commands, per client session;
    * - `missing`: how many of them have not arrived;
    * - `since`: the time of the last progress;
-   * - `lookedAt`: the time of the last check.
+   * - `lookedAt`: the time at which `missing` was last counted.
    */
   #earlier: { readonly ranges: readonly StampRange[]; missing: number; since: number; lookedAt: number } | undefined
 
@@ -67,7 +72,11 @@ export class Resubmission {
   }
 
   /**
-   * Queues `proposals` for resubmission after this member has moved to another lineage.
+   * Queues `proposals`, batches of commands from an ended lineage, for resubmission to the lineage that this member has
+   * moved to.
+   *
+   * `covered` is passed if the earliest commands may be missing from `proposals`, because they were pruned from the
+   * log. This member then first waits for other members to resubmit those.
    *
    * @param isNative returns whether the new lineage already contains a batch; such batches leave the queue
    * @param onDone called when all `proposals` have been applied or dropped
@@ -80,9 +89,10 @@ export class Resubmission {
     covered: readonly StampRange[] = [],
   ): void {
     const queued = [...this.#awaited.values(), ...this.#batches].filter((data) => !isNative(data))
-    // Keep commands in their original order. The queued batches may be waiting for older commands that are still
-    // missing. If `proposals` contains those commands, it goes ahead of the queued batches. This happens when an older
-    // lineage's log is read from the store after the commands of a newer lineage were queued.
+    // Keep commands in their original order. The new `proposals` normally go behind the batches that are already
+    // queued. They go in front if they contain older commands for which the queued batches are waiting (`#earlier`).
+    // This happens when the commands of a newer lineage were queued first, and the log of an older lineage is read from
+    // the store only afterwards.
     const isOlder = this.#earlier !== undefined && fills(this.#earlier.ranges, proposals)
     this.#batches = isOlder ? proposals.concat(queued) : queued.concat(proposals)
     this.#awaited.clear()
@@ -153,16 +163,18 @@ export class Resubmission {
   }
 
   /**
-   * Whether this member should keep delaying the resubmission of its commands. Its log may no longer have some older
-   * commands, which other members should resubmit first. That keeps the commands of each client session in order.
+   * Whether this member should keep waiting before it resubmits the commands of an ended lineage. It may have pruned
+   * older commands of that lineage from its log. Other members that still have them should resubmit them first, so that
+   * the commands of each client session stay in order.
    */
   #awaitsEarlier(now: number): boolean {
     const earlier = this.#earlier
     if (earlier === undefined) return false
     const { settings, logger } = this.#context.env
     const missing = this.#context.applier.merger.coverage.countMissing(earlier.ranges)
-    // Do not count a period without a leader as waiting time, because no member can resubmit commands then. Such a
-    // period shows as a long gap between two calls of this method, so count at most one `forwardTimeout` of each gap.
+    // Time without a leader must not count towards the timeout of this wait, because no member can resubmit commands
+    // then. A leaderless period shows up as a long gap between two calls of this method. So move the start of the wait
+    // (`since`) forward by the part of the gap that exceeds one `forwardTimeout`.
     earlier.since += Math.max(0, now - earlier.lookedAt - settings.forwardTimeout)
     earlier.lookedAt = now
     if (missing < earlier.missing) Object.assign(earlier, { missing, since: now })
@@ -225,15 +237,21 @@ function keyOf(session: string, number: number): string {
   return `${session} ${number}`
 }
 
-/** Whether `batches` supply any of the commands in `ranges`, which are ranges of command numbers per client session. */
+/**
+ * Whether `batches` contain any of the commands in `ranges`. Each range is a span of command numbers in one client
+ * session.
+ */
 function fills(ranges: readonly StampRange[], batches: readonly CommandsData[]): boolean {
   const sizeOfAll = (all: readonly StampRange[]): number => all.reduce((sum, { from, to }) => sum + to - from + 1, 0)
   return sizeOfAll(before(ranges, batches)) < sizeOfAll(ranges)
 }
 
 /**
- * Trims `ranges` to the commands that come before those in `batches`. Each range holds command numbers of one client
- * session, and is cut off before that session's first command in `batches`. Ranges that become empty are dropped.
+ * Returns the parts of `ranges` that come before the commands in `batches`. A range holds consecutive command numbers
+ * of one client session.
+ *
+ * For example, if a session's first command in `batches` has the number 7, that session's range 3 to 9 becomes 3 to 6.
+ * Its range 8 to 9 becomes empty and is dropped.
  */
 function before(ranges: readonly StampRange[], batches: readonly CommandsData[]): StampRange[] {
   if (ranges.length === 0) return []

@@ -42,8 +42,10 @@ export class StampRepair {
     const { index } = rebuilt.meta
     if (state.snapshot?.index !== index || state.installing !== undefined || state.applied !== state.applying) return
     const entries = state.log.slice(index + 1, state.applied)
-    // Give up if a newer snapshot has been taken during the repair. Like the old snapshot, it lacks the write ids that
-    // merges need (stamps), and it would replace the repaired one. The next attempt repairs the newer snapshot instead.
+    // The repair adds stamps (the write ids that merges need) to a snapshot that lacks them. Give up if a
+    // `snapshot-mark` entry has been applied since that snapshot, because a newer snapshot has then been taken. The
+    // newer one lacks stamps too, and would replace the repaired one. The next attempt repairs the newer snapshot
+    // instead.
     if (entries.some(({ data }) => data.kind === 'snapshot-mark')) return
     const saved = snapshots.adopt(rebuilt)
     applier.apply(entries, { isQuiet: true })

@@ -31,8 +31,10 @@ interface Pieces {
  */
 export class StateMerger {
   /**
-   * The set of writes that the state includes. It can be incomplete. For a state machine that merges states, it stays
-   * empty until the member starts to track write ids (stamps). For any other state machine, it may lack older commands.
+   * The set of writes that the state includes. It can be incomplete in two ways:
+   * - If the state machine can merge states, the set stays empty until the member starts to record which write stored
+   *   each entry (stamps).
+   * - For any other state machine, the set may lack older commands.
    */
   coverage: CoverageSet = new CoverageSet()
   readonly #merging: StateMerging<unknown, unknown> | undefined
@@ -60,7 +62,10 @@ export class StateMerger {
     return this.#merged.length > 0
   }
 
-  /** Ids of the states from other lineages that have partly arrived. */
+  /**
+   * Ids of the states from other lineages that are still arriving. Such a state is sent as a series of log entries, and
+   * is merged once all of them have been applied.
+   */
   get stagedIds(): Iterable<string> {
     return this.#staged.keys()
   }
@@ -69,24 +74,29 @@ export class StateMerger {
     return this.#merged.includes(id)
   }
 
-  /** Returns how many pieces of a state from another lineage have arrived so far, given that state's id. */
+  /**
+   * Returns how many parts of the state with this id have arrived so far. In a merge, another lineage's state arrives
+   * through the log in several parts (pieces).
+   */
   piecesOf(id: string): number {
     const pieces = this.#staged.get(id)
     return pieces === undefined ? 0 : pieces.coverage.length + pieces.entries.length
   }
 
   /**
-   * Whether to skip a command because its write is already in the state, added by a merge with another lineage's state.
-   * Before the first such merge nothing is skipped, so that this member applies the same commands as members on older
-   * releases.
+   * Whether to skip a command because this state already contains its write. That happens if a merge has brought the
+   * write in from another lineage.
+   *
+   * Until the first merge, nothing is skipped. Members on older releases do not skip commands, and this member must
+   * apply the same commands as they do.
    */
   skips(session: string, number: number): boolean {
     return this.#merged.length > 0 && this.coverage.has(session, number)
   }
 
   /**
-   * Whether this state already includes a batch of commands, either because it was applied or because a merge added its
-   * writes.
+   * Whether the current state already includes the writes of a batch of commands. They can get there in two ways: the
+   * batch was applied in this lineage, or its writes were merged in from another lineage's state.
    */
   covers(data: CommandsData): boolean {
     const { session, number } = data.caller ?? data
@@ -113,8 +123,11 @@ export class StateMerger {
   }
 
   /**
-   * Stores the next part of a state that another lineage is sending for a merge. A `drop` or `end` part is not stored:
-   * it closes the transfer, and discards the parts received so far.
+   * Stores the next part of a state that another lineage is sending for a merge. The parts are kept until the transfer
+   * is complete.
+   *
+   * A part of type `drop` or `end` is not stored. If one is passed here, the parts received so far are discarded. A
+   * complete transfer is merged by `mergeStaged`, not by this method.
    */
   stage({ session: id, part, record }: PieceData): void {
     if (part === 'drop' || part === 'end') return void this.#staged.delete(id)
@@ -124,15 +137,18 @@ export class StateMerger {
   }
 
   /**
-   * Merges a state from another lineage into the local state, once all of its parts have arrived. The local state
-   * changes only in the generator's last step.
+   * Merges a state from another lineage into the local state, once all of its parts have arrived. The generator lets
+   * the caller spread the work over many steps. The local state stays unchanged until the last step.
    */
   *mergeStaged(id: string): Steps<void> {
     yield* this.merge(id, this.#staged.get(id) ?? { coverage: [], entries: [] })
     this.#staged.delete(id)
   }
 
-  /** Merges another state into this one. This state changes only in the generator's last step. */
+  /**
+   * Merges a state from another lineage, encoded as `records`, into the local state. The generator lets the caller
+   * spread the work over many steps. The local state stays unchanged until the last step.
+   */
   *merge(id: string, records: Records): Steps<void> {
     const { prepared, merged } = yield* this.#prepare(records)
     prepared.commit()
@@ -178,8 +194,9 @@ export class StateMerger {
   }
 
   /**
-   * The state machine's merge methods. The cast is safe because this getter is used only when the state records which
-   * command made each write (stamps). Only a machine with merge methods has such a state.
+   * The state machine's merge methods. `#merging` is undefined for a machine without such methods, but the cast is
+   * safe. This getter is used only when the state has stamps (the ids of the writes behind its entries), and only a
+   * machine with merge methods records stamps.
    */
   get #machine(): StateMerging<unknown, unknown> {
     return this.#merging as StateMerging<unknown, unknown>
@@ -189,9 +206,9 @@ export class StateMerger {
     const incoming = yield* rangesOf(records)
     const theirs = new CoverageSet(incoming)
     yield
-    // Copy `coverage`, the set of writes that the state includes, at the same moment as the state machine copies its
-    // state. The two copies must match, and new commands keep changing the originals if this code runs in the
-    // background.
+    // Copy `coverage`, the set of writes that the state includes. The state machine copies the state itself at the
+    // start of `merge` below, and the two copies must match. So there must be no `yield` between them: when this code
+    // runs in the background, new commands can be applied at every `yield`.
     const own = this.coverage.ranges()
     const [ours, merged] = [new CoverageSet(own), new CoverageSet([...own, ...incoming])]
     return { prepared: yield* this.#machine.merge(records.entries, { ours, theirs, merged }), merged }
@@ -199,8 +216,9 @@ export class StateMerger {
 }
 
 /**
- * Decodes the set of writes that an incoming state includes. A malformed record is skipped, in the same way on every
- * member.
+ * Decodes the ids of the writes that are included in a state from another lineage. The ids are returned as ranges of
+ * command numbers per client session. A malformed record is skipped. All members skip the same records, so their states
+ * stay identical.
  */
 function* rangesOf({ coverage }: Records): Steps<StampRange[]> {
   const ranges: StampRange[] = []

@@ -11,7 +11,10 @@ import type { SnapshotInstaller } from './installer.ts'
  * below this value. It halves after a timeout, and grows by one whenever a whole window of parts has arrived in time.
  */
 const WINDOW = 8
-/** Maximum number of parts that are fetched ahead of the last installed one. */
+/**
+ * Maximum number of snapshot parts by which fetching may run ahead of installing. Parts can arrive in any order, but
+ * are installed in order.
+ */
 const MAX_AHEAD = 16
 /** Delay before the fetcher tries again when there is no member to fetch the snapshot from, ms. */
 const NO_SOURCE_RETRY_MS = 200
@@ -33,8 +36,10 @@ export interface SnapshotFetchOptions {
   readonly needsSource: boolean
   readonly meta: SnapshotMeta
   /**
-   * Whether to fetch the snapshot's annex (the extra data that merges need) instead of its state. An annex has no
-   * agreed root hash, so its list of chunk hashes is not verified. Default false.
+   * Whether to fetch the snapshot's annex instead of its state. Default false.
+   *
+   * The annex is extra data that is needed to merge the state with another lineage's state. The group agrees on a root
+   * hash only for the state, so the annex's list of chunk hashes cannot be verified.
    */
   readonly isAnnex?: boolean
   readonly progress: FetchProgress
@@ -198,7 +203,7 @@ export class SnapshotFetcher {
       const peer = this.#sources.pick(clock.monotonic())
       if (peer === undefined) return this.#wait()
       this.#expect(part, peer)
-      // A dropped request needs no handling here, since it times out.
+      // Ignore whether `sendFrame` has dropped the request. A dropped request times out, and is then repeated.
       this.#context.incarnation?.sendFrame(
         peer,
         encodeSnapshotFrame({ type: 'ask', index: meta.index, part, ...(isAnnex === true && { annexOf: meta.root }) }),
@@ -207,9 +212,12 @@ export class SnapshotFetcher {
   }
 
   /**
-   * Starts the timeout for a request to `peer`. While bytes from that peer keep arriving, the timeout is restarted,
-   * because repeating the request would only put a second copy on the same slow link. The restarts stop once other
-   * peers have delivered `WINDOW` later chunks, and the slow peer is then replaced.
+   * Starts the timeout for a snapshot part that was requested from `peer`. When it expires, the part can be requested
+   * from another peer.
+   *
+   * If bytes from `peer` are still arriving at that point, the timeout starts again instead. The link is then merely
+   * slow, and repeating the request would put a second copy on it. This patience ends once `WINDOW` later chunks have
+   * arrived and are waiting for the slow part.
    */
   #expect(part: number, peer: PeerId): void {
     const { clock, settings } = this.#context.env

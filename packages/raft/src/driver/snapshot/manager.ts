@@ -19,8 +19,9 @@ import { SnapshotInstaller } from './installer.ts'
 import { SnapshotSender } from './sender.ts'
 
 /**
- * Limits two queues of local snapshots. If this many wait to be hashed, further snapshots are skipped. If more than
- * this many wait for a majority to confirm their root hash, the oldest is dropped.
+ * Maximum number of this member's own snapshots that wait at each of two stages:
+ * - Waiting to be hashed. At the limit, new snapshots are skipped.
+ * - Waiting for a majority to confirm their root hash. Above the limit, the oldest is dropped.
  */
 const MAX_HELD = 4
 const NO_INCARNATION = '0000000000000000'
@@ -40,8 +41,9 @@ interface Snapshot {
 }
 
 /**
- * A state that has been rebuilt from the newest snapshot in order to add its missing stamps. A stamp records which
- * write stored a value, and merges need it.
+ * A copy of the newest snapshot's state, rebuilt with stamps that were fetched from another member. A stamp records
+ * which write stored a value. A member whose state has no stamps needs this copy, because merging the states of two
+ * lineages requires them.
  */
 export interface RebuiltState {
   readonly meta: SnapshotMeta
@@ -64,14 +66,20 @@ export interface FetchListener {
 export interface FetchCallbacks {
   /** Returns the members that may have the snapshot. */
   readonly peers: () => readonly PeerId[]
-  /** Called when all chunks have arrived and been verified. The state is not committed yet. */
+  /**
+   * Called when all chunks have arrived and been verified. The fetched state has not replaced the current one yet;
+   * `installer.commit()` does that.
+   */
   onFetched(installer: SnapshotInstaller): Promise<void>
   /** Called when the fetch is abandoned because no member has delivered the snapshot. */
   onGivenUp(): void
   onError(error: Error): void
 }
 
-/** The data that a member stores, along with the snapshot, when it moves to another lineage. */
+/**
+ * The data that a member stores, along with the other lineage's snapshot, when it moves to another lineage. The member
+ * starts a new log there, and so gets a new identity (`incarnation`).
+ */
 interface NextIncarnation {
   readonly incarnation: string
   readonly hardState: Uint8Array
@@ -101,9 +109,11 @@ export class SnapshotManager {
   #fetch: SnapshotFetcher | undefined
   #annexFetch: { readonly root: string; readonly fetcher: AnnexFetcher; readonly onStopped: () => void } | undefined
   /**
-   * The latest request to fetch a snapshot. A new request cancels the previous one. The Raft core tracks two kinds of
-   * fetch separately: from this member's lineage, and from another lineage. If a fetch of one kind cancels a fetch of
-   * the other kind, the core must be told, or it would keep waiting for the cancelled one.
+   * The latest request to fetch a snapshot. A new request cancels the previous one.
+   *
+   * `isOtherLineage` is true if the snapshot comes from another lineage. The Raft core waits for such a fetch
+   * separately from a fetch within this member's lineage. So if a new request cancels a fetch of the other kind, the
+   * core must be told. Otherwise it would keep waiting for the cancelled fetch.
    */
   #requested: { readonly listener: FetchCallbacks; readonly isOtherLineage: boolean } | undefined
   /** Progress of an unfinished fetch, from which a later fetch of the same snapshot resumes. */
@@ -129,9 +139,11 @@ export class SnapshotManager {
   }
 
   /**
-   * Takes a snapshot of the state, which `sections` provides as read-only views. Snapshots are hashed one after
-   * another, and kept until a majority confirms their root hash. Resolves with undefined if too many snapshots are
-   * waiting, or if this member's current run (its incarnation) ends first. Throws `ERR_GROUP_FAILED`.
+   * Takes a snapshot of the state and computes its root hash. `sections` holds read-only views of the parts of the
+   * state. Snapshots are hashed one after another. Each is kept until a majority confirms its root hash.
+   *
+   * Resolves with undefined if too many snapshots are already waiting to be hashed. It also does so if this member
+   * stops, or starts over with a new log, before the hash is done. Throws `ERR_GROUP_FAILED`.
    */
   take({ index }: SnapshotMeta, sections: readonly SnapshotSource[]): Promise<TakenSnapshot | undefined> {
     if (this.#waiting >= MAX_HELD) {
@@ -197,9 +209,9 @@ export class SnapshotManager {
   }
 
   /**
-   * Switches this member to another lineage's snapshot. The snapshot replaces everything in the store, and this member
-   * offers it to other members. If the store keeps an archive of the member's old lineage, the promise resolves with
-   * the archive's directory.
+   * Stores the snapshot of another lineage, to which this member is moving. The snapshot replaces everything in the
+   * store, and this member starts to offer it to other members. Some stores move the log of the member's old lineage to
+   * an archive. The promise then resolves with the archive's directory.
    */
   async succeed(meta: SnapshotMeta, state: ChunkedState, { incarnation, ...next }: NextIncarnation): Promise<string | undefined> {
     const { store } = this.#context.env
@@ -213,8 +225,9 @@ export class SnapshotManager {
   }
 
   /**
-   * Encodes, for the store, the states that this member has brought from other lineages and that have not been merged
-   * yet (its contributions). The returned chunks form a snapshot that holds only these states.
+   * Encodes this member's unmerged states as snapshot chunks, so that the store can save them. An unmerged state (a
+   * contribution) is one that the member had in an earlier lineage, and that still has to be merged into the group's
+   * state. The chunks contain nothing else.
    */
   contributionChunks(): Promise<StoredChunks> {
     return this.#chunksOf(undefined)
@@ -238,8 +251,9 @@ export class SnapshotManager {
   }
 
   /**
-   * Rebuilds the state of the newest snapshot, this time with stamps (the write ids that merges need). The stamps are
-   * fetched from another member. Returns undefined if no member can provide them now.
+   * Rebuilds the state of the newest snapshot, and adds the stamps that it lacks. A stamp tells which write stored an
+   * entry, and is needed to merge lineages. The stamps are fetched from another member, as part of the snapshot's
+   * annex. Returns undefined if no member can provide them now.
    */
   async rebuildWithAnnex(): Promise<RebuiltState | undefined> {
     const { background } = this.#context.env
@@ -257,8 +271,9 @@ export class SnapshotManager {
   }
 
   /**
-   * Replaces the state machine's state with the result of `rebuildWithAnnex`. The replacement is synchronous. The
-   * returned promise resolves when the new state has been stored.
+   * Installs the state that `rebuildWithAnnex` has prepared: the newest snapshot's state, plus the write ids that
+   * merges need. The state machine's state is replaced synchronously. The returned promise resolves when the new state
+   * has been stored.
    */
   adopt({ meta, installer }: RebuiltState): Promise<void> {
     const snapshot = { state: installer.commit(), annex: this.#context.applier.merger.view() }
@@ -267,8 +282,9 @@ export class SnapshotManager {
   }
 
   /**
-   * Starts to fetch a snapshot. Its annex (the extra data that merges need) is fetched before its state. The state thus
-   * never ends up without its annex, even if the sending member stops right after the transfer.
+   * Starts to fetch a snapshot. A snapshot has two parts: the state, and an annex with the extra data that merges need.
+   * The annex is fetched first. In the opposite order, this member could be left with a state but no annex, if the
+   * sending member stopped right after sending the state.
    */
   #begin(meta: SnapshotMeta, listener: FetchCallbacks, isOtherLineage: boolean): void {
     const replaced = this.#fetch === undefined && this.#annexFetch === undefined ? undefined : this.#requested

@@ -23,7 +23,10 @@ export type LazyAnnex = () => Promise<ChunkedState>
 interface Offered {
   readonly state: ChunkedState
   readonly annex: LazyAnnex | undefined
-  /** Cancels the expiry timer. Undefined for the newest snapshot, which does not expire. */
+  /**
+   * A function that cancels the timer after which this snapshot is no longer served. Undefined for the newest snapshot,
+   * which has no such timer.
+   */
   cancel: (() => void) | undefined
   /** Monotonic time of the last request, or -1 if there was none. */
   askedAt: number

@@ -30,7 +30,7 @@ export interface SnapshotCounts {
   chunksServed: number
   bytesServed: number
   bytesFetched: number
-  /** Number of fetched parts that failed verification. */
+  /** Number of snapshot parts, such as chunks, that this member has fetched and that failed verification. */
   partsRefused: number
 }
 
@@ -142,9 +142,12 @@ export class GroupMetrics implements TrafficCounter {
   }
 
   /**
-   * Updates the gauges from `sample`. If the metrics registry has a `beforeText` hook, only the first call updates them
-   * at once. The next update then happens in that hook, just before the registry is read. Calls in between do nothing,
-   * so frequent calls are cheap.
+   * Updates the gauges with the values that `sample` returns. Frequent calls are cheap if the metrics registry has a
+   * `beforeText` hook, which runs just before the registry is read:
+   * 1. The first call updates the gauges at once, and schedules another update in that hook.
+   * 2. Further calls do nothing until the hook has run.
+   *
+   * Without the hook, every call updates the gauges.
    */
   watch(sample: () => MetricsSample | undefined): void {
     const look = (): void => {
@@ -236,8 +239,8 @@ export class LatencySampler {
   }
 
   /**
-   * Records the start of an operation. Retries are not measured. An operation counts as a retry if its number is not
-   * above the last tracked number.
+   * Starts to measure the latency of the operation with this number. Operations are numbered in ascending order. A
+   * number that is not above the last one being measured therefore belongs to a retry, and is ignored.
    */
   begin(number: number): void {
     if (this.#count === CAPACITY) return
@@ -258,8 +261,8 @@ export class LatencySampler {
   }
 
   /**
-   * Records that the operation with this number has completed. Operations with lower numbers are dropped without being
-   * measured.
+   * Records the latency of the operation with this number, which has just completed. Earlier operations (those with
+   * lower numbers) that are still being tracked are forgotten, and their latency is not recorded.
    */
   completed(number: number): void {
     while (this.#count > 0 && (this.#numbers[this.#start] as number) < number) this.#drop()

@@ -13,33 +13,39 @@ import type { Incarnation } from '../context.ts'
  */
 export class Readiness {
   /**
-   * The log index that this member must apply to be ready. It starts as the lineage's last index at the moment when the
-   * member learned of a leader. Later entries do not raise it, except while writes from another lineage are being
-   * merged in.
+   * The log index that this member must apply before it is ready. It is set to the end of the group's log when the
+   * member learns of a leader. Ordinary later writes do not raise it. It is raised only while writes from another
+   * lineage are being merged in, so that the member applies those before it is ready.
    */
   #target: { readonly incarnation: Incarnation; index: Index; isReached: boolean } | undefined
   /**
-   * The incarnation (this member's identity for as long as its log survives) that has been ready at least once. After a
-   * later election, it is ready again as soon as it has caught up with the log. It no longer waits for merges of
-   * lineages, so a slow merge does not take replicas out of service.
+   * The latest incarnation (this member's identity for as long as its log survives) that has become ready. It is used
+   * to tell whether the member has been ready before.
+   *
+   * To become ready for the first time, a member also waits for merges of lineages to finish. After a later election,
+   * it only has to catch up with the log. A slow merge therefore does not take working replicas out of service.
    */
   #established: Incarnation | undefined
   /**
-   * Members that may hold writes from another lineage, each with the time at which it was last seen in that condition.
-   * Such a member disconnects briefly while it moves to this lineage, and this map keeps track of it meanwhile.
+   * The peers that this member waits for before it is ready, because they may hold writes from another lineage. Each
+   * maps to the last time at which it was seen to be such a peer. A peer disconnects briefly while it moves to this
+   * lineage, and this map keeps it from being forgotten during that gap.
    */
   readonly #awaited = new Map<PeerId, number>()
   /**
-   * The first leader of a new lineage is not ready until it has waited for the other members, which may hold earlier
-   * writes. A later leader may have to continue that wait. This field holds this member's incarnation (its current
-   * identity) if the member must do so on becoming leader. It is set if the member bootstrapped the lineage itself, or
-   * has seen its leader waiting.
+   * This member's incarnation (its current identity) if the member must wait for other members when it becomes the
+   * leader.
+   *
+   * The first leader of a new lineage is not ready until it has waited for the other members, because they may hold
+   * writes from an earlier lineage. If the leader changes during that wait, the next leader must continue it. The field
+   * is therefore set in two cases: this member started the lineage itself, or it has seen that its leader is still
+   * waiting.
    */
   #heir: Incarnation | undefined
   /**
-   * How long this member waits for an announcement from a new leader. The announcement says whether the leader is still
-   * waiting for members that may hold writes from another lineage. `term` is the latest term that has a leader, and
-   * `until` is the deadline for that leader's announcement.
+   * The deadline for an announcement from a new leader. A leader announces whether it is still waiting for members that
+   * may hold writes from another lineage, and this member gives it some time to do so. `term` is that leader's term,
+   * and `until` is the time at which this member stops waiting for the announcement.
    */
   #succession: { readonly term: Term; readonly until: number } | undefined
 
@@ -51,17 +57,18 @@ export class Readiness {
   check(incarnation: Incarnation, now: number, unfinishedMerge: () => string | undefined): string | undefined {
     const { state } = incarnation.core
     const { isCurrent, reached } = applyPositionOf(state)
-    // `#target` is unset after a change of leader. In that case, restart the timeout of each peer in `#awaited`: the
-    // peers that this member waits for because they may hold writes from another lineage. The restart gives the new
-    // leader time to announce that it is waiting for them too.
+    // The leader has changed if `#target` is unset. In that case, restart the timeout of each peer in `#awaited`. This
+    // member waits for those peers because they may hold writes from another lineage. Without the restart, it could
+    // give up on them before the new leader has had time to announce that it is waiting for them too.
     if (this.#target === undefined) for (const peerId of this.#awaited.keys()) this.#awaited.set(peerId, now)
     if (this.#target?.incarnation !== incarnation || this.#target.index > reached)
       this.#target = { incarnation, index: reached, isReached: false }
     const target = this.#target
     if (target.isReached) return undefined
     const isNew = this.#established !== incarnation
-    // While this member waits for peers that may hold writes from another lineage, keep raising the index that it must
-    // apply to be ready. Merging those writes adds entries to the log.
+    // This member is ready only once it has applied the log up to `target.index`. While it waits for peers that may
+    // hold writes from another lineage (`#awaited`), keep moving that target to the end of the log. Merging those
+    // writes adds log entries, which the member must apply too.
     if (this.#awaited.size > 0) target.index = reached
     if (isNew) this.#noteAwaited(incarnation, now)
     if (!isCurrent || state.applied < target.index) return `this member has applied ${state.applied} of ${reached} log entries`
@@ -77,9 +84,11 @@ export class Readiness {
   }
 
   /**
-   * Whether this member still has to connect to other members, which may hold writes from another lineage, and merge
-   * those writes. Only a member that has started a new lineage, or may still start one, has to do so. While this is
-   * true, the peers of this member do not count as ready either.
+   * Whether this member must still connect to other members before it can be ready. Those members may hold writes from
+   * another lineage, which must be merged first. This applies only to a member that has started a new lineage, or that
+   * has no lineage yet and may still start one.
+   *
+   * While this is true, this member's peers do not count as ready either.
    */
   bootstrapsBesideOthers(incarnation: Incarnation): boolean {
     const { lineage } = incarnation.core.state
@@ -100,9 +109,11 @@ export class Readiness {
       this.#succession = { term: state.term, until: now + state.options.timing.electionTimeout }
     const successor = now < this.#succession.until ? state.leader : undefined
     if (this.#isFounder(incarnation) || (state.leader !== undefined && incarnation.handingOver.has(state.leader))) this.#heir = incarnation
-    // A leader that bootstrapped its lineage is not ready until it has waited for the members that it is not connected
-    // to. They may hold the group's data in another lineage. The wait continues after such a member connects, because
-    // its lineage is not known at once.
+    // If this member leads a lineage that it bootstrapped itself, the group's data may already exist in another
+    // lineage. Any member that it is not connected to may hold that data. Add those members to `#awaited`, so that this
+    // leader does not become ready yet.
+    //
+    // When such a member connects, the loop below keeps it in `#awaited` until it has said which lineage it belongs to.
     if (this.#isFounder(incarnation)) for (const peerId of unbondedMembers(incarnation)) this.#awaited.set(peerId, now)
     for (const [peerId, peer] of state.peers) {
       const isPostponed = state.merge.postponed.has(peer.introduction?.lineage as LineageId)
@@ -122,10 +133,11 @@ export class Readiness {
 }
 
 /**
- * Returns the members that this member must still connect to before it is ready.
+ * Returns the members that this member must still connect to or merge with before it is ready.
  *
- * This member waits for others only if it started its lineage itself (`isFounder`), or knows no other member in it. In
- * both cases, the group may already have data in another lineage, which the other members hold.
+ * The list is empty except in two cases: this member started its lineage itself (`isFounder`), or it knows no other
+ * member of that lineage. In those cases, the group's real data may be in another lineage, so this member waits for the
+ * members that may hold it.
  */
 function unmetMembers(incarnation: Incarnation, isFounder: boolean): readonly PeerId[] {
   const { peers, lineage } = incarnation.core.state

@@ -32,8 +32,8 @@ function explainBootstrap(s: State): string {
     ({ introduction }) => introduction !== undefined && introduction.preference !== 'observer',
   )
   const here = 1 + candidates.length
-  // Name the option that causes the wait. The Raft core's `minMembers` is the larger of the `minMembers` and `quorum`
-  // options.
+  // Find out which of the user's options causes the wait, so that the message can name it. The variable `minMembers`
+  // holds the larger of the options `minMembers` and `quorum`. If it equals `quorum`, that option is the cause.
   const option = quorum === minMembers ? 'quorum' : 'minMembers'
   const absent = minMembers - here
   if (absent > 0)

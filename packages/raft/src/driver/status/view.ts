@@ -68,8 +68,8 @@ export class MemberView {
   }
 
   /**
-   * Updates the list of members that this leader cannot reach. If the list has changed, emits an `apart` event and
-   * returns the new list. Otherwise returns undefined.
+   * On a leader, updates the list of the group's nodes that it cannot reach. If the list has changed, publishes it in
+   * an `apart` event and returns it. Otherwise returns undefined.
    */
   checkUnreachable({ membership, core }: ViewSource): readonly PeerId[] | undefined {
     const unbonded = core.state.leading === undefined ? [] : membership.unbonded()
@@ -104,8 +104,8 @@ interface Unbonded {
 }
 
 /**
- * Finds the nodes that advertise the group in the catalog but have no bond with the leader. Those nodes may be in
- * another lineage.
+ * Finds the nodes that list the group in their catalog entries, but have no bond (group connection) with the leader.
+ * Those nodes may be in another lineage.
  */
 class UnreachableMembers {
   readonly #seen = new Map<PeerId, Unbonded>()
@@ -113,7 +113,8 @@ class UnreachableMembers {
 
   /**
    * Returns the nodes that are running but have not been connected to the leader for `GRACE_MS`. A node counts as
-   * running if it has renewed its catalog entry in that time. Returns undefined if the list is unchanged.
+   * running if it has renewed its catalog entry since it was first seen without that connection. Returns undefined if
+   * the result is the same as in the previous call.
    */
   update(unbonded: readonly PeerEntry[], now: number): readonly PeerId[] | undefined {
     if (unbonded.length === 0 && this.#seen.size === 0) return undefined

@@ -48,7 +48,11 @@ export function bindingAfter(before: Binding, index: Index, data: EntryData): Bi
   return { index, line, bound: undefined, took: [...took.filter((each) => each !== bound), bound].slice(-MAX_KNOWN) }
 }
 
-/** Converts a lineage's ancestry and merge status to fields of a snapshot's metadata. `bindingOf` is the inverse. */
+/**
+ * Returns the two fields of a snapshot's metadata that describe the history of a lineage. `ancestors` lists the
+ * lineages that it descends from. `meets` lists the lineages that it has absorbed in merges, or is about to absorb.
+ * `bindingOf` is the inverse.
+ */
 export function snapshotFieldsOf({ index, line, bound, took }: Binding): Pick<SnapshotMeta, 'meets' | 'ancestors'> {
   const ancestors = line.slice(0, -1)
   return { meets: meetsOf({ index, bound, took }), ...(ancestors.length > 0 && { ancestors }) }
@@ -56,11 +60,11 @@ export function snapshotFieldsOf({ index, line, bound, took }: Binding): Pick<Sn
 
 /**
  * Builds the `meets` field of a snapshot's metadata, which lists this lineage's merges. It has one record for each
- * lineage that was merged into this one (`took`), and one for the lineage to be merged in next (`bound`).
+ * lineage that this one has absorbed (`took`), and one for the lineage that it has promised to absorb next (`bound`).
  *
- * The records keep the format of protocol version 1, with one difference. Version 1 stored the writer's own lineage in
- * `facts.id`, while this function stores the other lineage there. `bindingOf` uses that difference to recognize and
- * skip records from version 1.
+ * The records have the same format as those of protocol version 1, which `bindingOf` must skip when it reads a
+ * snapshot. It tells them apart by `facts.id`: version 1 stored the writer's own lineage there, while this function
+ * stores the other lineage.
  */
 function meetsOf({ index, bound, took }: Pick<Binding, 'index' | 'bound' | 'took'>): Meet[] {
   const meet = (other: LineageId, isBound: boolean, entries: Index): Meet => ({

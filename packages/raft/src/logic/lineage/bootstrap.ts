@@ -21,8 +21,9 @@ const NONCE_BYTES = 16
  */
 const GRANT_TIMEOUT = 2
 /**
- * Maximum time in ms that a newly joined member waits for unresponsive nodes before it may bootstrap or recover a
- * lineage. Time during which the event loop is stalled does not count as waiting time.
+ * Maximum time in ms that a member, after joining the group, waits for nodes that do not respond. After that time, it
+ * may start a lineage without them, either the group's first one or one that recovers from a lost majority. Time during
+ * which the event loop is stalled does not count.
  */
 const CONTACT_MS = 10_000
 
@@ -50,8 +51,9 @@ function hasJustJoined(s: State): boolean {
 }
 
 /**
- * Whether this newly joined member must still wait for another node's first response. That node may already have a
- * lineage, so this member must not create one yet, either by bootstrap or by recovery.
+ * Whether this member must wait before it creates a lineage (a history of the group), either by bootstrap or by
+ * recovery. It waits if it has only just joined and some other node has not responded yet. That node may already have a
+ * lineage.
  */
 export function awaitsContact(s: State): boolean {
   return hasJustJoined(s) && (s.bootstrap.isContactPending || [...s.peers.values()].some((peer) => peer.introduction === undefined))
@@ -77,8 +79,10 @@ function canBootstrap(peer: Peer): boolean {
 }
 
 /**
- * The facts that decide which member bootstraps: a durable store wins, then the higher preference, then the lower peer
- * id.
+ * The facts that decide which member bootstraps the group. They are compared in this order:
+ * 1. A member with its log on disk wins.
+ * 2. The member that is more willing to lead (lower `delayFactor`) wins.
+ * 3. The lower peer id wins.
  */
 interface FounderRank {
   readonly peerId: PeerId
@@ -151,8 +155,10 @@ export function onBootstrapRequest(s: State, peer: Peer, m: BootstrapRequest): v
 }
 
 /**
- * Whether to grant a peer's bootstrap request. A member normally grants only one request at a time. It does switch to a
- * higher-ranked requester, because simultaneous requests could otherwise block each other forever.
+ * Whether to grant a peer's request to create the group's first lineage (a bootstrap request).
+ *
+ * A member normally supports only one requester at a time. It makes an exception for a new requester that has priority
+ * over the current one (see `precedes`). Otherwise simultaneous requests could block each other forever.
  */
 function mayGrant(s: State, peer: Peer): boolean {
   if (s.lineage !== undefined || s.closing !== undefined || s.options.preference === 'observer' || insists(s, peer)) return false
@@ -163,8 +169,9 @@ function mayGrant(s: State, peer: Peer): boolean {
 }
 
 /**
- * Whether this member has a better claim to bootstrap than the requesting peer. If so, this member declines the peer's
- * request and sends a bootstrap request of its own.
+ * Whether this member should start the group (bootstrap) itself, rather than let `peer`, which has asked for consent to
+ * do so. That is the case if this member is better suited (see `outranks`). It then declines the peer's request, and
+ * asks for consent itself.
  */
 function insists(s: State, peer: Peer): boolean {
   return s.lineage === undefined && !s.bootstrap.wasDeclined && outranks(ownRank(s), rankOf(peer))
@@ -232,9 +239,12 @@ function originOf(lineage: Lineage): Omit<Lineage, 'id'> {
  * Returns the initial voters of a new lineage: the member that creates it, plus voters chosen from the peers that
  * consented to its creation (`granters`).
  *
- * The creator becomes the only voter if there would be just two voters, both store their logs in memory, and the peer
- * has only recently joined. That peer may be a short-lived program, and its exit would leave a group of two voters
- * without a majority.
+ * There is one exception, in which the creator becomes the only voter. It applies if all of these hold:
+ * - Only one peer would become a voter besides the creator.
+ * - Both keep their logs in memory.
+ * - That peer has only recently joined.
+ *
+ * Such a peer may be a short-lived program. Its exit would leave a group of two voters without a majority.
  */
 function firstConfiguration(s: State, granters: readonly Peer[]): Configuration {
   const { me, durable, maxVoters } = s.options

@@ -29,8 +29,10 @@ interface Link {
 }
 
 /**
- * Records which commands a state includes, so that a merge can tell removed entries from new ones. A command counts
- * whether it was applied directly or arrived through a merge.
+ * Records which commands a state has seen, whether they were applied directly or arrived through a merge.
+ *
+ * A merge needs this when only the other state has some entry. If this state has seen the command that wrote the entry,
+ * the entry was since removed here. Otherwise the entry is new.
  *
  * Each command is identified by its stamp: its client session and sequence number. The set stores ranges of sequence
  * numbers. It is deterministic, so the same calls produce the same ranges on every member.
@@ -180,7 +182,10 @@ class RangeList {
     if (bucket.length === 0) this.#buckets.splice(at, 1)
   }
 
-  /** Returns the position of the first bucket that ends at `number` or later, or else of the last bucket. */
+  /**
+   * Returns the index in `#buckets` of the first bucket whose last range ends at `number` or later. If there is no such
+   * bucket, returns the index of the last bucket.
+   */
   #bucketOf(number: number): number {
     let low = 0
     let high = this.#buckets.length - 1

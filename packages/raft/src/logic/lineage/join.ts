@@ -17,7 +17,10 @@ export function adoptLineage(s: State, lineage: Lineage): void {
   s.mustSendHello = true
 }
 
-/** Joins the lineage of a bonded peer: one that has a leader if possible, otherwise the one with the longest log. */
+/**
+ * Joins the lineage of one of the connected peers. A lineage that has a leader is preferred. If none has one, this
+ * member joins the lineage of the peer with the longest log.
+ */
 export function joinKnownLineage(s: State): void {
   let found: Lineage | undefined
   let longest = 0
@@ -30,8 +33,8 @@ export function joinKnownLineage(s: State): void {
 }
 
 /**
- * Leaves the current lineage because neither this member nor any reachable member has any of its log entries. There is
- * then no log to recover from, and this member has no data to lose.
+ * Leaves the current lineage. Called when neither this member nor any reachable member has any of that lineage's log
+ * entries. The lineage then cannot be recovered, and this member loses no data by leaving it.
  */
 export function abandonEmptyLineage(s: State): void {
   if (s.term > 0) {
@@ -50,9 +53,12 @@ export function abandonEmptyLineage(s: State): void {
  * Moves this member to the peer's lineage, if that lineage is a child of the member's current one. A child continues a
  * lineage that has lost its majority. Returns whether this member has moved.
  *
- * The member moves if it consented to the child's creation, or if it would otherwise have to create a child itself. It
- * keeps its log, so the log must not extend beyond the point where the child forked. Members that do not meet these
- * conditions stay in the parent lineage, and the two lineages merge later.
+ * Two more conditions must hold:
+ * 1. The member consented to the child's creation, or would otherwise have to create a child itself.
+ * 2. The member's log does not extend beyond the point where the child forked. This is required because the member
+ *    keeps its log when it moves.
+ *
+ * Otherwise the member stays in the parent lineage, and the two lineages merge later.
  */
 export function followChild(s: State, peer: Peer): boolean {
   const child = peer.introduction?.origin

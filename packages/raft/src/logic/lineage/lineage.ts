@@ -12,9 +12,11 @@ export interface Lineage {
   /** For a child lineage: the position of the last log entry that it inherited from its parent. */
   readonly fork?: Cursor
   /**
-   * For a child lineage: the index up to which it certainly has the same entries as its parent. This is the parent's
-   * commit index, as far as it was known at the fork. The child also inherited the later entries up to `fork`, but the
-   * parent may have committed different ones.
+   * For a child lineage: the index up to which its log is certain to match its parent's. It is the parent's commit
+   * index, as far as that was known when the child was created.
+   *
+   * The child also inherited the entries after this index, up to `fork`. Those were not known to be committed, so the
+   * parent may since have committed different entries at the same indexes.
    */
   readonly shared?: Index
 }
@@ -25,7 +27,10 @@ export interface LineageFacts extends Lineage {
   readonly commands: number
   /** Number of committed entries. */
   readonly entries: Index
-  /** Whether the lineage had a leader when these facts were sent. */
+  /**
+   * Whether the lineage had a leader when this description of it was sent. Despite its name, the field is unrelated to
+   * the `quorum` option.
+   */
   readonly quorum: boolean
 }
 
@@ -58,7 +63,10 @@ export interface LineageSummary {
 export interface Handover {
   /** Whether the lineage supports merging whole states, both as the absorbed lineage and as the surviving one. */
   readonly mergesStates: boolean
-  /** The oldest log index from which the leader still has all commands, and could resubmit them to another lineage. */
+  /**
+   * The log index at which the leader's retained commands begin. The leader still has every command from this index on,
+   * and could resubmit them to another lineage.
+   */
   readonly first: Index
   /**
    * One log index for each ancestor of this lineage. Up to that index, this lineage and the ancestor are known to have

@@ -28,8 +28,9 @@ export function endLineage(s: State, to: LineageId, last: Index): void {
 }
 
 /**
- * Lets this member move to another lineage after its own has ended in a merge. It asks a peer for the snapshot of a
- * lineage that has a leader, and repeats the request every half election timeout.
+ * Advances this member's move to another lineage, after its own lineage has ended in a merge. To move, the member needs
+ * a snapshot of a lineage that has a leader. It asks a peer in such a lineage for one, and repeats the request every
+ * half election timeout.
  */
 export function tickHandoff(s: State): void {
   const { ended } = s
@@ -71,9 +72,11 @@ export function onStateRequest(s: State, peer: Peer): void {
 }
 
 /**
- * Offers this lineage's snapshot to a member of another lineage. The offer lists the terms in this member's log, from
- * which the recipient works out which of its commands this lineage lacks. That list must be current, so the offer is
- * sent only if this member is up to date with its leader.
+ * Offers this lineage's snapshot to a member of another lineage.
+ *
+ * The offer lists the terms in this member's log. The recipient compares the list with its own log, to find which of
+ * its own commands this lineage lacks. The list must be current for that, so the offer is sent only if this member is
+ * the leader or is up to date with the leader.
  */
 function offerState(s: State, peer: Peer, snapshot: SnapshotMeta): void {
   const isLed = s.leading !== undefined || (s.leader !== undefined && s.now - s.lastContactAt < s.options.timing.electionTimeout)
@@ -95,7 +98,8 @@ export function offerToRequesters(s: State, snapshot: SnapshotMeta): void {
 }
 
 /**
- * Triggers a snapshot if this member has none yet, however short the log is. A follower asks its leader to trigger it.
+ * Makes the group take a snapshot if this member has none yet, however short the log is. Only the leader can trigger a
+ * snapshot, so a follower sends the leader a request.
  */
 export function ensureSnapshot(s: State): void {
   const { leading, merge } = s
@@ -111,8 +115,8 @@ export function ensureSnapshot(s: State): void {
 }
 
 /**
- * Handles a snapshot offered by a member of another lineage. This member requested the snapshot in order to join that
- * lineage, because its own has ended in a merge or lost its majority.
+ * Handles a snapshot offered by a member of another lineage. This member has requested that snapshot in order to join
+ * the other lineage. It does so when its own lineage has ended in a merge, or has lost its majority.
  */
 export function onStateOffer(s: State, peer: Peer, offer: StateOffer): void {
   const { ended } = s

@@ -12,12 +12,15 @@ import { MAX_KNOWN_LINEAGES } from './state.ts'
 import { awaitsUpgrade, outranks, prevails } from './precedence.ts'
 import { lineageSummaryOf } from './summary.ts'
 
-// This file implements the protocol that merges two lineages. Their leaders exchange summaries, which determine the
-// winner. The winner commits a `meet` entry, which is a promise to absorb the loser, and then sends the loser an offer.
-// Only after that offer does the loser commit a `yield` entry, which ends its log.
+// This file implements the protocol that merges two lineages:
 //
-// A lineage that has made such a promise is called "bound". A bound lineage never yields, so lineages cannot yield to
-// each other in a cycle.
+// 1. Their leaders exchange summaries, which determine the winner.
+// 2. The winner commits a `meet` entry, which is a promise to absorb the loser.
+// 3. The winner sends the loser an offer to absorb it.
+// 4. Only then does the loser commit a `yield` entry, which ends its log.
+//
+// A lineage that has made such a promise is called "bound", and does not yield while it is bound. That rules out
+// cycles, such as two lineages that each end their log in favour of the other.
 
 /**
  * Maximum number of times that a `merge` message is relayed on its way between the leaders of two lineages. It normally
@@ -30,20 +33,26 @@ const MAX_HOPS = 4
  */
 const FORGET_PERIODS = 4
 /**
- * Timing of a leader's offer to absorb another lineage, in merge periods (half an election timeout each). The leader
- * repeats the offer for a random 4 to 12 periods. It then waits 3 more periods, until its last offer can no longer be
- * accepted. Only then does it withdraw its lineage's promise to absorb the other one.
+ * Timing of a leader's offer to absorb another lineage, in merge periods (half an election timeout each). By making the
+ * offer, the leader's lineage has promised to absorb the other one. If the other lineage does not accept, the leader
+ * gives up in three steps:
+ * 1. It repeats the offer for a random 4 to 12 periods.
+ * 2. It waits 3 more periods, after which its last offer can no longer be accepted.
+ * 3. It withdraws the promise.
  */
 const MIN_OFFER_PERIODS = 4
 const OFFER_SPREAD_PERIODS = 8
 const RELEASE_PERIODS = 3
 /**
- * How long the leader waits for the state of a lineage that it has absorbed. Members of that lineage send the state for
- * merging. The unit is merge periods (half an election timeout each).
+ * How long the leader waits for another lineage's state after it has absorbed that lineage, in units of half an
+ * election timeout. The members of the absorbed lineage send their state so that it can be merged into the leader's.
  */
 const STATE_WAIT_PERIODS = 30
 
-/** Returns the merge period in ms: the interval between `merge` messages to a lineage that does not respond. */
+/**
+ * Returns the merge period in ms, the unit of time for merging lineages. While another lineage does not respond, the
+ * leader sends it one `merge` message per period.
+ */
 function periodOf(s: State): number {
   return s.options.timing.electionTimeout / 2
 }
@@ -164,9 +173,9 @@ function canMerge(s: State): boolean {
 }
 
 /**
- * Whether this leader must delay a merge because its state has no stamps yet. A stamp identifies the command behind a
- * write. With stamps, two lineages can merge their states instead of resubmitting commands. Always false if the state
- * machine cannot merge states.
+ * Whether this leader must delay a merge until its state has stamps. A stamp records which command made a write. The
+ * wait is worthwhile, because with stamps two lineages can merge their states directly; without them, commands must be
+ * resubmitted. Always false if the state machine cannot merge states.
  */
 function awaitsStamps(s: State): boolean {
   return s.holdings?.mergesStates === true && !s.holdings.hasStamps && everyVoterKnows(s, STAMPS_VERSION)
@@ -228,17 +237,20 @@ function respondToMerge(s: State, { claim, stance, echo }: MergeMessage): void {
   const { bound } = log.binding
   const own = lineageSummaryOf(s, lineage.id)
   if (bound === other) {
-    // If both lineages can merge states, the absorbed lineage will send its whole state. That state must be applied
-    // before any single commands that its members resubmit, so refuse such commands until it arrives.
+    // If both lineages can merge whole states, the absorbed lineage will send its state to this one. Some of its
+    // members may also resubmit single commands. Those commands must be applied after the state, so this leader refuses
+    // them while it waits for the state.
     //
-    // Those commands come from the absorbed lineage's observers (non-voting members) that run protocol version 2. These
-    // observers halt later, at the first log entry that carries the state.
+    // The members that resubmit commands are observers (non-voting members) that still run protocol version 2. Such an
+    // observer halts later, when it reaches the first log entry that carries the state.
     if (own.handover?.mergesStates === true && claim.handover?.mergesStates === true)
       merge.expectsStateUntil = s.now + STATE_WAIT_PERIODS * periodOf(s)
     if (stance === 'yields') appendOwn(s, { kind: 'meet', other })
-    // This lineage has promised to absorb the other one. Cancel that promise if the other lineage should survive
-    // instead. If it has made the same promise (stance `takes`), the lineage with the lower id survives. Otherwise
-    // `outranks` decides.
+    // This lineage has promised to absorb the other one. Cancel that promise if the other lineage should be the
+    // survivor instead:
+    // - If the other lineage has also promised to absorb this one (its stance is `takes`), the lineage with the lower
+    //   id survives.
+    // - Otherwise the function `outranks` picks the survivor.
     else if (stance === 'takes' ? other < lineage.id : outranks(claim, own)) releaseBinding(s)
     else sendMerge(s, other)
   } else if (bound !== undefined) sendMerge(s, other)
@@ -253,8 +265,10 @@ function respondToMerge(s: State, { claim, stance, echo }: MergeMessage): void {
 }
 
 /**
- * Cancels this lineage's promise to absorb another lineage in a merge. A `meet` log entry names the lineage to absorb;
- * one that names this lineage itself cancels the promise.
+ * Cancels this lineage's promise to absorb another lineage in a merge.
+ *
+ * The leader makes that promise by appending a `meet` log entry with the other lineage's id. To cancel the promise, it
+ * appends a `meet` entry with this lineage's own id.
  */
 function releaseBinding(s: State): void {
   if (s.lineage !== undefined) appendOwn(s, { kind: 'meet', other: s.lineage.id })
@@ -265,8 +279,9 @@ function hasOfferExpired({ now, merge: { bound } }: State): boolean {
 }
 
 /**
- * Cancels this lineage's promise to absorb another one, if the other has not accepted the offer in time. The other
- * lineage may have vanished or be busy with a different merge, and must not block this one forever.
+ * Cancels a merge that the other side has not accepted in time. A merge starts when this lineage promises, in its log,
+ * to absorb another lineage. The other lineage may then vanish, or be busy with a different merge. Without this
+ * timeout, the open promise would block this lineage's other merges forever.
  */
 function reviewBinding(s: State): void {
   const { merge, log } = s
@@ -282,7 +297,8 @@ function reviewBinding(s: State): void {
 
 /**
  * Handles a committed `meet` entry. Such an entry starts, completes or cancels a merge in which this lineage absorbs
- * another. When a merge starts, the leader prepares a snapshot and tells the other lineage that it is ready.
+ * another. If the entry starts a merge, the leader prepares a snapshot. It also tells the other lineage that this one
+ * is ready to absorb it.
  */
 export function afterMeet(s: State, index: Index, _: MeetData): void {
   const { bound } = s.log.binding
@@ -294,8 +310,8 @@ export function afterMeet(s: State, index: Index, _: MeetData): void {
 
 /** Handles a committed `yield` entry, which ends this lineage so that the lineage `to` can absorb it. */
 export function afterYield(s: State, index: Index, { to }: YieldData): void {
-  // Ignore a `yield` entry that this lineage inherited when it forked from its parent. The entry was meant to end the
-  // parent, which never committed it. It must not end this lineage.
+  // A `yield` entry at or before the fork index was inherited from the parent lineage, so ignore it. It was meant to
+  // end the parent, which never committed it. It must not end this lineage.
   if (index <= (s.lineage?.fork?.index ?? 0)) return
   endLineage(s, to, index)
   sendMerge(s, to)

@@ -2,14 +2,17 @@ import type { LineageSummary } from './lineage.ts'
 import { sharedIndex } from './summary.ts'
 
 /**
- * Number of commands up to which a lineage's log is certain not to have been pruned. Leaders with protocol version 2 do
- * not report how far back their log reaches, so their command count is compared with this limit instead.
+ * Largest number of commands at which a lineage's log is certainly still complete (not pruned). A merge needs to know
+ * that, because pruned commands cannot be resubmitted. Newer leaders report how far back their log reaches. Leaders
+ * with protocol version 2 do not, so their command count is compared with this limit instead.
  */
 const UNPRUNED_COMMANDS = 4_096
 
 /**
- * Whether lineage `b` could absorb lineage `a` without losing any of `a`'s writes. The writes survive if the states can
- * be merged, or if `a` can resubmit the commands that `b` lacks.
+ * Whether lineage `b` could absorb lineage `a` without losing any of `a`'s writes. That is true in either of these
+ * cases:
+ * - Both lineages can merge their states.
+ * - The log of `a` still has all the commands that `b` lacks, so that they can be resubmitted to `b`.
  */
 export function canHandOver(a: LineageSummary, b: LineageSummary): boolean {
   if (a.handover === undefined) return a.commands <= UNPRUNED_COMMANDS
@@ -27,11 +30,11 @@ export function prevails(a: LineageSummary, b: LineageSummary): boolean {
 }
 
 /**
- * Whether lineage `a` should survive a merge with `b`. This uses only facts that rarely change while the two leaders
- * negotiate the merge. The first rule that separates the two lineages decides:
+ * Whether lineage `a` should survive a merge with `b`, and absorb it. The decision uses only facts that rarely change
+ * while the two leaders negotiate the merge. The first rule that separates the two lineages decides:
  * 1. A lineage that would lose writes if it were absorbed outranks one that would not. This rule is skipped unless the
  *    software of both leaders supports it.
- * 2. An ancestor outranks its descendant. A lineage that has absorbed the ancestor outranks that descendant too.
+ * 2. A lineage outranks its own descendants. It also outranks the descendants of any lineage that it has absorbed.
  * 3. A lineage with commands outranks an empty one.
  * 4. A lineage on disk outranks one in memory.
  */
@@ -46,8 +49,9 @@ export function outranks(a: LineageSummary, b: LineageSummary): boolean {
 /**
  * Whether the merge of two lineages must wait until members run newer software. It must wait if both conditions hold:
  *
- * - At least one of the lineages supports merging whole states.
  * - Merging now would lose some commands of the absorbed lineage.
+ * - At least one of the lineages can merge whole states, rather than only resubmit commands. An upgrade of the other
+ *   members can then prevent the loss.
  */
 export function awaitsUpgrade(a: LineageSummary, b: LineageSummary): boolean {
   if (a.handover?.mergesStates !== true && b.handover?.mergesStates !== true) return false

@@ -37,8 +37,8 @@ export function onFetch(s: State, peer: Peer, { previous }: EntriesRequest): voi
   const { peerId } = peer.id
   const common = log.termAt(previous.index) === previous.term ? previous : log.candidateFor(previous.index, previous.term)
   if (previous.index < log.base.index || common.term > previous.term) {
-    // The last entry that this log may have in common with the peer's log has already been pruned. Offer the snapshot
-    // instead of entries.
+    // Entries would have to be sent from the point where the two logs still match, but this log has already been pruned
+    // beyond that point. So offer the peer the snapshot instead of entries.
     const snapshot = offerableSnapshot(s, peer)
     if (snapshot !== undefined)
       s.out.send(peerId, { type: 'snapshot-offer', snapshot, ...(peer.version >= MERGE_VERSION && { fetched: true }) })
@@ -82,8 +82,9 @@ function appendFetched(s: State, { previous, entries }: EntriesResponse): boolea
     if (s.log.termAt(entry.index) === entry.term) continue
     if (entry.index <= s.log.lastIndex) {
       if (entry.index <= s.commit) return false
-      // The leader of the current term may still be alive, and may rely on entries that this member has acknowledged
-      // and is about to truncate. Move to a higher term first, so that this leader steps down.
+      // This member is about to truncate entries that it may have acknowledged to the leader of the current term. That
+      // leader may still be alive, and could count those acknowledgements towards a commit. So move to a higher term
+      // first, which makes that leader step down.
       if (entry.term < s.term) becomeFollower(s, s.term + 1, undefined)
       truncateLog(s, entry.index)
     }
@@ -93,7 +94,10 @@ function appendFetched(s: State, { previous, entries }: EntriesResponse): boolea
   return true
 }
 
-/** Handles the snapshot that a peer offers because it has pruned the entries that this member tried to fetch. */
+/**
+ * Handles a snapshot that a peer offers during a recovery. This member had asked the peer for log entries, but the peer
+ * has already pruned them, and offers its snapshot instead.
+ */
 export function onSurvivorSnapshot(s: State, peer: Peer, snapshot: SnapshotMeta): void {
   if (s.recovery.fetching?.peerId !== peer.id.peerId || s.leader !== undefined) return
   const { peerId } = peer.id

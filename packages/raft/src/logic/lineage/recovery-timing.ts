@@ -3,15 +3,15 @@ import { isGoneForGood, missingVoters, reachesQuorum } from '../membership/reach
 import type { State } from '../state.ts'
 
 /**
- * Minimum time that a member waits before it recovers from a lost majority, in heartbeat intervals. The surviving
- * members connect one by one, and the wait gives them time to do so. It therefore applies even if no missing voter can
- * return.
+ * Minimum time that a member waits before it recovers from a lost majority, in heartbeat intervals. The wait gives the
+ * surviving members time to connect to each other, which they do one by one. It is needed even if none of the missing
+ * voters can return.
  */
 const MIN_RECOVERY_DELAY = 2
 /**
- * How long the members of a lineage that has ended in a merge wait for another lineage to join, in election timeouts.
- * If no lineage with a leader becomes reachable in that time, they start a new (child) lineage that continues the ended
- * one.
+ * How long a member whose lineage has ended in a merge looks for another lineage to move to, in election timeouts. If
+ * it reaches no lineage with a leader in that time, the members of the ended lineage continue its log in a new (child)
+ * lineage.
  */
 const ISOLATION_TIMEOUT = 3
 
@@ -28,17 +28,24 @@ export function needsRecovery(s: State): boolean {
 }
 
 /**
- * Whether this member has waited long enough to recover the lineage by forking a child. `turn` is its rank among the
- * survivors, starting at 0; each rank waits one more election timeout.
+ * Whether this member has waited long enough to restart a lineage that cannot make progress, by creating a child
+ * lineage that continues it.
+ *
+ * The remaining members take turns. `turn` is this member's place in that order, starting at 0. Each later place waits
+ * one more election timeout.
  */
 export function isRecoveryDue(s: State, turn: number): boolean {
   if (!isLeaderless(s)) return false
   const { electionTimeout, heartbeatInterval, recoveryTimeout, bootstrapDelay } = s.options.timing
-  // A member that has just started may not have connected to its peers yet.
+  // Do not recover right after this member has started (`s.now` counts from its start). Its peers may seem to be
+  // missing only because it has not connected to them yet.
   if (s.now < Math.min(bootstrapDelay, recoveryTimeout)) return false
   const { since = s.now } = s.recovery
-  // Choose how long to wait before recovering. A member with an empty log knows of no voters that could return, so it
-  // waits only one election timeout.
+  // Choose how long to wait before recovering:
+  // - With an empty log, the member knows of no voters that could return, so it waits only one election timeout.
+  // - If it knows the voters, it waits only the minimum delay here. `voterWaitDeadline` adds the wait for missing
+  //   voters.
+  // - Otherwise it cannot tell which voters are missing, so it waits the whole `recoveryTimeout`.
   const wait = s.log.lastIndex === 0 ? electionTimeout : knowsVoters(s) ? MIN_RECOVERY_DELAY * heartbeatInterval : recoveryTimeout
   return s.now >= Math.max(since + wait, voterWaitDeadline(s)) + turn * electionTimeout
 }

@@ -49,9 +49,11 @@ export function tickRecovery(s: State): void {
 }
 
 /**
- * Fetches log entries from a peer, to learn who the current voters are. A recovery continues the group's history in a
- * new (child) lineage. A member that has just joined the child may have a log that lists only the voters from before
- * the recovery. Without the fetch, it would wait for those old voters, which may all have left.
+ * Fetches newer log entries from a peer, so that this member learns who the current voters are.
+ *
+ * This is needed after a recovery, in which a group that has lost its majority continues in a new (child) lineage with
+ * new voters. A member that has just joined the child may not have received the new configuration yet. Without the
+ * fetch, it would wait for the old voters, which may all have left.
  */
 function learnVoters(s: State): void {
   if (knowsVoters(s) || s.log.lastIndex === 0 || s.recovery.fetching !== undefined) return
@@ -156,8 +158,9 @@ export function onRecoveryRequest(s: State, peer: Peer, m: BootstrapRequest): vo
   if (stuck && m.forced === true) recovery.isForced = true
   const stands = s.options.preference !== 'observer' && s.closing === undefined && s.log.lastIndex > 0 && stuck && isRecoveryDue(s, 0)
   const isMine = (stands || recovery.ask !== undefined || recovery.fetching !== undefined) && !comesBefore(s, peer)
-  // A requester with a more advanced log may know a newer set of voters than this member does. Its recovery request can
-  // therefore be granted even if this member believes that a majority is reachable.
+  // Normally this member agrees to a recovery only if it too cannot reach a majority (`stuck`). Make an exception if
+  // there is no leader and the requester's log is more advanced. The requester may then know a newer set of voters, so
+  // this member's count of reachable voters may be out of date.
   const isAhead = !isUpToDate(s.log.last, m.last)
   const isLost = s.lineage?.id === m.parent && (stuck || (s.leader === undefined && isAhead))
   const granted = isLost && isFree && !isMine && (isAhead || s.log.lastIndex === 0 || isRecoveryDue(s, 0))
@@ -179,9 +182,11 @@ export function onRecoveryResponse(s: State, peer: Peer, m: BootstrapResponse): 
 }
 
 /**
- * Continues the recovery from a lost majority, once every peer has responded or the request has timed out (`isLate`).
- * This member first fetches all entries that any peer knows to be committed. Next it fetches the entries of any log
- * that is more up to date than its own. Only then does it start a child lineage with the peers that have agreed.
+ * Takes the next step in recovering from a lost majority, after this member has asked its peers for consent. It
+ * proceeds once every peer has responded or the request has timed out (`isLate`). The steps are:
+ * 1. Fetch all entries that any peer knows to be committed.
+ * 2. Fetch the entries of any log that is more up to date than this member's.
+ * 3. Start a child lineage (a new history that continues this log) with the peers that have agreed.
  */
 function concludeRecovery(s: State, isLate: boolean): void {
   const { ask, contradicted } = s.recovery
@@ -189,8 +194,8 @@ function concludeRecovery(s: State, isLate: boolean): void {
   const { electionTimeout } = s.options.timing
   const silent = ask.asked.filter((peerId) => s.peers.has(peerId) && !ask.answers.has(peerId))
   if (!isLate && silent.length > 0) return
-  // Keep waiting for peers that have not responded but have a longer log. On a slow link, their response may be queued
-  // behind a frame of entries.
+  // The timeout has passed, but keep waiting for silent peers whose log is longer than this member's. Such a peer may
+  // be sending log entries over a slow link, with its response queued behind them.
   const awaited = silent.filter((peerId) => !contradicted.has(peerId) && hasLongerLog(s, s.peers.get(peerId) as Peer))
   if (awaited.length > 0 && s.now - ask.at < electionTimeout * 2 ** MAX_DOUBLINGS) return
   for (const peerId of awaited) contradicted.add(peerId)
@@ -199,10 +204,11 @@ function concludeRecovery(s: State, isLate: boolean): void {
   const answers = present.filter(([, answer]) => answer.granted)
   const ahead = present.filter(([peerId, { last }]) => !contradicted.has(peerId) && !isUpToDate(s.log.last, last))
   const best = ahead.sort(([, a], [, b]) => (isUpToDate(a.last, b.last) ? -1 : 1))[0]
-  // At least one peer has declined the recovery. That peer may know voters that this member's log does not list yet, so
-  // fetch any newer entries before retrying.
+  // At least one peer has declined the recovery, so try again later. A peer declines if it sees a leader or a majority,
+  // has agreed to another member's request, or still waits for missing voters.
   //
-  // A peer declines if it sees a leader or a majority, has granted another request, or still waits for missing voters.
+  // A declining peer may have a newer log, which lists voters that this member does not know yet. Before the retry,
+  // fetch the entries of the peer with the newest log (`best`), if any peer is ahead.
   if (answers.length < present.length) {
     s.recovery.retryAt = s.now + s.options.timing.electionTimeout
     return best === undefined ? undefined : fetchFrom(s, best[0])
@@ -220,7 +226,7 @@ function concludeRecovery(s: State, isLate: boolean): void {
     else s.recovery.retryAt = s.now + s.options.timing.electionTimeout
     return
   }
-  if (s.now - ask.at >= GRANT_TIMEOUT * electionTimeout) return // The peers' consent has expired, so the next tick asks them again.
+  if (s.now - ask.at >= GRANT_TIMEOUT * electionTimeout) return // The peers agreed too long ago that this member may start a new lineage. The next tick asks them again.
   const granters = answers.map(([peerId]) => s.peers.get(peerId) as Peer).filter((peer) => isSurvivor(s, peer))
   if (1 + granters.length < s.options.quorum) return void (s.recovery.retryAt = s.now + s.options.timing.electionTimeout)
   const fork = s.log.last
@@ -237,8 +243,9 @@ function has(s: State, cursor: Cursor): boolean {
 }
 
 /**
- * Whether peer `a` has priority over peer `b` for restarting the group in a new lineage, after it has lost its
- * majority. The order is the same as in `comesBefore`, and all members agree on it.
+ * Whether peer `a` gets its turn before peer `b` to restart a group that has lost its majority. A peer with a log comes
+ * first, then the one more willing to lead, then the one with the lower peer id. All members compute the same order.
+ * `comesBefore` uses it too, to compare a peer with this member.
  */
 function precedes(a: Peer, b: Peer): boolean {
   const hasLog = (peer: Peer): boolean => (peer.introduction?.last.index ?? 0) > 0

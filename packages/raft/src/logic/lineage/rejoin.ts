@@ -11,10 +11,12 @@ import { hasOlderVoter } from './stamps.ts'
 import { initialRecoveryState } from './state.ts'
 import { type Ancestry, ancestryOf, sharedIndex } from './summary.ts'
 
-// When a lineage has lost its majority, its members first try to join another lineage that has a leader, instead of
-// creating a child lineage. A member asks the other lineage to offer a snapshot. The offer includes that lineage's
-// ancestry, from which the member decides whether to move. The member stays in its own lineage until the snapshot has
-// arrived.
+// This file implements the first step after a lineage has lost its majority. Its members try to join another lineage of
+// the group that has a leader. Only if that fails do they continue their own log in a new (child) lineage.
+//
+// 1. A member asks the other lineage to offer a snapshot.
+// 2. The offer lists that lineage's ancestors. From them, the member decides whether to move.
+// 3. If so, the member fetches the snapshot. It stays in its own lineage until the snapshot has arrived.
 
 /**
  * How long a member waits for another lineage to offer a snapshot, in election timeouts. This applies when the member's
@@ -24,9 +26,11 @@ import { type Ancestry, ancestryOf, sharedIndex } from './summary.ts'
 const OFFER_TIMEOUT = 3
 
 /**
- * Tries to join another lineage that has a leader, by requesting its snapshot. Called on each tick while this member's
- * own lineage needs recovery. Returns true while the attempt is under way. The caller must then not recover by starting
- * a new (child) lineage from this member's own.
+ * Tries to move this member to another lineage that has a leader, by requesting that lineage's snapshot. Called on each
+ * tick while this member's own lineage has lost its majority.
+ *
+ * Returns true while the attempt is under way. The caller must then postpone the alternative, which is to recover by
+ * continuing this member's log in a new (child) lineage.
  */
 export function tickRejoin(s: State): boolean {
   const living = [...s.peers.values()].filter((peer) => isOfLiveLineage(s, peer))
@@ -62,9 +66,10 @@ export function onRejoinOffer(s: State, peer: Peer, { line, terms, snapshot }: S
   rejoin.awaitsUntil = s.now + OFFER_TIMEOUT * s.options.timing.electionTimeout
   const isDescendant = [...target.ancestors, ...target.took].includes(s.lineage.id)
   const isLastChance = s.holdings?.isClosing === true && !s.options.durable
-  // A member normally waits forever for missing voters that keep their log on disk. If it can join the other lineage
-  // without losing a write (`isLossless`), it waits only for `recoveryTimeout`. Should those voters return later, the
-  // two lineages merge.
+  // Decide whether this member has waited long enough for its missing voters, and may join the other lineage instead.
+  // It normally waits forever for voters that keep their log on disk. If joining loses none of its writes
+  // (`isLossless`), it waits only for `recoveryTimeout`. If the missing voters return later and continue the old
+  // lineage, the two lineages merge.
   const isOverdue = isLossless && s.now - (s.recovery.since ?? s.now) >= s.options.timing.recoveryTimeout
   if (!isDescendant && !isLastChance && !isOverdue && !isRecoveryDue(s, 0)) return
   rejoin.isMoving = true
@@ -87,8 +92,9 @@ function losesNothing(s: State, target: Ancestry): boolean {
 }
 
 /**
- * Whether this member or a connected peer could recover this lineage by starting a child lineage that continues its
- * log. The child would have a leader, which could negotiate a regular merge with the other lineage.
+ * Whether this lineage could recover from its lost majority without joining another lineage. This member or a connected
+ * peer would do that by starting a child lineage, which continues the log. The child has a leader, so it can later
+ * merge with the other lineage in the regular way.
  */
 function canContinueAlone(s: State): boolean {
   if (!reachesEnoughMembers(s)) return false
@@ -98,11 +104,12 @@ function canContinueAlone(s: State): boolean {
 }
 
 /**
- * Returns the lineage to switch to in order to break a deadlock, or undefined if this member should stay.
+ * Returns the lineage that this member should switch to in order to break a deadlock, or undefined if it should stay.
  *
- * The deadlock arises when the connected members are split over several lineages. Together they satisfy the `quorum`
- * option, but this lineage alone has too few members to elect a leader. A regular join does not help, because it needs
- * a lineage with a leader. All members therefore switch to the lineage with the longest log.
+ * The deadlock arises when the connected members are split over several lineages. Together they are enough for the
+ * `quorum` option, but this lineage alone has too few members to elect a leader. Normally a member would join another
+ * lineage, but it can do so only if that lineage has a leader. To get out of the deadlock, all members switch to the
+ * lineage with the longest log.
  */
 function longerLineage(s: State): Lineage | undefined {
   if (s.lineage === undefined || s.options.preference === 'observer') return undefined
@@ -118,8 +125,9 @@ function longerLineage(s: State): Lineage | undefined {
 }
 
 /**
- * Leaves this lineage for `next`. A member that has no term and no log switches directly. Any other member halts and
- * restarts under a new member id. It then resubmits the commands of its old log once its new lineage has a leader.
+ * Leaves this lineage for `next`. A member whose term is 0 and whose log is empty switches directly. Any other member
+ * halts and restarts under a new member id. Once its new lineage has a leader, it resubmits the commands of its old
+ * log.
  */
 function abandonLineage(s: State, next: Lineage): true {
   if (s.term === 0 && s.log.lastIndex === 0) {

@@ -15,11 +15,12 @@ import { STAMPS_VERSION } from '../versions.ts'
 const ANNOUNCEMENT = 2
 
 /**
- * Makes the group start recording stamps, if no member has any yet. A stamp is the id of a write: its client session
- * and sequence number. Stamps are needed to merge the states of two lineages.
+ * Makes the group start recording stamps. A stamp is the id of a write (its client session and sequence number), and
+ * merging the states of two lineages needs these ids.
  *
- * The leader appends a log entry that resets all stamps, so every member has the same stamps after applying it. If some
- * member already has stamps, the leader appends nothing, and the members that lack them fetch them from a peer.
+ * - If no member has stamps yet, the leader appends a special log entry. Every member starts recording afresh when it
+ *   applies that entry, so all members get the same stamps.
+ * - If some member already has stamps, the leader appends nothing. The other members fetch the stamps from a peer.
  */
 export function beginStamps(s: State): void {
   const { leading, holdings } = s
@@ -65,8 +66,9 @@ export function hasOlderVoter(s: Readonly<State>, lineage: LineageId): boolean {
 }
 
 /**
- * Returns the peers among `peerIds` that may have a snapshot's annex (its merge metadata), the leader first. Returns
- * undefined while the protocol version of any of these peers is still unknown.
+ * Returns the peers among `peerIds` that can be asked for a snapshot's annex (the extra data that merges need), the
+ * leader first. Only peers with a recent enough protocol version qualify. Returns undefined until the versions of all
+ * these peers are known.
  */
 export function annexSources(s: Readonly<State>, peerIds: readonly PeerId[]): readonly PeerId[] | undefined {
   const peers = peerIds.flatMap((peerId) => s.peers.get(peerId) ?? [])

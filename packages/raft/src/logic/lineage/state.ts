@@ -10,8 +10,9 @@ export interface BootstrapState {
   /** When this member joined the group, or stopped being an observer. */
   startedAt: number
   /**
-   * This member's pending request for its peers' consent to create a lineage (a bootstrap request), and their responses
-   * so far.
+   * This member's pending request to start the group, or undefined if there is none. A member needs its peers' consent
+   * before it creates a lineage (a history of the group). `asked` lists the peers that it has asked, and `answers`
+   * holds their responses so far.
    */
   ask:
     | { readonly lineageToBe: LineageId; readonly at: number; readonly asked: readonly PeerId[]; readonly answers: Map<PeerId, boolean> }
@@ -21,8 +22,9 @@ export interface BootstrapState {
   retryAt: number
   /**
    * Whether a peer has declined this member's request to create the group's first lineage (a bootstrap request).
-   * Normally this member declines such requests from peers of lower rank. Once this flag is set, it no longer declines
-   * them because of rank.
+   *
+   * Normally this member declines the bootstrap request of a peer that is less suited to start the group, for example
+   * one without a disk. Once its own request has been declined, it no longer declines a peer for that reason.
    */
   wasDeclined: boolean
   /**
@@ -71,8 +73,8 @@ interface Rejoin {
   /** Earliest time at which this member repeats its request for a snapshot of the lineage that it wants to join. */
   askAt: number
   /**
-   * Deadline for the other lineage to offer its snapshot. Until then, this member waits for the offer instead of
-   * recovering by starting a new (child) lineage.
+   * Deadline by which the lineage that this member wants to join must offer its snapshot. Until then, this member waits
+   * for the offer. Afterwards it may recover from the lost majority on its own, by starting a new (child) lineage.
    */
   awaitsUntil: number
   /** Whether the driver is fetching the snapshot of the lineage that this member wants to join. */
@@ -120,9 +122,9 @@ export interface MergeState {
   formerRound: number
   sentAt: number
   /**
-   * The timing of this lineage's promise to absorb another lineage in a merge, or undefined if there is no such
-   * promise. `at` is when this leader first saw the promise committed in the log. `offerMs` is how long the leader
-   * keeps offering the merge to the other lineage.
+   * The timing of a merge in which this lineage is to absorb another. The leader first commits a log entry that
+   * promises the merge, and then offers the merge to the other lineage for a limited time. `at` is when this leader
+   * first saw that entry committed, and `offerMs` is how long it keeps offering. Undefined if no merge is promised.
    */
   bound: { readonly at: number; readonly offerMs: number } | undefined
   /** Members of other lineages that are waiting for a snapshot of this one. */
@@ -135,8 +137,8 @@ export interface MergeState {
    */
   bridgedAt: number
   /**
-   * The other lineages whose merge with this one is postponed until members run a newer version. Only lineages with
-   * recent messages (the keys of `heard`) are listed.
+   * The other lineages that cannot merge with this one until members run a newer software version. A lineage is listed
+   * only while messages from it have arrived recently, that is, while it is a key of `heard`.
    */
   readonly postponed: Set<LineageId>
   /**
@@ -189,7 +191,7 @@ export interface EndedLineage {
   askAt: number
   /** Time since which no other lineage with a leader has been reachable. Undefined while one is reachable. */
   aloneSince: number | undefined
-  /** Whether the driver is fetching the snapshot of the lineage that this member wants to join. */
+  /** Whether this member is currently fetching the snapshot of the lineage that it wants to join. */
   isMoving: boolean
 }
 
@@ -208,8 +210,8 @@ export interface Holdings {
   /** Whether the member resubmits the commands of its old lineage to the lineage that it joins after a merge. */
   readonly resubmits: boolean
   /**
-   * Whether the member is about to leave the group. Before it leaves, it tries to get its writes that have not been
-   * merged yet into a lineage that will continue.
+   * Whether the member is about to leave the group. It may still hold writes that have not been merged yet. Before it
+   * leaves, it tries to hand those writes to a lineage that will continue.
    */
   readonly isClosing: boolean
   /** The oldest log index from which the store still has all commands. */

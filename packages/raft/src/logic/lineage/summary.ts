@@ -29,8 +29,9 @@ export function ancestryOf(id: LineageId, line: readonly Lineage[], took: readon
 }
 
 /**
- * Returns the highest index in lineage `a`'s log such that lineage `b` is known to have every command up to it. `b` may
- * have received those commands from a common ancestor or through an earlier merge.
+ * Returns how much of lineage `a`'s log is already in lineage `b`, as an index in `a`'s log. `b` is known to have every
+ * command up to that index. It may have inherited those commands from a common ancestor, or received them in an earlier
+ * merge.
  */
 export function sharedIndex(a: Ancestry, b: Ancestry): Index {
   const shared = [...a.ancestors, a.id].map((lineage, i) => {

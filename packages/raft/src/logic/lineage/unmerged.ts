@@ -8,21 +8,24 @@ export interface UnmergedCommands {
   /** The log entries that hold the commands, oldest first. */
   readonly entries: readonly Entry[]
   /**
-   * The same commands, as proposals for the surviving lineage. Every member derives the same session and number for a
-   * batch, so the batch is applied only once even if several members resubmit it.
+   * The commands of `entries`, converted to proposals for the surviving lineage. Each batch of commands gets a client
+   * session and a sequence number, and every member derives the same ones. If several members resubmit a batch, the
+   * group therefore recognizes the copies and applies the batch only once.
    */
   readonly proposals: readonly CommandsData[]
   /**
-   * Whether `entries` has all the commands that the surviving lineage lacks. False if some may have been pruned from
-   * the log.
+   * Whether `entries` has all the commands that a merge must carry over, from the absorbed lineage to the surviving
+   * one. False if some of them may already have been pruned from the absorbed lineage's log.
    */
   readonly isComplete: boolean
 }
 
 /**
  * Returns the commands that a merge would lose: those in the log of the absorbed lineage that the surviving lineage
- * lacks. `by` describes the surviving lineage's log. `entries` is what remains of the absorbed lineage's log. `own`
- * lists the absorbed lineage's ancestors, followed by that lineage itself.
+ * lacks.
+ * - `own`: the absorbed lineage's ancestors, followed by that lineage itself.
+ * - `by`: an outline of the surviving lineage's log.
+ * - `entries`: the absorbed lineage's log, as far as it has not been pruned.
  */
 export function unmergedCommandsOf(own: readonly Lineage[], by: LogOutline, entries: readonly Entry[]): UnmergedCommands {
   const isNative = containmentTestOf(by)
@@ -59,11 +62,11 @@ export function unmergedCommandsOf(own: readonly Lineage[], by: LogOutline, entr
 export type BatchName = Pick<CommandsData, 'session' | 'number'>
 
 /**
- * Returns an id for the last log entry that changed the state. If another lineage's log contains that entry, that
- * lineage already has the whole state and need not merge it.
+ * Returns an id for the last log entry that changed a lineage's state. The id helps to avoid a needless merge: if
+ * another lineage's log already contains that entry, it has the whole state too.
  *
- * The id is derived from the entry's lineage, term and index. `line` lists the lineage that the state comes from and
- * its ancestors, oldest first.
+ * The id is derived from the entry's lineage, term and index. `entries` is the log behind the state. `line` lists the
+ * state's lineage and its ancestors, oldest first.
  */
 export function lastWriteOf(line: readonly Lineage[], entries: readonly Entry[]): BatchName | undefined {
   const last = entries.findLast(({ data }) => data.kind === 'commands' || data.kind === 'piece') ?? entries[0]
@@ -73,22 +76,24 @@ export function lastWriteOf(line: readonly Lineage[], entries: readonly Entry[])
 const NAME = /^[0-9a-f]{64}$/
 
 /**
- * Whether a batch of commands was already resubmitted in an earlier merge of lineages. The session name shows this: a
- * resubmitted batch has a name of 64 hex digits, which an ordinary client session never has.
+ * Whether a batch of commands has been resubmitted before. When two lineages merge, members resubmit the batches of the
+ * ended lineage to the surviving one. They use a session name of 64 hex digits for that. An ordinary client session
+ * never has such a name.
  */
 export function hasMergeName({ session }: BatchName): boolean {
   return NAME.test(session)
 }
 
 /**
- * Maximum number of resubmitted command batches that a member has in flight. Further batches wait. After two lineages
- * merge, members resubmit the commands of the ended lineage to the surviving one.
+ * Maximum number of command batches that a member has in flight while it resubmits them. Further batches wait. After
+ * two lineages merge, members resubmit the commands of the absorbed lineage to the surviving one.
  */
 export const MAX_AWAITED = 256
 
 /**
- * Derives the client session name for resubmitting one term's command batches after a merge. Every member derives the
- * same name, so the name and a log index identify the same batch everywhere.
+ * Returns the client session name under which the command batches of one term are resubmitted after a merge. The name
+ * depends only on the lineage and the term, so every member derives the same one. Together with a batch's log index, it
+ * lets the group recognize a batch that several members resubmit.
  */
 function nameOf(lineage: LineageId, term: Term): string {
   return deriveId(lineage, `term ${term}`)
@@ -105,8 +110,8 @@ function ownerOf(line: readonly Lineage[], term: Term): LineageId {
 }
 
 /**
- * Computes the session and number under which each log entry is resubmitted after a merge. Entries must be passed in
- * log order.
+ * Assigns a client session and a sequence number to each log entry that is resubmitted after a merge. The group uses
+ * that pair to recognize duplicates. Entries must be passed in log order.
  */
 class BatchNamer {
   readonly #line: readonly Lineage[]
@@ -128,11 +133,13 @@ class BatchNamer {
   }
 
   /**
-   * Returns the `lowWater` value for a resubmitted batch. The group may discard the cached results of batches numbered
-   * below this value.
+   * Returns the `lowWater` value to send with a resubmitted batch of commands. This value tells the group that all
+   * batches with lower numbers have finished, so that it may discard their cached results. A batch's number is the log
+   * index that it had in its old lineage.
    *
-   * At most `MAX_AWAITED` batches are in flight at once, so older batches have already finished. The value is therefore
-   * the log index of the batch `MAX_AWAITED` places earlier in the same term, or 0 if there is none.
+   * At most `MAX_AWAITED` batches are in flight at once, so any batch further back has finished. The result is
+   * therefore the number of the batch that came `MAX_AWAITED` places before this one in the same term. It is 0 if there
+   * is no such batch.
    */
   settledBefore({ number }: BatchName): Index {
     this.#numbers.push(number)
@@ -141,16 +148,17 @@ class BatchNamer {
 }
 
 /**
- * A sliding window of the last `MAX_AWAITED` command batches that were resubmitted after a merge. The batches in the
- * window may all be in flight at once, and may be applied out of order.
+ * Tracks the last `MAX_AWAITED` command batches in the sequence that is resubmitted after a merge. That many batches
+ * may be in flight at once, and may be applied out of order. So when a batch is proposed, any other batch in this
+ * window may still be unapplied.
  */
 class RecentBatches {
   readonly #bySession = new Map<string, { readonly at: number; readonly number: number }[]>()
   #at = 0
 
   /**
-   * Adds a batch to the window of recent batches. Returns the lowest sequence number that the batch's session has in
-   * that window.
+   * Adds a batch to the window of recent batches. Returns the lowest sequence number among the batches in the window
+   * that belong to the same client session.
    */
   lowest({ session, number }: BatchName): number {
     const at = this.#at++
@@ -165,25 +173,30 @@ class RecentBatches {
 }
 
 /**
- * The outline of another lineage's log (`LogOutline`) lists only its recent terms. `containmentTestOf` assumes that
- * this many terms before the oldest listed one also belong to that log.
+ * Number of unlisted terms that `containmentTestOf` takes into account. It checks another lineage's log by means of a
+ * summary (`LogOutline`), which lists only recent terms. The function assumes that the log also contains this many
+ * terms before the oldest listed one.
  */
 const MAX_EARLIER = 1_024
 
 /**
- * Takes the outline of another lineage's log, and returns a function that checks whether that log already contains a
- * batch of commands. If it does, the batch need not be resubmitted to that lineage.
+ * Returns a function that checks whether another lineage's log already contains a batch of commands. If it does, the
+ * batch need not be resubmitted to that lineage. The argument is a summary of the other lineage's log.
  *
- * Callers must check every batch, even one that was already resubmitted to an earlier lineage that has since ended.
+ * Callers must check every batch before they resubmit it. This includes a batch that is being resubmitted for the
+ * second time, because the lineage that received it first has ended too.
  */
 export function containmentTestOf({ line, terms }: LogOutline): (name: BatchName) => boolean {
   const natives = new Map<string, readonly [from: Index, to: Index]>()
   const [oldest] = terms
   if (oldest !== undefined && oldest.index > 1) {
     for (let term = Math.max(0, oldest.term - MAX_EARLIER); term < oldest.term; term++) {
-      // The summary of the other log (`LogOutline`) does not list these old terms, so their index ranges are unknown.
-      // If a child lineage forked in or after such a term, assume that the term ends no later than the first such fork.
-      // The parent may have written more entries in that term, but the child did not inherit them.
+      // Estimate the index range of an old term that the outline of the other log no longer lists. The range ends
+      // before the oldest listed term begins.
+      //
+      // The range may end even earlier, at a fork: the point at which a child lineage branched off from its parent's
+      // log. The parent may have written more entries after the fork, but the child did not inherit them. So end the
+      // range no later than the first fork in this term or a later one.
       const fork = line.find((each) => each.fork !== undefined && each.fork.term >= term)?.fork
       natives.set(nameOf(ownerOf(line, term), term), [0, Math.min(oldest.index - 1, fork?.index ?? Infinity)])
     }

@@ -7,8 +7,8 @@ import type { MemberId } from '../types.ts'
 import { STAMPS_VERSION } from '../versions.ts'
 
 /**
- * Updates the start time of each missing voter's absence, from this member's observations and its peers' reports. A
- * voter is missing if this member has no bond with it.
+ * Works out since when each missing voter has been absent, from this member's own observations and its peers' reports.
+ * A voter is missing if this member has no connection (bond) to it.
  */
 export function noteAbsences(s: State): void {
   forgetFormerVoters(s)
@@ -16,9 +16,11 @@ export function noteAbsences(s: State): void {
     const peer = s.peers.get(voter.peerId)
     if (voter.peerId === s.options.me.peerId || sameMember(peer?.id, voter)) continue
     const absence = absenceOf(s, voter)
-    // The voter is gone for good if its node has come back as a new incarnation, that is, without the voter's log. A
-    // connection to a different incarnation proves this only if it was active after the voter went missing. Otherwise
-    // it may be a dead connection to an earlier incarnation.
+    // `peer` is the voter's node, but it is connected under a different identity (incarnation). If the node has
+    // restarted without the voter's log, the voter is gone for good.
+    //
+    // But the connection could also be a dead one, left over from an even earlier run of the node. So treat it as proof
+    // only if it was opened or active after the voter went missing.
     if (peer !== undefined && (peer.since >= absence.notedAt || peer.lastContactAt > absence.notedAt)) prove(s, absence)
     for (const { reports } of s.peers.values()) {
       const report = reports.get(voter.peerId)
@@ -50,7 +52,10 @@ function prove(s: State, absence: Absence): void {
   absence.isForGood = true
 }
 
-/** Records that this member has lost contact with `member`. Returns the absence record if `member` is a voter. */
+/**
+ * Records that this member has itself seen `member` disconnect. Only the absences of voters are tracked. Returns the
+ * record of the absence, or undefined if `member` is not a voter.
+ */
 export function witnessAbsence(s: State, member: MemberId): Absence | undefined {
   const voter = voterOf(s.log.configuration, member.peerId)
   if (voter?.incarnation !== member.incarnation) return undefined
@@ -60,7 +65,10 @@ export function witnessAbsence(s: State, member: MemberId): Absence | undefined 
   return absence
 }
 
-/** Clears the absence of a member that is now bonded, whatever other members have reported. */
+/**
+ * Called when a connection (bond) to `member` is established. Stops treating the member as absent, even if other
+ * members have reported it as absent.
+ */
 export function forgetAbsence(s: State, member: MemberId): void {
   if (s.absences.get(member.peerId)?.incarnation !== member.incarnation) return
   s.absences.delete(member.peerId)
@@ -77,8 +85,8 @@ export function sendAbsences(s: State, to: PeerId): void {
 }
 
 /**
- * Stores a peer's reports about absent voters, replacing that peer's earlier reports. The reports are stored with the
- * peer that sent them, because a new member may not know yet who the voters are.
+ * Stores a peer's reports about absent voters, replacing that peer's earlier reports. They are kept in `peer.reports`,
+ * not in a record per voter, because this member may be new and not know yet who the voters are.
  */
 export function onAbsences(s: State, peer: Peer, { voters }: AbsencesMessage): void {
   peer.reports.clear()

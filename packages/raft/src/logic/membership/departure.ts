@@ -36,7 +36,10 @@ export function remindLeader(s: State): void {
   }
 }
 
-/** Completes the departure of a closing member once it has nothing left to wait for. The driver limits the wait. */
+/**
+ * Lets a closing member leave the group once it has nothing left to wait for, such as a successor as leader. This
+ * function has no timeout; the driver (the layer that does the I/O) enforces one.
+ */
 export function advanceDeparture(s: State): void {
   if (s.closing !== undefined && s.halted === undefined && !mustStay(s)) depart(s)
 }
@@ -47,11 +50,14 @@ function mustStay(s: State): boolean {
   if (peersBehind(s).length > 0) return true
   if (!reachesEnoughMembers(s) && s.options.preference !== 'observer') return false
   const leader = s.leader === undefined ? undefined : s.peers.get(s.leader)
-  // Wait for the leader's permission to leave. Even a non-voter waits, because the leader may be promoting it right
-  // now, or may be dead. Leaders before protocol version 3 never send that permission, so with such a leader only a
-  // voter waits.
+  // There is a leader, so stay until it gives this member permission to leave. Even a non-voter waits, because the
+  // leader may be promoting it to voter right now, or may be dead.
+  //
+  // A leader with a protocol version below 3 (`STAMPS_VERSION`) never sends that permission. With such a leader, this
+  // member stays only while it is a voter.
   if (leader !== undefined) return leader.version >= STAMPS_VERSION || holdsVote(s, s.options.me)
-  // This member's vote may be needed to elect the leader that will remove it.
+  // There is no leader. Stay if this member is still a voter and an election is possible. Only a leader can remove this
+  // member from the voters, and electing one may need this member's vote.
   return holdsVote(s, s.options.me) && reachesQuorum(s) && (s.options.durable ? leaderSuccessors(s) : stayingPeers(s)).length > 0
 }
 
@@ -68,8 +74,9 @@ export function peersBehind(s: State): Peer[] {
 }
 
 /**
- * Saves the log entries of a peer that is leaving and knows no leader. This member tells the peer its own last log
- * index, and fetches from the peer any entries that it lacks.
+ * Keeps the log entries of a leaving peer from being lost while there is no leader to replicate them. If the peer has
+ * entries that this member lacks, this member fetches them. It also tells the peer its own last log index, so that the
+ * peer knows whether its entries are still needed.
  */
 function helpLeaver(s: State, { id, introduction }: Peer): void {
   if (introduction === undefined || introduction.led || introduction.lineage !== s.lineage?.id) return
@@ -84,8 +91,9 @@ function holdsVote({ log, commit }: State, member: MemberId): boolean {
 }
 
 /**
- * Returns the peers that must catch up before this leader leaves, so that the latest entries are not lost. Those
- * entries may exist only in the leader's memory, or on a disk that will never be used again.
+ * Returns the peers that must catch up before this leader leaves. Until they have done so, the latest entries may exist
+ * only on the leader, and could be lost with it. The leader may keep its log only in memory, or its disk may never be
+ * used again.
  */
 export function laggingPeers(s: State): Peer[] {
   if (s.leading === undefined) return []
@@ -94,16 +102,16 @@ export function laggingPeers(s: State): Peer[] {
 }
 
 /**
- * Whether a leaving peer's disk may end up holding the only copy of the log. This can happen if the leader keeps its
- * log only in memory: the leader may be closing too, and its copy is then lost.
+ * Whether a leaving peer's disk may end up holding the only copy of the log. That is possible if the peer keeps its log
+ * on disk, while this leader keeps it only in memory. If the leader closes too, its own copy is lost.
  */
 function outlivesLeader(s: State, { introduction, progress }: Peer): boolean {
   return !s.options.durable && introduction?.durable === true && progress !== undefined
 }
 
 /**
- * Whether this member is leaving while it still counts as a voter. The remaining members may then lack its vote for a
- * majority.
+ * Whether this member is leaving while it still counts as a voter. Its vote then still counts towards the size of a
+ * majority, so the remaining members may be unable to form one.
  */
 export function leavesVoteBehind(s: State): boolean {
   return !s.isReleased && standingOf(s) === 'voter' && leaderSuccessors(s).length > 0
@@ -111,7 +119,8 @@ export function leavesVoteBehind(s: State): boolean {
 
 /**
  * Whether this member's in-memory state would be lost if the member left now. That is the case if the member has no
- * leader, and all peers that stay belong to other lineages.
+ * leader, and all peers that are not leaving too belong to other lineages. Those peers have no copy of this lineage's
+ * state.
  */
 export function leavesLastCopy(s: State): boolean {
   if (s.options.durable || s.leader !== undefined || s.log.lastIndex === 0 || stayingPeers(s).length > 0) return false
@@ -129,8 +138,9 @@ function depart(s: State): void {
 }
 
 /**
- * Sends the leader's permission to leave to each leaving peer that is ready. A peer is ready once it is no longer a
- * voter. It is also ready if the whole group is shutting down, because the voters then stay unchanged.
+ * Sends the leader's permission to leave to each peer that wants to leave and may do so now. Normally a peer may leave
+ * once it is no longer a voter. If the whole group is shutting down, no voter is removed, so a peer may then leave
+ * while it is still a voter.
  */
 export function releaseLeavers(s: State): void {
   for (const peer of s.peers.values()) {

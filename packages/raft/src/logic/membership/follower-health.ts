@@ -15,13 +15,16 @@ export function peerOfVoter(s: State, voter: Voter): Peer | undefined {
 }
 
 /**
- * Whether the peer has missed several heartbeats. The threshold is shorter than the election timeout, so that the
- * leader of a two-voter group notices a dead peer before it has to step down.
+ * Whether the peer has missed several heartbeats.
+ *
+ * The threshold is shorter than the election timeout, because a leader steps down after that long without a majority.
+ * In a group of two voters, the leader thus notices that the other voter is dead while it is still the leader.
  */
 export function isSilent(s: State, peer: Peer): boolean {
   const { electionTimeout, heartbeatInterval } = s.options.timing
-  // A new leader may not have had any contact with the peer yet. In that case, also check how long the link to the peer
-  // has been silent (`s.heard`).
+  // A new leader may not have had any contact with the peer yet, so `lastContactAt` says little. That case is
+  // recognized by `match === 0` while the leader is waiting for a response (`isProbed`). Then also use the time for
+  // which the link to the peer has been silent (`s.heard`).
   const ofBond = peer.progress?.match === 0 && peer.isProbed ? (s.heard?.get(peer.id.peerId) ?? 0) : 0
   return Math.max(s.now - peer.lastContactAt, ofBond) >= Math.max(0.75 * electionTimeout, 3 * heartbeatInterval)
 }
@@ -34,8 +37,11 @@ export function isCaughtUp(s: State, peer: Peer): boolean {
 }
 
 /**
- * Sends heartbeats at once, and treats each follower as unconfirmed until it responds. The leader does this before it
- * removes a voter, because other followers may have failed at the same time.
+ * Checks which followers are still alive: sends heartbeats at once, and marks each follower as unconfirmed (`isProbed`)
+ * until it responds.
+ *
+ * The leader does this before it removes a voter. Other followers may have failed together with that voter, and the
+ * removal could then not be committed.
  */
 export function probeFollowers(s: State): void {
   if (s.leading === undefined) return

@@ -5,8 +5,10 @@ import { hasQuorumOf, type State } from '../state.ts'
 import { MERGE_VERSION } from '../versions.ts'
 
 /**
- * Returns the voters of the latest configuration that cannot vote now. Such a voter has no bond with this member, has
- * become an observer, or belongs to another lineage.
+ * Returns the voters of the latest configuration that cannot vote now. A voter cannot vote in three cases:
+ * - It is not connected to this member.
+ * - It has restarted as an observer (a member that never votes).
+ * - It belongs to another lineage (a separate history of the group).
  */
 export function missingVoters(s: State): Voter[] {
   const { me } = s.options
@@ -22,23 +24,26 @@ function observes({ options, peers }: State, { peerId }: Voter): boolean {
   return (peerId === options.me.peerId ? options.preference : peers.get(peerId)?.introduction?.preference) === 'observer'
 }
 
-/** Whether a peer belongs to another lineage. That incarnation of the peer never returns to this lineage. */
+/**
+ * Whether a peer belongs to another lineage. Such a peer never comes back to this lineage with its current log. It can
+ * return only as a new member (a new incarnation).
+ */
 export function isOfOtherLineage(s: State, peer: Peer): boolean {
   const other = peer.introduction?.lineage
   return other !== undefined && other !== s.lineage?.id
 }
 
 /**
- * Whether a peer belongs to another lineage that is live, meaning that it has a leader and can accept members through a
- * merge.
+ * Whether a peer belongs to another lineage that this member could move to. That lineage must have a leader, and the
+ * peer's protocol version must support merging lineages.
  */
 export function isOfLiveLineage(s: State, peer: Peer): boolean {
   return isOfOtherLineage(s, peer) && peer.introduction?.led === true && peer.version >= MERGE_VERSION
 }
 
 /**
- * Whether this member is bonded with a majority of the voters and with enough members for the `quorum` option. It does
- * not matter whether there is a leader.
+ * Whether this member is connected to a majority of the voters, and also to as many members as the `quorum` option
+ * requires. It does not matter whether there is a leader.
  */
 export function reachesQuorum(s: State): boolean {
   const { configuration } = s.log
@@ -66,8 +71,8 @@ export function isGoneForGood(s: State, voter: Voter): boolean {
 }
 
 /**
- * Returns the peers to ask for a snapshot of this lineage. Members of other lineages are a last resort: they lack the
- * snapshot, and may be slow to report that.
+ * Returns the peers to ask for a snapshot of this member's lineage. Peers that belong to other lineages are returned
+ * only if there is nobody else. They do not have the snapshot, and may be slow to say so.
  */
 export function snapshotSources(s: State): PeerId[] {
   const own = [...s.peers.values()].filter((peer) => !isOfOtherLineage(s, peer))

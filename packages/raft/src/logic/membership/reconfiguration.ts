@@ -65,9 +65,12 @@ export function areAllVoters(s: State): boolean {
 }
 
 /**
- * Whether the leader must wait for a response from a learner before promoting it. A leader that is the only voter
- * promotes a learner only right after the learner has responded. Promoting a dead learner would stop the group, because
- * a majority of two voters needs both. `responder` is the peer that has just responded, if any.
+ * Whether the leader must wait for a response from a learner before it promotes that learner to voter. `responder` is
+ * the peer that has just responded, if any.
+ *
+ * The wait applies when the leader is the only voter. After the promotion there are two voters, and a majority needs
+ * both, so promoting a dead learner would stop the group. The leader therefore promotes a learner only right after the
+ * learner has responded.
  */
 function awaitsResponse(s: State, next: Configuration, responder: Peer | undefined): boolean {
   if (s.log.configuration.voters.length > 1 || s.isQuiescent || isInTransition(s)) return false
@@ -75,9 +78,11 @@ function awaitsResponse(s: State, next: Configuration, responder: Peer | undefin
 }
 
 /**
- * Returns the next configuration, which differs by one voter, or undefined if no change is due. A leaving or
- * unresponsive voter is removed before its replacement is added. A surplus voter is removed after the addition, so the
- * group may briefly exceed `maxVoters`.
+ * Returns the next configuration, or undefined if no change is due. It differs from the current one by one voter, so
+ * replacing a voter takes two changes. Their order depends on the old voter:
+ * - If it is leaving or unresponsive, it is removed first.
+ * - If it is healthy but no longer selected, the new voter is added first. The group may then briefly exceed
+ *   `maxVoters`.
  */
 export function nextConfiguration(s: State): Configuration | undefined {
   const { configuration } = s.log
@@ -93,8 +98,9 @@ export function nextConfiguration(s: State): Configuration | undefined {
   const eligible = eligibleMembers(s, learners)
   const electorate = selectVoters(eligible, s.options.maxVoters)
   const missing = s.closing === undefined ? electorate.find((member) => !member.isVoter) : missingSuccessor(s, learners)
-  // If voters are leaving, remove one of them before adding a voter. The removal frees a seat (`s.vacancy`), which a
-  // newly joined member may take without waiting for `newcomerDelay`.
+  // If voters are leaving, remove one of them before adding a voter. The removal is recorded in `s.vacancy`, and from
+  // then on adding is allowed. This order lets a newly joined member replace the removed voter at once, without waiting
+  // for `newcomerDelay`.
   const mayAdd = leavers.length === 0 || s.vacancy !== undefined || s.closing !== undefined
   if (missing !== undefined && mayAdd && voters.length < MAX_NAMED) {
     const { peerId, incarnation, durable } = missing
@@ -124,7 +130,10 @@ function isSuspect(s: State, voter: Voter): boolean {
   return peer === undefined || isSilent(s, peer)
 }
 
-/** Returns when the voter announced its departure or sent its goodbye, or undefined if it is not leaving. */
+/**
+ * Returns the time at which the voter announced that it is leaving the group or has left it. Returns undefined if it
+ * has done neither.
+ */
 function leavingSince(s: State, voter: Voter): number | undefined {
   if (voter.peerId === s.options.me.peerId) return s.closing
   const absence = s.absences.get(voter.peerId)
@@ -132,8 +141,9 @@ function leavingSince(s: State, voter: Voter): number | undefined {
 }
 
 /**
- * Whether a durable voter announced its departure less than half a heartbeat interval ago. Such a voter is not removed
- * yet, because the whole group may be shutting down. The other members' announcements would then still be on their way.
+ * Whether the leader should wait before it removes a leaving voter, because the whole group may be shutting down. In a
+ * shutdown all members announce their departure, but the other announcements may still be on their way. The wait
+ * applies only to a voter with its log on disk, and lasts half a heartbeat interval from that voter's announcement.
  */
 function mayBeShuttingDown(s: State, voter: Voter): boolean {
   return voter.durable && s.now - (leavingSince(s, voter) as number) < s.options.timing.heartbeatInterval / 2
@@ -150,8 +160,8 @@ function isDurable(peer: Peer): boolean {
 type Candidate = VoterCandidate & Voter
 
 /**
- * Returns the members eligible to vote: the voters that stay, and those `learners` that may be promoted now. `learners`
- * is sorted by arrival.
+ * Returns the members that are candidates for the set of voters: the current voters that are not leaving, and those
+ * `learners` that may be promoted now. `learners` must be sorted by the time at which they joined.
  */
 function eligibleMembers(s: State, learners: readonly Peer[]): Candidate[] {
   const { me, preference, timing } = s.options
@@ -172,9 +182,12 @@ function eligibleMembers(s: State, learners: readonly Peer[]): Candidate[] {
   const stayed = learners.filter((peer) => !isNew(peer)).map(candidateOf)
   const newcomers = learners.filter(isNew).map(candidateOf)
   const early = fillVacancy(s, stayed, newcomers)
-  // Promote newcomers early only if the group can reach three voters that way. A sole voter thus promotes them in
-  // pairs, because with two voters either one can block the other. `coming` counts the newcomers that could become
-  // voters, including those that could replace a leaving voter.
+  // `early` lists the newcomers that could skip the wait. Let them skip it only if the group can then reach three
+  // voters. Two voters are fragile, because losing either one stops the group. A sole voter therefore promotes no
+  // newcomer early until two are available.
+  //
+  // `coming` counts the newcomers that can become voters soon: those in `early`, and those that can replace a voter
+  // that is still leaving.
   const coming = Math.min(newcomers.length, early.length + s.log.configuration.voters.length - voters.length)
   return [...voters, ...stayed, ...(voters.length + stayed.length + coming < 3 ? [] : early)]
 }
@@ -188,8 +201,9 @@ function delayFactorOf(peer: Peer | undefined): number {
 }
 
 /**
- * Returns the learner that a leaving leader should promote as its successor. This applies when all other voters are
- * leaving too. The learner need not wait for `newcomerDelay`.
+ * Returns the learner that a leaving leader should promote to voter, so that it can hand over leadership. Returns
+ * undefined if a voter that stays can take over. The learner is promoted without the usual wait for new members,
+ * `newcomerDelay`.
  */
 function missingSuccessor(s: State, learners: readonly Peer[]): Candidate | undefined {
   const successors = leaderSuccessors(s)
@@ -217,7 +231,8 @@ function handOverToSuccessor(s: State): boolean {
 function handOverToSelectedVoter(s: State): void {
   const { leading, options } = s
   if (leading === undefined || leading.transfer !== undefined || s.closing !== undefined) return
-  // A transfer blocks proposals, so the leader waits before it retries a failed one.
+  // After a failed leadership transfer, wait for `memberGrace` before trying again. The leader accepts no proposals
+  // during a transfer, so constant retries would stall the group.
   if (leading.offeredAt !== undefined && s.now - leading.offeredAt < options.timing.memberGrace) return
   const electorate = selectVoters(
     eligibleMembers(

@@ -5,9 +5,11 @@ import { isSilent } from './follower-health.ts'
 import { isOfOtherLineage, reachesEnoughMembers } from './reachability.ts'
 
 /**
- * Returns the peers that are not leaving the group, and that belong to this lineage or are about to join it. On a
- * leader, the result omits unresponsive voters. Unresponsive learners are included, because a learner may respond late
- * while it catches up.
+ * Returns the peers that are expected to stay in the group. Such a peer has not announced that it is leaving, and it
+ * belongs to this lineage or is about to join it.
+ *
+ * If this member is the leader, it also leaves out voters that have stopped responding. It does not leave out silent
+ * learners, because a learner may respond late while it catches up.
  */
 export function stayingPeers(s: State): Peer[] {
   return [...s.peers.values()].filter((peer) => {
@@ -18,8 +20,11 @@ export function stayingPeers(s: State): Peer[] {
 }
 
 /**
- * Whether a peer that is still in the parent lineage is expected to join the child lineage that this member now leads.
- * A peer normally joins within a round trip, unless it has log entries that the child did not inherit.
+ * Whether a peer is expected to join this member's lineage soon. This applies when this member leads a child lineage,
+ * and the peer is still in the parent lineage and has no leader there.
+ *
+ * Such a peer normally joins within a round trip, unless it has log entries that the child did not inherit. It is
+ * therefore expected for only one election timeout.
  */
 function isAboutToFollow(s: State, { introduction, since }: Peer): boolean {
   if (s.leading === undefined || introduction?.led !== false || introduction.lineage !== s.lineage?.parent) return false
@@ -42,8 +47,9 @@ export function hasDurableMajority({ log }: State): boolean {
 }
 
 /**
- * Whether the whole group is shutting down: every member that could lead is leaving, this one included. The
- * configuration then stays unchanged, so that any majority of its voters can resume later.
+ * Whether the whole group is shutting down: every member that could lead it is leaving, and this member will not go on
+ * leading it either. The leaving voters are then not removed from the configuration. That way, any majority of them can
+ * restart later and resume the group.
  */
 export function isShuttingDown(s: State): boolean {
   if (s.closing === undefined && (s.options.durable || !hasDurableMajority(s))) return false

@@ -2,8 +2,8 @@ import { type Configuration, countDurable } from '../configuration.ts'
 import type { State } from '../state.ts'
 
 /**
- * Time in ms for which a removed voter's seat counts as vacant. During that time, a newly joined member may take the
- * seat without waiting for `newcomerDelay`.
+ * Time in ms for which the group tries to replace a removed voter quickly. A newly joined member normally waits for
+ * `newcomerDelay` before it becomes a voter. During this time, it may replace the removed voter without that wait.
  */
 const VACANCY_MS = 60_000
 
@@ -29,9 +29,9 @@ export function ageVacancy(s: State, elapsed: number): void {
 }
 
 /**
- * Returns the newly joined members (`newcomers`) that may become voters at once, because a voter has recently been
- * removed. Learners that have been present for longer (`stayed`) have priority. Only a member with a durable store may
- * replace a voter that had one.
+ * Returns the newly joined members (`newcomers`) that may become voters without the usual delay, because they replace a
+ * recently removed voter. Learners that have been in the group for longer (`stayed`) get the free places first. A voter
+ * that kept its log on disk may be replaced only by a member that does so too.
  */
 export function fillVacancy<T extends { readonly durable: boolean }>(s: State, stayed: readonly T[], newcomers: readonly T[]): T[] {
   if (s.vacancy === undefined) return []

@@ -1,6 +1,6 @@
 import type { PeerId } from '@mosaik/core'
 
-/** With at least this many durable members, in-memory members do not vote. */
+/** Number of durable members (those with a log on disk) from which only durable members are chosen as voters. */
 const ENOUGH_DISKS = 3
 
 /** The facts that decide whether a member is chosen as a voter. */
@@ -29,10 +29,11 @@ export function voterTarget(eligible: number, maxVoters: number): number {
 /**
  * Returns the members that should vote, in the order of `byVotingPriority`.
  *
- * In-memory members, which are typically clients, do not vote in two cases:
+ * A durable member keeps its log on disk. The other members keep it in memory, and are typically clients. In-memory
+ * members do not vote in two cases:
  * - There are three or more durable members.
- * - There is just one durable and one in-memory member. With two voters, the durable member could not commit while the
- *   other is down.
+ * - There is just one durable and one in-memory member. If both voted, every commit would need both, so the durable
+ *   member could not commit while the in-memory one is down.
  */
 export function selectVoters<T extends VoterCandidate>(eligible: readonly T[], maxVoters: number): T[] {
   const durable = eligible.filter((member) => member.durable)

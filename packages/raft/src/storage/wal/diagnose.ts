@@ -72,10 +72,13 @@ export function diagnoseSegment(raw: Buffer, expected: number): Diagnosis {
 
 /**
  * Decides whether an unreadable segment header or frame header is torn (partly written before a crash) or corrupt.
- * `marks` holds the last byte of each disk sector, which is non-zero once the sector is completely written.
  *
- * More data is always written after a header. If a non-zero byte follows the header in the same sector, the write got
- * past the header. The header is then corrupt, not torn.
+ * A torn header ends in a disk sector that was not written completely, and the rest of that sector is zero. Two signs
+ * therefore show that the whole header was written, and so is corrupt:
+ * - The header's sectors are complete. `marks` holds the last byte of each sector, which is non-zero once the sector is
+ *   completely written.
+ * - A non-zero byte follows the header in the same sector. More data is always written after a header, so this byte
+ *   shows that the write got past the header.
  */
 function diagnoseHead(bytes: Buffer, marks: Uint8Array, at: number, length: number): Diagnosis {
   const cut = torn('the file ends within a header')
@@ -105,8 +108,11 @@ function diagnoseFirstFormat(bytes: Buffer, at: number, head: FrameHead | undefi
 }
 
 /**
- * Searches for a frame whose sequence number is above `expected`, and returns its offset if there is one. If the
- * segment's checksum seed (`salt`) is known, a valid frame header is enough. Otherwise the whole frame must be valid.
+ * Searches from offset `from` for a frame whose sequence number is above `expected`. Returns the frame's offset, or
+ * undefined if there is none.
+ *
+ * Other data may look like a frame, so each candidate is verified. If the segment's checksum seed (`salt`) is known, a
+ * header with a valid checksum is proof enough. Otherwise the whole frame must be valid.
  */
 function laterFrame(
   segment: Pick<SegmentBytes, 'bytes' | 'marks'> & { readonly salt: number | undefined },
@@ -141,13 +147,18 @@ function areZero(bytes: Uint8Array, from: number, to: number): boolean {
 }
 
 /**
- * Maximum size of a record that is tested for a single flipped bit. The limit keeps false alarms rare: a partly written
- * record may pass the test by chance, and is then wrongly reported as corrupt. The chance grows with the record's size.
- * At this size, it is 1 in 8 000 for a record that a crash has interrupted.
+ * Maximum size of a record that is tested for a single flipped bit. If flipping one bit makes an unreadable record
+ * valid, the record is reported as corrupt rather than as partly written before a crash.
+ *
+ * A partly written record can pass this test by chance, which causes a false report of corruption. The chance grows
+ * with the record's size. At this limit, it is 1 in 8 000.
  */
 const MAX_BYTES = 64 * 1024
 
-/** Returns true if the unreadable format 1 frame at `at` would be valid with a single bit flipped. */
+/**
+ * Returns true if flipping a single bit would make the unreadable frame at offset `at` valid. `expected` is the
+ * sequence number that the frame should have. Only for log files in format 1.
+ */
 function hasFlippedBit(bytes: Buffer, at: number, expected: number): boolean {
   if (at + FRAME_HEAD > bytes.length) return false
   const head = readHead(bytes, at, 0)

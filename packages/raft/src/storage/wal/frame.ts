@@ -15,13 +15,16 @@ import {
 import { stripMarks, fileOffset, insertMarks } from './sectors.ts'
 
 /**
- * Size of a frame's head. A frame is the unit that one disk sync makes durable, completely or not at all. It consists
- * of the head, records and an end byte. The head is:
+ * Size of a frame's head, in bytes. A frame is the unit that one disk sync makes durable, completely or not at all. It
+ * consists of the head, records and an end byte. The head has these fields:
+ * - magic: 4 bytes;
+ * - length of the records: u32;
+ * - sequence number: u64;
+ * - CRC-32 of the fields above: u32. It is seeded with the salt in the segment file's header.
  *
- *     magic: 4 bytes · length of the records: u32 · sequence: u64 · crc32 of these, seeded with the segment's salt: u32
- *
- * Only one frame is written at a time, so a valid head proves that all earlier frames were once durable. Unreadable
- * bytes that are followed by a valid head are therefore corruption, not the result of a crash.
+ * A frame is written only after the previous one is durable. A valid head therefore proves that all earlier frames were
+ * once complete on disk. So if unreadable bytes are followed by a valid head, they were corrupted later, and not left
+ * by a crash.
  */
 export const FRAME_HEAD = 20
 export const MAGIC: Buffer = Buffer.from([0xb7, 0x4d, 0x53, 0x4b])
@@ -77,7 +80,8 @@ export interface SegmentBytes {
   readonly format: number
   readonly bytes: Buffer
   /**
-   * The last byte of each disk sector, which shows whether the sector was written completely. Undefined in format 1.
+   * The marker bytes that were removed from `bytes`, one from the end of each disk sector. A marker shows whether its
+   * sector was written completely. Undefined for a file in format 1, which has no markers.
    */
   readonly marks: Uint8Array | undefined
   /** Offset of the first frame. */
@@ -123,13 +127,13 @@ export interface FramePart {
 /** The place in a segment at which a frame is appended. */
 export interface FramePosition {
   /**
-   * Offset at which the segment's data currently ends, not counting the sectors' marker bytes. If it is 0, the
-   * segment's header is written before the frame.
+   * Offset at which the data in the segment file currently ends. The marker byte that ends each disk sector is not
+   * counted. 0 means that the segment is empty, so its header must be written before the frame.
    */
   readonly end: number
   /**
-   * Seed for the checksum of the frame's header. Ignored when the frame is the first of its segment: the segment's seed
-   * is then computed from that frame's content.
+   * The segment's seed for the checksums of its frame headers. The first frame of a segment ignores this field, because
+   * a new segment has no seed yet. The seed is then computed from the content of that first frame.
    */
   readonly salt: number
 }
@@ -138,7 +142,10 @@ export interface EncodedFrame {
   /** The bytes to write to the file, including the marker byte that ends each disk sector. */
   readonly block: Buffer
   readonly salt: number
-  /** Offset at which the frame ends, not counting the sectors' marker bytes. */
+  /**
+   * Offset in the segment at which the frame ends. The offset does not count the marker byte that ends each disk
+   * sector.
+   */
   readonly end: number
 }
 

@@ -10,8 +10,9 @@ import { newSegment, type Segment } from './segment.ts'
 import type { LogState } from './state.ts'
 
 /**
- * Block of zeros used to preallocate file space for small frames, because a sync is faster when the file does not grow.
- * Space for large frames is not preallocated, since it would then be written twice.
+ * Block of zeros that is written ahead of small frames to preallocate file space. A sync is faster when the file does
+ * not grow. Large frames get no preallocation, because their space would be written twice: first with zeros, then with
+ * the frame.
  */
 const PREALLOCATION = Buffer.alloc(512 * 1024)
 const SMALL_FRAME_BYTES = 64 * 1024
@@ -78,8 +79,8 @@ export class Journal {
   }
 
   /**
-   * Reopens the last segment for appending. If that segment has an earlier format, the next write starts a new one
-   * instead.
+   * Reopens the last segment file for appending. A segment in an older file format is not reopened. The next write then
+   * starts a new segment.
    */
   async open({ segments, end, size, salt }: Recovered): Promise<void> {
     await this.#verify()
@@ -272,8 +273,11 @@ export class Journal {
   }
 
   /**
-   * Preallocates file space by writing zeros beyond the offset `after`. Returns false if no preallocation is needed, or
-   * if it fails because the disk is nearly full.
+   * Grows the segment file with zeros ahead of a write, because later syncs are faster if the file need not grow. `at`
+   * and `after` are the offsets at which that write will start and end.
+   *
+   * Returns false if the zeros would not reach beyond `after`, or if writing them fails because the disk is nearly
+   * full.
    */
   async #preallocate(active: ActiveSegment, at: number, after: number): Promise<boolean> {
     const end = Math.min(at + PREALLOCATION.length, this.#options.segmentBytes)
@@ -305,9 +309,10 @@ export class Journal {
   }
 
   /**
-   * Deletes the segment files that are no longer needed. An entry is "live" while it is still part of the log. All
-   * segments before the first one with a live entry are deleted. So is any segment that had no live entry when the next
-   * segment was started.
+   * Deletes the segment files that are no longer needed. An entry is "live" while it is still part of the log. Two
+   * kinds of segment are deleted:
+   * - All segments before the first one that has a live entry.
+   * - Any segment that already had no live entry when the next segment was started (`isObsolete`).
    */
   async #removeEmpty(): Promise<void> {
     const segments = this.#segments

@@ -11,7 +11,10 @@ export type ControlRecord =
   | { readonly type: 'start'; readonly start: SegmentStart }
   | { readonly type: 'owner'; readonly owner: string }
   | { readonly type: 'group'; readonly group: string }
-  /** Records that the ended lineage archived in `directory` has no commands left to resubmit. */
+  /**
+   * Records that this member has finished resubmitting the commands of an earlier lineage to the current one.
+   * `directory` is where the earlier lineage's log is archived.
+   */
   | { readonly type: 'handedOver'; readonly directory: string }
   | { readonly type: 'reset'; readonly at: Cursor }
   | { readonly type: 'truncate'; readonly from: Index }

@@ -121,8 +121,8 @@ class SegmentReader {
     const head = readHead(bytes, at, salt)
     const items = head === undefined ? undefined : readItems(bytes, at, head)
     const expected = this.sequence + 1
-    // Allow a gap in the frame sequence numbers at the start of a segment if the previous segment file is missing. A
-    // segment is deleted once none of its entries is needed.
+    // Frames are numbered consecutively across segments. Allow a gap before the first frame of a segment if the
+    // previous segment file is missing. That is not damage: a segment is deleted once none of its entries is needed.
     const skips = at === begin && this.segments.at(-1)?.number !== segment.number - 1
     const isNext = head !== undefined && (skips ? head.sequence >= expected : head.sequence === expected)
     if (items === undefined || !isNext || !isMarked(reading, at, head.end)) {

@@ -28,9 +28,12 @@ export function sectorEnd(sector: number): number {
 }
 
 /**
- * Inserts the marker byte at the end of each disk sector, in place. `marks` is the number of markers to insert, and
- * `at` is the offset of the data in the segment, not counting markers. Before the call, `block` holds `marks` spare
- * bytes followed by the data. Afterwards, data and markers fill the whole block.
+ * Spreads out the data in `block`, in place, and puts a marker byte at the end of each disk sector. A marker later
+ * shows that its sector was written completely.
+ *
+ * `marks` is the number of markers to insert. `at` is the offset of the data in the segment file, not counting markers.
+ * Before the call, `block` holds `marks` spare bytes followed by the data. After the call, data and markers fill the
+ * whole block.
  */
 export function insertMarks(block: Buffer, marks: number, at: number): void {
   let [from, to, length] = [marks, 0, LOG_BYTES - (at % LOG_BYTES)]

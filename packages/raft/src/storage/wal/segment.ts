@@ -7,8 +7,9 @@ export interface Segment {
   /** Number of entries in the segment that have not been pruned, truncated or replaced. */
   live: number
   /**
-   * Whether this segment can be deleted. It is set if none of the segment's entries was still in the log when the next
-   * segment was started. Everything that the segment stores besides entries is repeated in the next segment.
+   * Whether this segment can be deleted. It is set when the next segment is started, if all entries of this segment
+   * have been removed from the log by then. Deleting the segment loses nothing else, because the next segment repeats
+   * everything that is not a log entry, such as the hard state.
    */
   isObsolete: boolean
 }

@@ -63,7 +63,10 @@ export class LogState {
     return { term: this.window.get(last)?.term ?? this.boundary.term, index: last }
   }
 
-  /** Returns the first record for a new segment file, which repeats the current state except the log entries. */
+  /**
+   * Returns the record with which a new segment file begins. The record holds the store's current state, such as the
+   * hard state and the snapshot's position, but no log entries.
+   */
   start(segment: number): SegmentStart {
     const { owner, group, since, ended, hardState, snapshot, boundary, window } = this
     return { segment, owner, group, since, ended, hardState, snapshot, boundary, last: window.last }
@@ -118,11 +121,11 @@ export class LogState {
 
   /**
    * Applies a segment's start record during replay. The record holds the store's state at the time when the segment was
-   * created.
+   * created, including the log's last index (`last`).
    *
-   * Earlier segments may have been deleted since then, so the entries replayed so far may not match the record. The
-   * replayed log is therefore adjusted to end at the record's `last` index: extra entries are dropped, and missing
-   * entries count as pruned.
+   * Some earlier segments may have been deleted since then, and with them records that appended or truncated entries.
+   * The log replayed so far may therefore not end at `last`, and is adjusted: entries beyond `last` are dropped, and
+   * missing entries count as pruned.
    */
   #begin({ owner, group, since, ended, hardState, snapshot, boundary, last }: SegmentStart): void {
     this.owner = owner

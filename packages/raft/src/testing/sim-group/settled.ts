@@ -66,7 +66,10 @@ function maxVotersOf<M extends SimMachine>([member]: readonly ClusterMember<M>[]
   return consensusOf(member).maxVoters ?? DEFAULT_MAX_VOTERS
 }
 
-/** Returns the facts that decide whether a member becomes a voter, or an empty list if it can never be one. */
+/**
+ * Describes a member as a candidate for voter, in a list of one element. Returns an empty list if the member can never
+ * be a voter.
+ */
 function claimOf<M extends SimMachine>(member: ClusterMember<M>): VoterCandidate[] {
   const { id, isDurable, options } = member
   const { preference = 'normal' } = options

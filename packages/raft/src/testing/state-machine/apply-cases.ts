@@ -3,7 +3,10 @@ import { differenceOf } from '../machine-state.ts'
 import { AT_ONCE, CODECS, type History, PURE, type TestedMachine, type StateMachineCase } from './harness.ts'
 
 const MAX_BATCH = 8
-/** Number of earlier replies and results that are checked again after each command. */
+/**
+ * Number of earlier command replies and query results that the test keeps. After each command, it checks that the state
+ * machine has not modified them.
+ */
 const KEPT = 8
 
 /** Test cases for commands and queries: a machine's behaviour must depend only on its inputs. */

@@ -3,9 +3,11 @@ import type { CollectionInvariant } from '../world/collections-sim.ts'
 import { inWords, isPast } from './states.ts'
 
 /**
- * Checks that a handle is up to date when it comes online. The handle must have every write that succeeded before it
- * went offline. Later writes may be missing: the handle catches up to a log position that it requested earlier, and the
- * group may have moved on since.
+ * Checks that a collection handle is up to date when it comes online. The handle must then have every write that
+ * succeeded before the handle went offline.
+ *
+ * It may lack later writes. To catch up, the handle asks for the group's log position and waits until it has reached
+ * that position. The group may commit further writes during the wait.
  */
 export const onlineIsCurrent: CollectionInvariant = {
   name: 'online-is-current',

@@ -64,10 +64,12 @@ export class CollectionRun extends MemberRun implements CollectionObserver {
   /** The background tasks that observe the handle until it closes. */
   readonly following: Promise<void>[] = []
   /**
-   * True while the member is leaving its lineage in a merge, during which its state cannot be checked. Just before it
-   * moves to the other lineage, the member applies its uncommitted entries, or state left over from an earlier merge.
-   * Its log position does not advance meanwhile, so its state matches no version. The flag is cleared when the log
-   * position changes.
+   * True while a merge is moving the member to another lineage. The simulator cannot check the member's state during
+   * that time.
+   *
+   * Just before the move, the member applies its uncommitted entries, or state left over from an earlier merge. It does
+   * so without advancing its log position, so its state no longer matches the version that it reports. The flag is
+   * cleared when the log position changes.
    */
   isLeaving = false
   /**
@@ -135,8 +137,10 @@ export class CollectionRun extends MemberRun implements CollectionObserver {
 
   merged(isCovered: (stamp: Stamp) => boolean): void {
     this.#isCovered = isCovered
-    // Suspend the checks of this member's state until its log position changes. That happens at once if the merge was
-    // caused by a committed log entry (the `end` entry of a state transfer).
+    // A merge has changed this member's state, so the state no longer corresponds to the member's log position. Setting
+    // `isLeaving` suspends the checks of that state until the position changes. If a committed log entry caused the
+    // merge, the position changes at once. That entry is the last one (`end`) of those that carry another lineage's
+    // state.
     this.isLeaving = true
   }
 

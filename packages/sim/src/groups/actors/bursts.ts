@@ -57,7 +57,8 @@ export class Bursts<Run extends MemberRun> {
   }
 
   /**
-   * Called when a fault will be injected in `ms`. Sometimes starts a burst of calls that will still be in flight then.
+   * Called `ms` milliseconds before a fault is injected. At random, schedules a burst of calls to start just before the
+   * fault, so that the calls are in flight when it strikes.
    */
   beforeFault(ms: number): void {
     if (!this.#sim.plan.hasBursts || this.#draw.chance(0.4)) return
@@ -70,8 +71,8 @@ export class Bursts<Run extends MemberRun> {
    */
   async last(timeout: number): Promise<void> {
     const sim = this.#sim
-    // Every write of this burst must succeed, but a member's first call may end with an unknown outcome. So pick a
-    // member that has written before.
+    // Pick a member that has already completed a write. Every write of this burst must succeed, and a member's very
+    // first call is allowed to end with an unknown outcome.
     const writers = new Set(sim.calls.filter(({ state }) => state === 'done').map(({ run }) => run))
     const runs = this.#running().filter((run) => writers.has(run))
     if (!sim.plan.hasBursts || runs.length === 0) return
@@ -103,8 +104,9 @@ export class Bursts<Run extends MemberRun> {
     const readShare = run.mayWrite ? draw.pick([0, 0.1, 0.1, 0.5]) : 1
     sim.log(`burst of ${size} calls at ${run.name}`)
     sim.seen.bursts += 1
-    // Pick a member that makes linearizable reads during the burst of calls, and again as soon as a write has ended.
-    // The read after the write must get its own confirmation from the leader, and not reuse that of an earlier read.
+    // Pick a member that makes linearizable reads: some at random times during the burst of calls, and some right after
+    // a write has ended. This tests that a read after a write gets its own confirmation from the leader. It must not
+    // reuse the confirmation of a read that began earlier.
     const reader = draw.pick(this.#running().filter(({ plan }) => plan === run.plan))
     const read = async (): Promise<void> => {
       if (reader.proc.state === 'running') await readStrongly(reader, draw, { timeout, signal: undefined })

@@ -63,7 +63,8 @@ export async function checkSettles(sim: MembersSim, run: MemberRun, work: Promis
   const done = work.then(() => void (isSettled = true))
   const { clock } = run.proc.endpoint
   const late = new Promise<void>((resolve) => {
-    // The second timer lets a process that has just resumed from a pause run its own timers first.
+    // Use two timers in a row, in case the process was paused. When it resumes, the first timer may fire before the
+    // call's own overdue timers. The second timer gives those a chance to end the call.
     clock.after(timeout + SETTLE_MS, () => clock.after(SETTLE_MS, resolve))
   })
   await Promise.race([done, run.proc.over, late])
@@ -73,8 +74,9 @@ export async function checkSettles(sim: MembersSim, run: MemberRun, work: Promis
 }
 
 /**
- * Returns the outcome of a failed call, like `outcomeOfError`. If the call was deliberately made invalid, its expected
- * rejection is not a violation.
+ * Returns the outcome of a call that failed with `error`. The simulator makes some calls invalid on purpose. The
+ * expected rejection of such a call is not a violation, and the outcome is `lost` (the call had no effect). All other
+ * errors are judged by `outcomeOfError`.
  */
 export function outcomeOfFailedCall(sim: MembersSim, run: MemberRun, limits: CallConditions, error: unknown): CallState {
   return isRejectedForFlaw(limits, error) ? 'lost' : outcomeOfError(sim, run, limits.signal, error)

@@ -1,13 +1,13 @@
 import type { MemberInvariant, MemberRun, MembersSim } from '../world/members-sim.ts'
 
 /**
- * Size of the extra log that a member keeps beyond its configured retention, in bytes. The member needs these entries
- * to resubmit their commands if another lineage absorbs its own.
+ * Size of the extra log that a member keeps beyond its configured retention, in bytes. The member needs these old
+ * entries if its lineage is merged into another one. It then resubmits their commands to the surviving lineage.
  */
 const KEPT_BYTES = 64 * 1024 * 1024
 /**
- * Number of log entries tolerated beyond the limit, because entries are still appended while a snapshot is agreed on
- * and saved.
+ * Number of entries by which a log may exceed its limit without a violation. A log can be pruned only after a snapshot
+ * has been agreed on and saved, and it keeps growing meanwhile.
  */
 const SLACK_ENTRIES = 400
 

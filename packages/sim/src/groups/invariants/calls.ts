@@ -35,7 +35,8 @@ export const callOrder: MemberInvariant = {
       onApply: ({ lineage, oracle }, applied, first) => {
         const { change, entry } = applied
         const caller = sim.callOf(change.id)?.run
-        // A command that is resubmitted after a merge may be applied out of order.
+        // Skip commands that were resubmitted after a merge, because they may be applied out of order. Only their
+        // entries have a `caller` field.
         const isHandedOver = entry.data.kind === 'commands' && entry.data.caller !== undefined
         if (first !== undefined || caller === undefined || lineage === undefined || isHandedOver) return
         const before = newest.get(caller)

@@ -15,20 +15,24 @@ export const configurations: MemberInvariant = {
       if (before === undefined || known === undefined) return
       const changes = difference(known, entry.data.configuration) + difference(entry.data.configuration, known)
       if (changes !== 1) fail(`the configuration at index ${entry.index} on ${run.name} changes ${changes} voters instead of exactly one`)
-      if (entry.askedOf.size > 1) return // on a follower, skip the remaining checks: they ran when the leader appended this entry
+      if (entry.askedOf.size > 1) return // another member was asked to append this entry before, so this one is a follower; the remaining checks already ran for the leader
       const isOf = (one: SeenEntry): boolean => run.lineage !== undefined && run.oracle.isCommittedIn(run.lineage, one)
       if (!isOf(before) && !hasMajority(known, before.holders))
         fail(
           `${run.name} appends a configuration at index ${entry.index}, while the previous one at index ${before.index} is not committed`,
         )
       const opening = entries.find(({ term }) => term === entry.term)
-      // A leader must commit an entry of its own term before it changes the configuration. Skip that check in two
-      // cases, each of which proves such a commit: earlier entries of this term have been pruned from the log, or the
-      // previous configuration is from this term.
+      // A leader must commit an entry of its own term before it changes the configuration. The check below is skipped
+      // if such a commit is already proven, in one of two ways:
+      // - Earlier entries of this term have been pruned from the log. Only committed entries are pruned.
+      // - The previous configuration is from this term. The check above has shown that it is committed.
       if (opening?.previousTerm === entry.term || before.term === entry.term) return
-      // Treat the term's first entry (`opening`) as committed if a majority of any configuration in the log has stored
-      // it. Checking only the current configuration could raise a false alarm: voters added later may have received the
-      // entry only in a snapshot, and so do not count as having stored it.
+      // Check that the first entry of this term (`opening`) is committed. It counts as committed if a majority of the
+      // voters has stored it, under any configuration in the log.
+      //
+      // Using only the current configuration could raise a false alarm. A voter that was added later may have received
+      // the entry only as part of a snapshot. Such a voter is missing from `holders`, the record of who has stored the
+      // entry.
       const choices = entries.flatMap((one) => configurationOf(one) ?? [])
       if (opening !== undefined && !isOf(opening) && !choices.some((choice) => hasMajority(choice, opening.holders)))
         fail(`${run.name} appends a configuration at index ${entry.index}, before any entry of term ${entry.term} is committed`)

@@ -41,8 +41,9 @@ function possible({ durable, pending }: MemberRun): StoreContents[] {
 }
 
 /**
- * Whether the store that a member reopened after a restart (`asked`) matches the expected content. The log's first
- * index is not compared, because members do not wait for pruning to finish.
+ * Whether the store that a member has reopened after a restart holds the expected content (the first argument). `asked`
+ * is what the reopened store holds. The log's first index is not compared: members do not wait for pruning to finish,
+ * so the last pruning may or may not have taken effect.
  */
 function isSame({ log, state, snapshot }: StoreContents, { asked }: MemberRun): boolean {
   const { last } = asked.log

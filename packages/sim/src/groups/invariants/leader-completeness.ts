@@ -7,8 +7,9 @@ export const leaderCompleteness: MemberInvariant = {
   rule: 'a committed entry is in the log of every later leader (docs/consistency.md, promise 1)',
   watch: (_sim, fail) => {
     /**
-     * The term in which each entry was first known to be committed. Leaders of earlier terms need not have the entry,
-     * even if their election finishes after the commit.
+     * The term in which each entry was first known to be committed. Only leaders of later terms must have the entry.
+     * Terms are compared instead of times, because the election for an earlier term can finish after the commit. The
+     * winner of that election may lack the entry.
      */
     const under = new WeakMap<SeenEntry, Term>()
     return {

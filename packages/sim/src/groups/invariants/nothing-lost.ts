@@ -64,8 +64,8 @@ export const nothingLost: MemberInvariant = {
 }
 
 /**
- * A version of the `nothingLost` check that only has to pass eventually. It allows for the time that members need to
- * resubmit the commands of an ended lineage.
+ * The `nothingLost` check as a liveness goal: it only has to pass eventually. After a lineage has ended, its members
+ * need time to resubmit its commands to the surviving lineage, and those commands are missing until then.
  */
 export const allArrives: Goal = { name: nothingLost.name, rule: RULE, missing: (sim) => sim.ask((probe) => probe.lacking?.()) }
 
@@ -76,8 +76,8 @@ function problemOf(sim: MembersSim, { oracle, plan }: MemberRun, id: number, pas
   for (const passage of passages) {
     const { run, from, to, upTo, told, hasState } = passage
     if (run.oracle !== oracle) continue
-    // If the lineage that this member moved to has the change, this member did not lose it. That lineage's members are
-    // now responsible for keeping it.
+    // This member did not lose the change (a write) if the lineage that it moved to includes that change. From then on,
+    // the members of that lineage are responsible for keeping it.
     if (oracle.includes(to, id)) continue
     const hadIt = places.some(({ entry }) => entry.index <= upTo && oracle.isCommittedIn(from, entry))
     if (!hadIt || (hasState && !told.has(id))) continue
@@ -91,7 +91,8 @@ function problemOf(sim: MembersSim, { oracle, plan }: MemberRun, id: number, pas
 
 /**
  * Whether a member that switched lineages still has its data. It does if its process is still running, or if a later
- * process runs on the same disk. `wiped` is how often the machine's disk had been replaced at the time of the switch.
+ * process runs on the same disk. `wiped` is the machine's count of disk replacements at the time of the switch. If the
+ * count is still the same, so is the disk.
  */
 function isThere({ run: { proc }, wiped }: LineageSwitch): boolean {
   const { machine }: { readonly machine: MemberMachine } = proc

@@ -3,8 +3,10 @@ import type { MemberInvariant } from '../world/members-sim.ts'
 import { configurationOf, type SeenEntry, type GroupOracle } from '../world/oracle.ts'
 
 /**
- * Checks that a majority of the voters has stored an entry when it is first committed. The configuration in effect at
- * that entry defines the voters. A majority of any later configuration in the committing member's log is accepted too.
+ * Checks that an entry is stored on a majority of the voters by the time that any member first considers it committed.
+ *
+ * The voters may change, so the check accepts a majority of any of these configurations: the one in effect at the
+ * entry's index, or a later one in that member's log.
  */
 export const onAQuorum: MemberInvariant = {
   name: 'committed-by-a-majority',
@@ -14,7 +16,7 @@ export const onAQuorum: MemberInvariant = {
       // Skip a lineage's first (`founding`) entry and the entries inherited from its parent. They are not committed by
       // the usual majority rule.
       if (known !== undefined || entry.data.kind === 'founding' || entry.lineage !== run.lineage) return
-      // An observer only learns of commits from a leader.
+      // Skip observers. An observer never decides that an entry is committed; it only learns that from a leader.
       if (run.proc.machine.plan.preference === 'observer') return
       const { log } = run.asked
       const inForce = configurationBefore(run.oracle, entry, log.entries)

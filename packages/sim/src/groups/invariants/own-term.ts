@@ -21,9 +21,10 @@ export const ownTerm: MemberInvariant = {
         const then = before.get(run)
         const entry = run.asked.log.at(index)
         if (!isLeader || then?.term !== term || index <= then.index || entry === undefined || entry.term === term) return
-        // Allow one exception: the commit index may stop at a `yield` entry of an earlier term. A `yield` ends the
-        // lineage in a merge, so no later entry ever commits. That includes the entry of the leader's own term, even
-        // once a majority has it.
+        // Allow one exception: a leader may commit a `yield` entry of an earlier term without also committing an entry
+        // of its own term. A `yield` entry ends the lineage, because another lineage absorbs it. Nothing after that
+        // entry ever commits. The commit index therefore stops there, even when a majority has stored an entry of the
+        // leader's own term.
         if (entry.data.kind === 'yield' && run.asked.log.last.term === term) return
         fail(
           `${run.name}, leader of term ${term}, commits entry ${index} of the earlier term ${entry.term} without an entry of its own term`,

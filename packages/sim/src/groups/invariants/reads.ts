@@ -9,9 +9,11 @@ export const reads: RegisterInvariant = {
   watch: (sim, fail) => {
     const newest = new WeakMap<MemberRun, { readonly member: string; readonly index: number }>()
     return {
-      // On every event, check that the member's state is not ahead of the log position that it reports. A weak query
-      // could run at any moment, and would return that state with that position. Checking only the queries that
-      // actually run would mostly miss the time right after a restart.
+      // On every event, check that the member's state is not ahead of the log position that it reports. A weak query (a
+      // read of the local state) could run at any moment, and would return the state together with that wrong position.
+      //
+      // Checking only the simulation's actual queries would not be enough, because few of them run right after a
+      // restart.
       onEvent: (run) => {
         const { index } = run.group.position.value
         if (run.isOpen && !run.mayFail && index < run.applied.index)

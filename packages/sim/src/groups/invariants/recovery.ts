@@ -12,9 +12,9 @@ export const recovery: MemberInvariant = {
     onAppend: (run, entry) => {
       if (entry.data.kind !== 'founding' || entry.data.parent === undefined || entry.data.founder.peerId !== run.proc.peerId) return
       const { parent, lineage } = entry.data
-      // A member may start a child lineage to continue a lineage that has lost its majority. It must normally first
-      // wait for stopped voters that have their log on disk. Skip this check if the parent already has another child,
-      // because the member need not wait then.
+      // This entry starts a child lineage, which continues a lineage (the parent) that has lost its majority. The check
+      // below verifies that the member did not do so while it should have waited for stopped voters with a log on disk.
+      // If the parent already has another child, the member need not wait, so skip the check.
       if ([...run.oracle.lineages.values()].some((one) => one.parent === parent && one.id !== lineage)) return
       const { entries } = run.asked.log
       const before = entries.findLast((one) => one.index < entry.index && configurationOf(one) !== undefined)
@@ -23,8 +23,8 @@ export const recovery: MemberInvariant = {
         durable ? (waiting(sim, run, `${peerId}/${incarnation}`) ?? []) : [],
       )
       const here = voters.filter(({ peerId, incarnation }) => isOpen(sim, run, `${peerId}/${incarnation}`, parent))
-      // Starting a child lineage is a violation only if the stopped voters (`down`) and the running ones (`here`) would
-      // together form a majority.
+      // The member had to wait only if the return of the stopped voters (`down`) could restore the majority. So report
+      // a violation only if those voters and the running ones (`here`) would together form a majority.
       if (down.length > 0 && (down.length + here.length) * 2 > voters.length)
         fail(
           `${run.name} starts a child lineage, although these durable voters are only stopped and may return: ${down.map(({ name }) => name).join(', ')}`,
@@ -34,8 +34,9 @@ export const recovery: MemberInvariant = {
 }
 
 /**
- * Whether the voter `member` is running and belongs to `lineage`. Running is not enough: a node may have bootstrapped a
- * lineage of its own while it was being added as a voter. Such a node never joins `lineage`.
+ * Whether the voter `member` is running and belongs to `lineage`. Both must be checked, because a running voter can be
+ * in another lineage. That happens if its node started a lineage of its own while `lineage` was adding it as a voter.
+ * Such a node never joins `lineage`.
  */
 function isOpen(sim: MembersSim, { plan }: MemberRun, member: string, lineage: LineageId): boolean {
   return sim.machines.some(({ proc, before }) => {
@@ -45,8 +46,9 @@ function isOpen(sim: MembersSim, { plan }: MemberRun, member: string, lineage: L
 }
 
 /**
- * Looks for a stopped voter that may still return. Returns the record of its last process if that was killed at least
- * `NOTICED_MS` ago and its disk still exists.
+ * Returns the record of the voter `member` if the group should wait for it to return, and otherwise undefined. The
+ * group should wait if the voter's process was killed but its disk still exists. The kill must be at least `NOTICED_MS`
+ * ago, so that the other members have noticed it.
  */
 function waiting(sim: MembersSim, { plan }: MemberRun, member: string): MemberRun | undefined {
   for (const { proc, before } of sim.machines) {

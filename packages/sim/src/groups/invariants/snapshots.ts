@@ -16,9 +16,12 @@ export const snapshots: RegisterInvariant = {
     return {
       onTaken: (run, state) => void taken.set(run, [...(taken.get(run) ?? []).slice(-63), state]),
       onSnapshot: (run, { lineage: named, index, root }) => {
-        // Choose the lineage in which to look up the expected state. A snapshot from before a fork is labelled with the
-        // parent lineage, but the parent may never have committed the entries that it covers. For such a snapshot, use
-        // the member's own lineage.
+        // Choose the lineage in which to look up the expected state. Normally that is the lineage that the snapshot
+        // names.
+        //
+        // The exception is a member of a child lineage whose snapshot covers only entries inherited from the parent.
+        // That snapshot names the parent, but those entries may have been committed only in the child. So use the
+        // member's own lineage.
         const isOfParent = run.lineage !== undefined && run.oracle.ownerOf(run.lineage, index) === named.id
         const lineage = isOfParent ? { id: run.lineage } : named
         const key = `${run.plan.index} ${run.oracle.ownerOf(lineage.id, index)} ${index}`
@@ -38,9 +41,10 @@ export const snapshots: RegisterInvariant = {
       },
       onInstall: (run, state) => {
         const { snapshot } = run.asked
-        if (run.lineage === undefined) return // the member is restarting as a new incarnation
-        // A member installs a state fetched from another member before it saves that state as a snapshot. Remember the
-        // state, so that `onSnapshot` can check it when it is saved.
+        if (run.lineage === undefined) return // the member has no lineage because it is starting over with an empty log
+        // A member installs a state fetched from another member first, and saves it as a snapshot later. So if the
+        // state does not match the snapshot that the store already has, remember it. `onSnapshot` then checks it when
+        // it is saved.
         if (snapshot === undefined || problemOf(lastApplied(run.oracle, snapshot.lineage.id, snapshot.index), state) !== undefined)
           installed.set(run, state)
       },

@@ -1,9 +1,11 @@
 import type { MemberInvariant } from '../world/members-sim.ts'
 
 /**
- * Checks that a lineage gives itself up in a merge (yields) only after the other lineage has promised to absorb it. The
- * promise is a `meet` entry in the absorbing lineage's log. Without it, two leaders that disagree on which lineage has
- * more commands could each yield to the other.
+ * Checks the order of steps when two lineages (diverged histories of a group) merge. First, one lineage promises to
+ * absorb the other, by logging a `meet` entry. Only then may the other lineage end itself, which is called yielding.
+ *
+ * Without the promise, both lineages could yield to each other. That could happen if their leaders disagree on which
+ * lineage has more commands.
  */
 export const yielding: MemberInvariant = {
   name: 'yields-to-a-bound-lineage',

@@ -34,8 +34,9 @@ const startRivals: Disturbance = async (sim, leader, draw) => {
 }
 
 /**
- * Isolates a leader that has just acknowledged a write. The new leader does not yet know that this write is committed,
- * so it must delay reads.
+ * Isolates a leader right after it has acknowledged a write, and then reads the key on the other members. The leader
+ * that they elect does not yet know that the write is committed. It must delay the reads until it does, or they would
+ * miss the write.
  */
 const cutAfterWrite: Disturbance = async (sim, leader, draw) => {
   const key = draw.int(0, leader.plan.keys - 1)
@@ -80,8 +81,9 @@ const returnOldLeader: Disturbance = async (sim, old, draw) => {
 }
 
 /**
- * Makes a new leader probe a lagging follower's log over a slow path. The leader repeats the probe, so the follower
- * receives committed entries twice.
+ * Makes a follower receive committed entries twice. The follower is made to lag, and leadership moves to a member whose
+ * network path to it is slow. The new leader sends an append to find where their logs match. The reply is late, so the
+ * leader sends the same append again.
  */
 const slowProbe: Disturbance = async (sim, old, draw) => {
   const voters = old.group.members.value.filter(({ standing }) => standing === 'voter').map(({ peerId }) => peerId)

@@ -142,7 +142,10 @@ export interface MemberProbe {
   /** A store was asked to drop its entries up to this index. */
   onPrune?(run: MemberRun, upTo: number): void
   onState?(run: MemberRun, before: StoredState | undefined, after: StoredState): void
-  /** The member restarts as a new incarnation, and has dropped these log entries. */
+  /**
+   * Called when a member starts over with a new log and a new identity (incarnation). `dropped` holds the entries of
+   * its old log.
+   */
   onReset?(run: MemberRun, dropped: readonly SeenEntry[]): void
   /** A store was asked to save a snapshot. */
   onSnapshot?(run: MemberRun, snapshot: SnapshotMeta): void
@@ -397,8 +400,8 @@ export abstract class MemberRun {
   }
 
   /**
-   * Marks the entries up to `upTo` as committed. When a member applies or commits an entry, all earlier entries must be
-   * committed too.
+   * Marks all entries up to the index `upTo` as committed in the simulator's records. Called when a member applies or
+   * commits the entry at that index, which implies that all earlier entries are committed too.
    */
   protected markCommitted(upTo: Index): void {
     const { log } = this.asked
@@ -420,13 +423,15 @@ export abstract class MemberRun {
 }
 
 /**
- * Returns the position just before the first entry of a reopened log. Its term comes from `left`, the log as it was
- * before the restart. The term is 0 if it is unknown.
+ * Returns the position just before the first entry of a log that was reopened after a restart. `index` is the index of
+ * that position. The term is looked up in `left`, the log as it was before the restart, and is 0 if it cannot be found
+ * there.
  */
 function boundaryOf(oracle: GroupOracle, left: LogMirror | undefined, state: StoredState | undefined, index: Index): Boundary {
   const lineage = state?.lineage === undefined ? undefined : oracle.ownerOf(state.lineage.id, index)
-  // `left` is the log as it was before the restart. Use the term of its entry only if that entry belongs to `lineage`,
-  // because the member may have switched lineages just before it stopped.
+  // Look up the term at `index` in `left`, the log as it was before the restart. The member may have switched lineages
+  // just before it stopped, so the entry found there may belong to another lineage. In that case, report the term as
+  // unknown (0).
   const last = left?.boundary.index === index ? left.boundary : left?.at(index)
   return { index, term: last?.lineage === lineage ? (last?.term ?? 0) : 0, lineage }
 }

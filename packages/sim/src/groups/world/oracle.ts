@@ -31,7 +31,7 @@ export interface Applied {
 export interface Merge {
   /** Digest of the state after the merge. */
   readonly chain: string
-  /** Ids of the commands that were included in the incoming state, the one from the other lineage. */
+  /** Ids of the commands whose writes were in the state of the absorbed lineage. */
   readonly changes: ReadonlySet<number>
   /** The value of each key after the merge, if the state machine has keys. */
   readonly values: ReadonlyMap<unknown, unknown>
@@ -82,7 +82,10 @@ export class GroupOracle {
    */
   readonly refused = new Set<number>()
 
-  /** Whether a lineage has applied a change, or merged a state that included it. */
+  /**
+   * Whether the lineage contains the change with this id. It does if it has applied the change itself, or has merged
+   * another lineage's state that included the change.
+   */
   includes(lineage: LineageId, id: number): boolean {
     if (this.places.get(id)?.some(({ entry }) => this.isCommittedIn(lineage, entry)) === true) return true
     return this.merges.entries().some(([entry, { changes }]) => changes.has(id) && this.isCommittedIn(lineage, entry))
@@ -97,8 +100,9 @@ export class GroupOracle {
   }
 
   /**
-   * Returns the lineage that wrote the entry at `index`. That is an ancestor if the entry precedes the fork, and
-   * otherwise `lineage` itself.
+   * Returns the lineage that wrote the entry at `index` of `lineage`'s log. A child lineage inherits its parent's log
+   * up to the index at which it forked. For an inherited entry, the result is therefore an ancestor; for a later entry,
+   * it is `lineage` itself.
    */
   ownerOf(lineage: LineageId, index: Index): LineageId {
     const history = this.lineages.get(lineage)
@@ -159,15 +163,18 @@ export class GroupOracle {
   /** Forgets an entry that every store lost before it could be replicated, as if it had never existed. */
   forget(entry: SeenEntry): void {
     const { entries, committed } = this.lineages.get(entry.lineage) as LineageRecord
-    // Keep the record if a store has confirmed the entry or it was committed. Such an entry may still be on its way to
-    // a member.
+    // Do not forget an entry that is committed, or that some store has confirmed writing. Such an entry may have been
+    // replicated, and a copy may still be on its way to another member.
     if (entry.holders.size > 0 || committed.get(entry.index) === entry) return
     entries.set(entry.index, entries.get(entry.index)?.filter((one) => one !== entry) ?? [])
   }
 
   /**
-   * Lets a child lineage inherit its parent's entries, by marking those before the fork as committed in the child.
-   * `log` is the log of the member that started the child. Does nothing unless the given entry starts a child lineage.
+   * Records which entries a child lineage inherits. A child continues its parent's log up to a certain index (`fork`),
+   * and this method marks the entries up to there as committed in the child.
+   *
+   * The first argument is the entry that starts the child lineage; for any other entry, the method does nothing. `log`
+   * is the log of the member that started the child.
    */
   inherit({ data }: SeenEntry, log: { at(index: Index): SeenEntry | undefined }): void {
     if (data.kind !== 'founding' || data.parent === undefined || data.fork === undefined) return

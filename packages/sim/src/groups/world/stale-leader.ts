@@ -10,8 +10,10 @@ const CALL_MS = 2_000
 const CLIENT = -1_000
 
 /**
- * Creates the hardest case for reads: a new leader exists, and the old one cannot know it. The old leader is isolated
- * just as its successor takes over. A client then writes to the new leader, and clients read from both.
+ * Creates the hardest case for reads: a new leader exists, but the old leader cannot know that.
+ *
+ * The old leader starts a leadership transfer, and is cut off from the network just as its successor takes over. A
+ * client then writes to the new leader, and clients read from both leaders.
  */
 export async function makeStaleLeader(
   sim: GroupsSim,

@@ -93,8 +93,9 @@ async function sync(sim: NetworkSim, proc: NodeProcess, other: NodeProcess): Pro
     if (MosaikError.is(error)) return
     throw error
   }
-  // Skip the check if the peer stopped or a clock jumped during `syncWith`, which may take seconds. In those cases the
-  // peer may have lost entries, or replaced an entry with a version dated too far in the future.
+  // Skip the check of the sync's result if the peer stopped or a clock jumped during `syncWith`, which may take
+  // seconds. The peer's catalog is then no basis for the check. It may have lost entries, or replaced an entry with a
+  // version dated too far in the future.
   if (!other.isOpen || offsets().some((offset, i) => Math.abs(offset - (before[i] ?? 0)) > LEAP_MS)) return
   const { catalog, me } = other.network.discovery
   const latest = began + sim.plan.discovery.maxTimeDrift

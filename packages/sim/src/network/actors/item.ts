@@ -14,7 +14,10 @@ export interface StreamItem {
   readonly pad: Uint8Array
 }
 
-/** Returns a codec that reports each use. Decoding marks the exact moment at which an item reaches its consumer. */
+/**
+ * Returns a codec that calls `notify` whenever it encodes or decodes an item. An item is decoded exactly when it
+ * reaches its consumer, so `onDecode` tells the simulator the moment of arrival.
+ */
 export function observingCodec(notify: {
   readonly onEncode?: (item: StreamItem) => void
   readonly onDecode?: (item: StreamItem) => void

@@ -117,7 +117,9 @@ function took(sim: NetworkSim, run: ProducerRun, sending: SendRecord): void {
 
 /**
  * Returns the consumer channels that are connected to this producer now, and must therefore receive the next item.
- * Channels that might belong to an earlier producer on the same machine are left out.
+ *
+ * If the same machine had an earlier producer of this stream, channels that connected before or shortly after this
+ * producer opened might still belong to the earlier one. They are left out.
  */
 function entitledChannels(sim: NetworkSim, run: ProducerRun): ConsumerChannel[] {
   const { proc, plan } = run

@@ -28,7 +28,8 @@ export const admission: NetworkInvariant = {
     const forbidden = (proc: NodeProcess, peer: PeerId, { requireTag, needsPass = false }: Ruled): boolean => {
       const view = views.get(proc)?.get(peer)
       if (view === undefined || view.since >= sim.now || proc.runsSince >= sim.now || peer === proc.peerId) return false
-      // The peer's catalog entry has only just changed, so this process has had no time to react.
+      // If the catalog now has a different entry than the one that this invariant last recorded (`view`), the entry has
+      // only just changed. This process has then had no time to react.
       if (proc.network.discovery.catalog.value.get(peer) !== view.entry) return false
       return (
         view.entry === undefined ||

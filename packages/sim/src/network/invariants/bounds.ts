@@ -10,7 +10,8 @@ export const bounds: NetworkInvariant = {
   watch: (sim, fail) => ({
     onArrival: ({ run, arrived }, { item }, { plan }) => {
       const waiting = run.waiting.reduce((sum, one) => sum + (one.run === item.run ? 1 : 0), 1)
-      // One extra item may belong to a `receive` call that has resolved, but whose caller has not run yet.
+      // Allow one item more than the limit. A `receive` call may already have taken an item from the queue, while its
+      // caller has not run yet. The simulator still counts that item as waiting.
       const allowed = 1 + (plan.lagging === 'wait' ? sharedLimit(run, Math.max(0, waiting - 1 - arrived)) : run.plan.bufferSize)
       if (waiting > allowed)
         fail(
@@ -22,9 +23,9 @@ export const bounds: NetworkInvariant = {
       if (served.length > (run.plan.maxConsumers ?? served.length)) {
         fail(`producer ${run.id} on ${run.proc.name} serves ${served.length} consumers, but maxConsumers is ${run.plan.maxConsumers}`)
       }
-      // Check that no node has more subscriptions to this producer than it has distinct `where` filters. Also count the
-      // subscriptions that are kept for a disconnected consumer: a new subscription must replace such a one, not add to
-      // it.
+      // Check that each node has at most one subscription to this producer per distinct `where` filter. The count
+      // includes subscriptions that the producer keeps so that a disconnected consumer can resume. If that consumer
+      // subscribes anew, the new subscription must replace the kept one.
       const { consumers } = run.producer
       for (const info of consumers) {
         const ofPeer = consumers.filter((other) => other.peerId === info.peerId).length
@@ -45,11 +46,13 @@ function criteriaOf(sim: NetworkSim, peer: PeerId, stream: number): number {
 }
 
 /**
- * Returns the maximum number of items that may be queued for a consumer. Consumers on one node can share a
- * subscription, and the limit is then the largest of their buffer sizes. A consumer with a larger buffer may have
- * granted the producer flow-control credit before this one joined, and credit is never revoked.
+ * Returns the maximum number of items that may be queued for a consumer.
  *
- * `left` is the number of items still queued from this consumer's earlier channels.
+ * Normally that is its own buffer size. But consumers on one node can share a subscription, and the limit is then the
+ * largest of their buffer sizes. The reason is that the consumer with the largest buffer may already have allowed the
+ * producer to send that many items before this one joined. Such a permission (credit) is never revoked.
+ *
+ * `left` is the number of items that are still queued from this consumer's earlier subscriptions.
  */
 function sharedLimit(run: ConsumerRun, left: number): number {
   const sharing = run.proc.machine.plan.consumers.filter(({ stream, where }) => stream === run.plan.stream && where === run.plan.where)

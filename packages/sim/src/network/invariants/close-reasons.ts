@@ -2,8 +2,9 @@ import type { NetworkInvariant } from '../world/network-sim.ts'
 import type { ConsumerChannel, ProducerChannel } from '../world/records.ts'
 
 /**
- * For this long after a fault, in ms, one end of a channel may have missed the other end's close reason. It exceeds the
- * 3.7 s of silence after which a connection is dropped.
+ * Time after a fault during which the two ends of a channel may report different close reasons, in ms. The fault may
+ * have kept one end from receiving the other's reason. The value exceeds 3.7 s, the silence after which a connection is
+ * dropped.
  */
 const AFTERMATH_MS = 5_000
 
@@ -49,8 +50,8 @@ function isAlone({ run }: ConsumerChannel): boolean {
 }
 
 /**
- * Returns the producer's end of a consumer's channel. The producer may have had several channels to that node, so this
- * takes the latest one at the time the consumer connected.
+ * Returns the producer's end of a consumer's channel. The producer may have had several channels to the consumer's
+ * node. This function picks the newest one among those that had connected by the time the consumer's end did.
  */
 function counterpart({ from, run, connectedAt }: ConsumerChannel): ProducerChannel | undefined {
   const own = [...(from?.channels.values() ?? [])].filter(

@@ -13,9 +13,10 @@ interface Memory {
 }
 
 /**
- * Checks that a process does not reappear in a catalog after announcing its departure. The check learns of
- * announcements from `departed` events, but a catalog entry that expires emits the same event. An event is therefore
- * treated as an announcement only if the entry was too recent to have expired.
+ * Checks that a process does not reappear in a node's catalog after that node has received its departure announcement.
+ *
+ * A `departed` event usually shows that the node has received the announcement. But the same event is emitted when a
+ * catalog entry simply expires. The check therefore counts the event only if the entry was too recent to have expired.
  */
 export const departures: NetworkInvariant = {
   name: 'departed-stay-away',

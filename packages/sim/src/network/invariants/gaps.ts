@@ -1,7 +1,11 @@
 import type { NetworkInvariant } from '../world/network-sim.ts'
 import type { ConsumerChannel, SendRecord } from '../world/records.ts'
 
-/** A channel misses exactly the items that it counts as dropped, and only under the `drop` policy. */
+/**
+ * Checks for gaps in the items that a subscription (channel) delivers. Gaps are allowed only if the producer's
+ * `lagging` policy is `drop`. The number of missing items must then equal the number that the channel reports as
+ * dropped.
+ */
 export const gaps: NetworkInvariant = {
   name: 'gaps-are-counted',
   rule: 'an unbroken channel loses no items with the policies `disconnect` and `wait`; with `drop`, it counts every lost item as dropped (ProducerOptions.lagging)',

@@ -3,8 +3,9 @@ import type { NetworkInvariant } from '../world/network-sim.ts'
 import type { ConsumerChannel, ProducerRun } from '../world/records.ts'
 
 /**
- * A producer that closes within this time, in ms, cannot have hit either of its close timeouts (2 s and 1.5 s). It must
- * therefore have delivered everything to all consumers.
+ * Longest close of a producer that the check examines, in ms. Closing has two timeouts, 2 s and 1.5 s, after which
+ * undelivered items may be given up. A close that is faster than this has reached neither, so it must have delivered
+ * everything to all consumers.
  */
 const UNHURRIED_MS = 1_450
 

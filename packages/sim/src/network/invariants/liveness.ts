@@ -50,17 +50,21 @@ function differs(shown: PeerEntry | undefined, { network, clock }: NodeProcess):
   const sets = [shown.tags, shown.streams, new Set(shown.tickets.map(({ id }) => id)), new Set(shown.addresses)] as readonly Set<string>[]
   const own = [me.tags, me.streams, new Set(me.tickets.map(({ id }) => id)), new Set(me.addresses)] as readonly Set<string>[]
   const isOld = sets.some((set, i) => set.symmetricDifference(own[i] as Set<string>).size > 0)
-  // Tolerate outdated content if the node changed its entry in the last three seconds, because that change may still be
-  // in flight. Even then, the catalog's copy must be recent: at most three seconds plus one ticket renewal interval
-  // old.
+  // Tolerate an outdated copy in the catalog while the node's latest change may still be in flight. Two conditions must
+  // hold:
+  // - The node changed its entry in the last three seconds.
+  // - The copy is at most three seconds plus `RENEW_EVERY_MS` old. A node that renews its ticket changes its entry at
+  //   that interval, so the first condition alone could excuse a very old copy.
   const lately = clock.now() - 3_000
   const isUnderWay = me.updatedAt >= lately && shown.updatedAt >= lately - RENEW_EVERY_MS
   return isOld && !isUnderWay ? `has outdated content (version ${shown.updatedAt}, but the current version is ${me.updatedAt})` : undefined
 }
 
 /**
- * Returns a goal that is met once every open node has renewed its catalog entry since this call. It is needed after a
- * clock has been set forward, because an entry from before the jump may expire before its next renewal.
+ * Returns a goal that is met once every open node has renewed its catalog entry since this call.
+ *
+ * The simulation waits for this goal after it has set a clock forward. The jump makes existing entries look older, so
+ * they may expire before their nodes renew them.
  */
 export function entriesRenewed(sim: NetworkSim): NetworkGoal {
   const since = sim.open.map((proc) => ({ proc, at: proc.clock.now() }))
@@ -172,8 +176,9 @@ export const partingsEnd: NetworkGoal = {
       if (left !== undefined)
         return `consumer ${consumer.id} on ${consumer.proc.name} is still connected to ${sim.nameOf(left.info.peerId)}, which has closed its producer`
     }
-    // Check that no producer still keeps a slot for a disconnected consumer. Under the `wait` policy, a producer
-    // reserves such a slot even if the consumer has closed since it was disconnected.
+    // Check that no producer still keeps a channel for a disconnected consumer. With `lagging: 'wait'`, a producer
+    // keeps such a channel for a while, in the state `connecting`, so that the consumer can resume. It does so even if
+    // the consumer has closed in the meantime.
     for (const { id, proc, channels } of sim.open.flatMap(({ producers }) => [...producers])) {
       const away = [...channels.values()].find(({ info }) => info.state === 'connecting')
       if (away !== undefined)

@@ -13,8 +13,9 @@ export const networks: NetworkInvariant = {
       const network = sim.machineOf(entry.peerId)?.plan.network
       if (entry.signed && network !== proc.machine.plan.network)
         fail(`${proc.name} of network ${proc.machine.plan.network} has ${sim.nameOf(entry.peerId)} of network ${network} in its catalog`)
-      // Do not check here whether an unsigned entry was really inserted. This event fires before `insert()` returns, so
-      // the simulator has not recorded the insertion yet. The `tick` callback makes that check later.
+      // An unsigned entry is valid only if this process has added it with `insert()`, but that cannot be checked here.
+      // This event fires before `insert()` returns, so the simulator has not recorded the insertion yet. The `tick`
+      // callback makes that check later. Here, check only that the entry's node is in the same network.
       if (!entry.signed && sim.machineOf(entry.peerId) !== undefined && network !== proc.machine.plan.network)
         fail(`${proc.name} accepted an unsigned entry of another network`)
     },

@@ -18,8 +18,9 @@ export const order: NetworkInvariant = {
         ofRun.set(item.run, item.seq)
       },
       onTaken: (run, sending) => {
-        // Items must be accepted in call order. Check only items passed to `send`: the result of `trySend` is known a
-        // microtask earlier, so it can appear to overtake a `send`.
+        // The producer must accept items in call order, so the previous item must not be pending any more. Check this
+        // only for an item passed to `send` (`waits`). The result of `trySend` is known a microtask earlier than that
+        // of `send`, so its item can wrongly appear to overtake.
         const before = run.sendings[sending.item.seq - 1]
         if (sending.waits && before?.state === 'pending')
           fail(`producer ${run.id} accepted item #${sending.item.seq} before the earlier item #${before.item.seq}`)

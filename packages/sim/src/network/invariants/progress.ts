@@ -50,8 +50,8 @@ function everythingWasRead(sim: NetworkSim, run: ProducerRun): boolean {
 }
 
 /**
- * Whether a consumer has read all items from the producer's node. Items of an earlier producer on that node count too,
- * because a consumer's buffer space is per peer.
+ * Whether a consumer has read all items that it has received from the producer's node. That includes the items of an
+ * earlier producer on that node: a consumer has one buffer limit per node, so those items take up the same space.
  */
 function hasRead(sim: NetworkSim, run: ProducerRun, reader: ConsumerRun): boolean {
   const { peerId } = run.proc

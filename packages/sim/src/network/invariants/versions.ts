@@ -10,7 +10,8 @@ export const versions: NetworkInvariant = {
     const newest = new WeakMap<NodeProcess, Map<PeerId, PeerEntry>>()
     return {
       onStart: (proc) => void newest.set(proc, new Map()),
-      // After the clock is set back, an entry that was purged as too old may be admitted again.
+      // Forget the versions seen so far when the process's clock is set back (`ms < 0`). An old catalog entry that had
+      // expired may then look recent again, and the process may legitimately accept it.
       onStep: (proc, ms) => void (ms < 0 && newest.get(proc)?.clear()),
       onEvent: (proc, event) => {
         if ((event.type !== 'discovered' && event.type !== 'updated') || !event.entry.signed) return

@@ -34,7 +34,7 @@ export interface NetworkProbe {
   onProducerChannelEnd?(channel: ProducerChannel): void
   /** Called twice per virtual second. */
   tick?(): void
-  /** All faults have healed, all peers are connected, and the network has been stable for a while. */
+  /** Called once all faults have healed, all peers are connected, and the network has been stable for a while. */
   quiet?(): void
   /** All nodes have left. */
   end?(): void

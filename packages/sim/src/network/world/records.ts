@@ -147,8 +147,8 @@ export interface ConsumerChannel extends ChannelRecord {
   /** Number of items that should have arrived but did not, according to the simulator's records. */
   missed: number
   /**
-   * The counts of lost items at the time when the channel's first item arrived. `dropped` is the library's statistic,
-   * and `missed` is the simulator's own count.
+   * Two counts of the items that this channel had already lost when its first item arrived. `dropped` is the count that
+   * the library reported, and `missed` is the simulator's own count.
    */
   first: { readonly dropped: number; readonly missed: number } | undefined
   /**

@@ -12,8 +12,11 @@ const KILL_PAUSE_MS = 3_000
 const SIMULTANEOUS_MS = 2_000
 
 /**
- * The disruption that an operation may cause until the system has settled. Each level includes the previous one: writes
- * may wait (`pause`), a new lineage may start (`lineage`), or several lineages may accept writes (`fork`).
+ * How much disruption the simulation tolerates after an operation, until the system has settled. Each level includes
+ * the previous one:
+ * - `pause`: writes may have to wait.
+ * - `lineage`: a new lineage may start.
+ * - `fork`: several lineages may accept writes at the same time.
  */
 export type AllowedDisruption = 'pause' | 'lineage' | 'fork'
 const RANKS = { none: 0, pause: 1, lineage: 2, fork: 3 } as const
@@ -77,8 +80,8 @@ export class Availability {
   }
 
   /**
-   * Checks that a call has not been waiting too long. Use it only for calls on a replica that has been online before.
-   * Returns whether a time limit applies to the call.
+   * Reports a violation if a pending call has been waiting too long. Returns false, without checking, if the simulation
+   * currently sets no time limit for the call. Use it only for calls on a replica that has been online before.
    */
   checkWait(collection: string, call: RecordedCall): boolean {
     if (!this.isCalm || call.at < this.#settledAt) return false
@@ -99,9 +102,11 @@ export class Availability {
     turn.lastEndedAt = call.endedAt
     turn.lastCalledAt = Math.max(turn.lastCalledAt, call.at)
     const [before, other] = [turns.at(-3), turns.at(-2)]
-    // Continue only if two lineages took turns serving calls: this one, the other, then this one again. The order of
-    // the results does not prove that, because results can arrive late. So also require that each later turn has a call
-    // that began after the previous turn's first result arrived.
+    // Look for two lineages that both accept writes. The sign is three consecutive turns, where a turn is a series of
+    // results from one lineage: this lineage (`before`), another one (`other`), then this one again.
+    //
+    // The order of the results is not proof enough, because a result can arrive late. So the second and third turn must
+    // each include a call that began after the first result of the preceding turn had arrived.
     if (before?.lineage !== lineage || other === undefined) return
     if (other.lastCalledAt <= before.firstEndedAt || call.at <= other.firstEndedAt) return
     const pair = `${collection}: the lineages ${[lineage, other.lineage]

@@ -24,7 +24,10 @@ interface Run {
   readonly removed: readonly number[]
 }
 
-/** Calls that `changes()` cannot tell apart, because they have the same method and arguments. */
+/**
+ * A set of calls with the same method and arguments. They are tracked together, because a collection's `changes()` feed
+ * does not show which of them has been executed.
+ */
 interface Alike {
   readonly calls: RecordedCall[]
   readonly runs: Map<string, Run>
@@ -65,13 +68,16 @@ export class CallLog {
   }
 
   /**
-   * Returns how many of the `missing` entries are really lost. An entry is not lost if it may have been removed by a
-   * call whose execution the simulator never saw. `isBounded` is true if the collection has a capacity, so that an
-   * insertion can evict an entry.
+   * Returns how many of the `missing` entries are really lost. An entry does not count as lost if a call may have
+   * removed it without the simulator noticing. `isBounded` is true if the collection has a capacity, so that an
+   * insertion can also remove an entry, by evicting it.
    *
-   * The simulator sees executions through `changes()`, which a closing process no longer reports. A call that began
-   * before `blindUntil` may have run only on such a process, and its effect may have reached the other replicas in a
-   * snapshot.
+   * A call can run unnoticed as follows:
+   * 1. The simulator learns of executed calls through `changes()`, but a closing process no longer reports changes.
+   * 2. A call runs only on such a process.
+   * 3. The other replicas receive its effect in a snapshot, so they do not report the call either.
+   *
+   * This is possible only for a call that began before the time `blindUntil`.
    */
   unexplained(missing: readonly { readonly key: number; readonly at: number }[], blindUntil: number, isBounded: boolean): number {
     let rest = [...missing]
@@ -91,8 +97,10 @@ export class CallLog {
   }
 
   /**
-   * Checks that every execution of a call is accounted for. Either its caller received the result, or the call is one
-   * that may legitimately run without its caller knowing.
+   * Checks that every execution of a write can be explained by a call. Normally, the caller received the result of that
+   * execution. Otherwise, there must be a matching call of one of two kinds:
+   * - a call that is still pending, or whose outcome is unknown;
+   * - a call that was in flight when the group split, and that returned a result from another lineage.
    */
   checkRuns(): void {
     for (const [text, { calls, runs }] of this.#alike) {

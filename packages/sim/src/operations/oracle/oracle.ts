@@ -39,16 +39,20 @@ interface Value {
 const UNSYNCED_MS = 100
 
 /**
- * Checks that the values of one collection are consistent with the insertions and removals (called facts) that each
- * replica has seen. It observes only calls, changes and states, never the library's internal metadata.
+ * Checks that one collection neither loses nor resurrects values. It records the insertions and removals (called facts)
+ * that each replica has seen, and checks that the collection's state reflects them. It observes only calls, changes and
+ * states, never the library's internal metadata.
  *
- * The check assumes that a replica comes online only after all its data has been merged into its lineage. An online
- * replica and its lineage therefore know the same facts.
+ * It assumes that a replica comes online only after all its data has been merged into its current lineage. From then
+ * on, every fact that the replica has seen must hold in that lineage, and vice versa.
  */
 export class Oracle {
   readonly kind: OperationsKind
   readonly calls: CallLog
-  /** Virtual time until which some process may have applied writes without reporting them. */
+  /**
+   * Virtual time until which this checker may have missed some applied writes. It can miss them while a process is
+   * closing, or when a process has fallen behind in reading its stream of changes.
+   */
   blindUntil = -1
   readonly #reporter: RunReporter
   readonly #isBounded: boolean
@@ -56,13 +60,13 @@ export class Oracle {
   readonly #valuesOfKey = new Map<number, number[]>()
   readonly #copies: DataCopy[] = []
   /**
-   * Records which insertions and removals (`Fact`s) each lineage's state reflects. For each lineage, it maps a fact to
-   * a log index. The state reflects the fact at that index and all later ones.
+   * The insertions and removals (`Fact`s) that each lineage's state reflects, by lineage id. The inner map gives a log
+   * index for each fact. The state reflects the fact at that index and all later ones.
    */
   readonly #lineages = new Map<string, Map<Fact, number>>()
   /**
-   * All insertions and removals that any copy of the data has seen. Those that were lost when their last copy was
-   * destroyed are listed in `#forfeited`.
+   * All insertions and removals that any replica's copy of the data has ever seen. Some of them were lost later,
+   * because every copy that had seen them was destroyed. Those are also listed in `#forfeited`.
    */
   readonly #facts = new Set<Fact>()
   readonly #forfeited = new Set<Fact>()
@@ -92,8 +96,9 @@ export class Oracle {
   }
 
   /**
-   * Records that a replica has applied a write. `copy` tracks which insertions and removals the replica has seen.
-   * `isCurrent` is true if the replica is online; in that case, the write's changes are also recorded for its lineage.
+   * Records that a replica has applied a write. `copy` is the simulator's record of the insertions and removals that
+   * this replica has seen. `isCurrent` is true if the replica is online. In that case, the write's insertions and
+   * removals are also added to the record of the replica's lineage.
    */
   applied(copy: DataCopy, write: Pick<DrawnWrite, 'method' | 'args'>, version: Version, effect: WriteEffect, isCurrent: boolean): void {
     const { added, removed, touched } = effect
@@ -116,8 +121,9 @@ export class Oracle {
       this.#value(loser).droppedAt = this.#reporter.now
       if (kept !== undefined) this.#value(kept).successorOf.add(loser)
       this.#learn(copy, loser)
-      // Record the losing value as removed, unless it equals the winning one. That can happen in a priority queue,
-      // where two entries may differ only in priority.
+      // Record that the losing value was removed; a negated value stands for its removal. Skip this if the winner has
+      // the same value, because the value is then still present. That can happen in a priority queue, where two
+      // conflicting entries may differ only in priority.
       if (loser !== kept) this.#learn(copy, -loser)
     }
     for (const [key, value] of content.entries()) {
@@ -146,9 +152,11 @@ export class Oracle {
   }
 
   /**
-   * Makes the checker tolerate the loss of insertions and removals that no surviving copy of the data has seen. Called
-   * when a copy is destroyed. It is not called if that copy's data is preserved by a majority or by a handover to
-   * another member.
+   * Called when a copy of the data is destroyed. Finds the insertions and removals that no surviving copy has seen, and
+   * makes the checker tolerate their loss.
+   *
+   * The method is not called if the data must outlive the destroyed copy. That is the case if a majority preserves the
+   * data, or if the data was handed over to another member.
    */
   forfeitOrphans(): void {
     const alive = this.#copies.filter(({ isAlive }) => isAlive)
@@ -162,9 +170,11 @@ export class Oracle {
    */
   checkEnd(content: Content): void {
     const present = new Set(content.entries().map(([, value]) => value))
-    // The final state must reflect every insertion and removal that was not lost. `#forfeited` lists those that were
-    // lost with their last copy of the data. A listed one is still required if a surviving copy turns out to have seen
-    // it. For a removal, a copy that has seen it is the only proof that it was committed.
+    // Work out which insertions and removals (facts) the final state must reflect. It must reflect all of them, except
+    // those in `#forfeited`, which were lost when the last copy of the data that held them was destroyed.
+    //
+    // A fact in `#forfeited` is required after all if a surviving copy turns out to have seen it. The copies are asked
+    // because nothing else proves that a removal was committed.
     const alive = this.#copies.filter(({ isAlive }) => isAlive)
     const owed = [...this.#facts].filter((fact) => !this.#forfeited.has(fact) || alive.some(({ facts }) => facts.has(fact)))
     this.#check(new Set(owed), content, 'the final state')
@@ -175,7 +185,8 @@ export class Oracle {
       if (wasShown && calls.every(({ state, spansLeaders }) => state === 'unsent' || (state === 'refused' && !spansLeaders))) {
         this.#reporter.violate('refusals-hold', `${this.#describe(number)} was stored, although its call was refused or never sent`)
       }
-      // A value that was inserted again after its last possible removal must be present.
+      // A value must be present if a repeated insert of it was acknowledged late enough. `since` is the last time at
+      // which the value could have been removed or lost.
       const since = Math.max(droppedAt ?? Infinity, this.#lastLossAt, this.blindUntil)
       if (!present.has(number) && calls.slice(1).some(({ state, at }) => state === 'acknowledged' && at > since)) {
         this.#reporter.violate('nothing-lost', `the final state lacks ${this.#describe(number)}, which was inserted again`)

@@ -80,7 +80,10 @@ export class ItemQueue {
     })
   }
 
-  /** Ends the pending reads of an iterator, so that they do not consume an item. */
+  /**
+   * Called when the application stops iterating. Resolves that iterator's pending `next()` calls as done. Otherwise
+   * they would take later items from the queue, and nobody would read those items.
+   */
   leave(iteration: object): void {
     for (const waiter of this.#waiters) {
       if (waiter.iteration !== iteration) continue

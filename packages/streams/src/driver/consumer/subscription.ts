@@ -35,12 +35,17 @@ export interface Subscriber {
   onSuspended(): void
   /**
    * Called with each item. Unless `isOwned` is true, the bytes are valid only during the call, and must not be
-   * modified. The subscriber decides what to do if it has no room.
+   * modified.
+   *
+   * The item is delivered even if the subscriber's queue is full. `lagging` is the producer's policy for slow
+   * consumers, from which the subscriber decides what to do in that case.
    */
   onItem(bytes: Uint8Array, lagging: Lagging, isOwned: boolean): void
   /**
-   * Called with the number of items that the producer has dropped. With `lagging: 'disconnect'`, a producer ends a
-   * subscription that is too slow. The next subscription then gets the number of items missed in between.
+   * Called with the number of items that the producer has dropped for this subscriber.
+   *
+   * A producer with `lagging: 'disconnect'` ends a subscription that reads too slowly. When the consumer subscribes
+   * again, this call reports the number of items that it missed between the two subscriptions.
    */
   onDropped(count: number, lagging: Lagging): void
   /**
@@ -84,8 +89,8 @@ export class Subscription {
    */
   #subscribers: readonly Subscriber[] = []
   /**
-   * Maximum flow-control credit (items and bytes) that the producer can be granted. It equals the free queue space when
-   * all subscribers' queues are empty.
+   * The most flow-control credit (items and bytes) that the producer can ever hold. It is the credit that this node
+   * would grant if the queues of all local consumers were empty.
    */
   #whole: Capacity = { items: 0, bytes: 0 }
   #window = new CreditWindow()
@@ -159,9 +164,11 @@ export class Subscription {
   }
 
   /**
-   * Runs the subscription: connects to the producer, and reconnects after a lost connection. It keeps trying only while
-   * the producer may still hold the subscription. The initial flow-control credit is computed from the current
-   * subscribers' free queue space.
+   * Runs the subscription: connects to the producer, and reconnects after a lost connection. A producer keeps a
+   * disconnected subscription for at most `KEEP_MS`, so the attempts to reconnect stop after that time.
+   *
+   * The producer's initial flow-control credit is computed from the free queue space of the consumers that currently
+   * share this subscription.
    */
   async run(): Promise<void> {
     const { clock, prng } = this.#options.context
@@ -240,8 +247,9 @@ export class Subscription {
   #subscribe(producer: PeerId): Uint8Array {
     const { context, stream, where } = this.#options
     const { endpoint, discovery } = context
-    // Grant only as much credit as the fullest consumer queue has room for. That is the right amount if the producer
-    // waits for slow consumers, and this node may not know yet whether it does.
+    // Start with the cautious amount of credit: only as much as the fullest local consumer queue has room for. More
+    // would be safe only if the producer does not wait for slow consumers, and this node may not know yet whether it
+    // does.
     const credit = commonCapacity(
       this.#subscribers.map(({ room }) => room),
       true,
@@ -281,8 +289,9 @@ export class Subscription {
     this.#lagging = lagging
     this.#setSubscribers(this.#subscribers)
     const { context, producer } = this.#options
-    // If the producer uses `lagging: 'wait'`, tell it that this node can resume the subscription after a lost
-    // connection. Skip this for a producer on the same node, since an in-process link is never lost.
+    // Tell the producer that this node can resume the subscription after a lost connection. Resuming is supported only
+    // with `lagging: 'wait'`, where the producer waits for slow consumers instead of dropping items. A producer on the
+    // same node is not told, since an in-process link is never lost.
     if (lagging === 'wait' && this.#id === undefined && producer !== context.endpoint.id) this.#link?.send(encodeCredit(CAN_RESUME))
     for (const subscriber of this.#subscribers) subscriber.onStart()
     this.roomChanged()

@@ -19,8 +19,8 @@ export interface UpstreamHost {
   readonly settings: ConsumerSettings
   readonly subscriptions: SubscriptionPool
   /**
-   * Whether the consumer is closed. Application code, such as a `require` rule or a codec, may close the consumer
-   * whenever it is called.
+   * Whether the consumer is closed. This can become true during any call into application code, such as a `require`
+   * rule or a codec, because that code may close the consumer.
    */
   readonly isClosed: boolean
   /** Decodes and queues an item. The codec may keep or change the bytes if `isOwned`. Throws if the item is invalid. */
@@ -52,8 +52,8 @@ export interface UpstreamHost {
 type Phase = 'idle' | 'measuring' | 'joined' | 'waiting' | 'dormant'
 
 /**
- * One consumer's relation to one producer. It checks the producer against the consumer's rules, joins a subscription,
- * and retries after failures.
+ * Manages one consumer's subscription to one producer. It checks that the consumer's rules allow this producer,
+ * subscribes, and retries after failures. Several consumers on this node may share the underlying subscription.
  */
 export class Upstream implements Subscriber {
   readonly peerId: PeerId
@@ -69,8 +69,9 @@ export class Upstream implements Subscriber {
   #measured = false
   #seenRtt: number | undefined
   /**
-   * Whether this node has already reacted to an `UnknownPeer` (401) refusal by syncing catalogs with the producer.
-   * Reset when the subscription starts, or when either node's catalog entry changes.
+   * Whether this node has already synced catalogs with the producer after an `UnknownPeer` (401) refusal. That refusal
+   * means that this node is missing from the producer's catalog. The flag is reset when the subscription starts, or
+   * when either node's catalog entry changes.
    */
   #synced = false
   /** Whether the previous subscription ended because the connection was lost, and not by the producer's decision. */
@@ -133,7 +134,7 @@ export class Upstream implements Subscriber {
   connected(): void {
     this.#subscription?.reachable()
     if (!this.#lost) return
-    this.#retry.reset() // Reset the backoff, whose delay has grown during the outage. If the producer refuses the next attempt, the retries then start with a short delay.
+    this.#retry.reset() // Reset the backoff, whose delay has grown during the outage. Otherwise, if the next attempt failed, the retry after it would wait for that long delay.
     if (this.#phase !== 'waiting' && this.#phase !== 'dormant') return
     this.#consider(false)
     if (this.#phase === 'waiting' || this.#phase === 'dormant') this.#connect()
@@ -173,14 +174,14 @@ export class Upstream implements Subscriber {
   }
 
   onItem(bytes: Uint8Array, lagging: Lagging, isOwned: boolean): void {
-    if (this.#subscription === undefined) return // this consumer was unsubscribed by another consumer's callback, which received the same item first
+    if (this.#subscription === undefined) return // several local consumers share the subscription; one that received this item earlier has unsubscribed this consumer in its callback
     const isFull = this.#queued >= this.bufferSize || this.#queuedBytes >= WINDOW_BYTES
     if (isFull && lagging === 'drop') return this.onDropped(1, lagging)
     if (isFull && lagging === 'disconnect') return this.#leaveTooSlow(this.#subscription)
     try {
       this.#host.deliver(bytes, this, isOwned)
     } catch (error) {
-      this.#subscription?.roomChanged() // the invalid item used up credit but takes no queue space, so grant that credit again
+      this.#subscription?.roomChanged() // the invalid item takes no queue space, so let the producer send another item in its place
       this.#host.onInvalid(error, this.peerId)
     }
   }
@@ -196,9 +197,9 @@ export class Upstream implements Subscriber {
   }
 
   onDropped(count: number, lagging: Lagging): void {
-    // With `lagging: 'disconnect'`, `count` is the number of items that a consumer missed while it was disconnected for
-    // being slow. Several local consumers may share the new subscription, so ignore the count unless this consumer was
-    // the one disconnected.
+    // With `lagging: 'disconnect'`, the producer disconnects a consumer that is too slow. When that consumer subscribes
+    // again, `count` is the number of items that it missed in between. Other consumers on this node may share the new
+    // subscription, and get the same count. So ignore the count unless this consumer is the one that was disconnected.
     if (lagging === 'disconnect' && !this.#wasCutOff) return
     this.#wasCutOff = false
     if (lagging !== 'disconnect' && this.channel !== undefined) this.channel.dropped += count
@@ -228,8 +229,10 @@ export class Upstream implements Subscriber {
   }
 
   /**
-   * Checks the producer against the consumer's rules, and connects or disconnects accordingly. `news` is true if this
-   * node's or the producer's catalog entry has changed, so that an earlier refusal may no longer apply.
+   * Checks whether the consumer's rules allow this producer, and connects or disconnects accordingly.
+   *
+   * `news` is true if the catalog entry of this node or of the producer has changed. A producer that refused the
+   * subscription before may accept it now, so the consumer retries at once.
    */
   #consider(news: boolean): void {
     const entry = this.#entry
@@ -266,7 +269,7 @@ export class Upstream implements Subscriber {
     this.#cancelRetry()
     this.#phase = 'joined'
     this.#newChannel()
-    if (this.#host.isClosed) return // the application's predicates may have closed the consumer
+    if (this.#host.isClosed) return // creating the channel runs the application's condition callbacks, which may have closed the consumer
     const { subscriptions, stream, settings } = this.#host
     const subscription = subscriptions.join(this, this.peerId, stream, settings.where)
     if (this.#host.isClosed) void subscription.leave(this, CloseReasons.Cancelled)
@@ -291,9 +294,10 @@ export class Upstream implements Subscriber {
   }
 
   /**
-   * Cleans up after a channel has ended, and plans a retry if the producer still offers the stream. `reason` determines
-   * how to retry. `held` is the close reason that the channel itself will report. It is a promise if that final reason
-   * is not known yet.
+   * Cleans up after the channel to the producer has ended, and plans a retry if the producer still offers the stream.
+   *
+   * `reason` is the close reason known so far, and determines how to retry. `held` is the final close reason, which the
+   * channel reports to the application. It is a promise if the final reason is not known yet.
    */
   #afterEnd(reason: CloseReason, held: CloseReason | Promise<CloseReason>): void {
     const { context } = this.#host
@@ -307,8 +311,9 @@ export class Upstream implements Subscriber {
     channel?.terminate(held)
     this.#host.onFault(reason, this.peerId)
     context.logger.debug('channel to %s ended: %s %s', this.peerId, reason.name, reason.detail ?? '')
-    // A long-lived connection normally resets the retry backoff. Do not reset it if the connection delivered no items
-    // and was closed with `TooSlow`. In that case this consumer's queue was still full.
+    // A connection that has lasted long normally resets the retry backoff, so `#planNext` gets the time at which it was
+    // established. Withhold that time if the connection delivered no items and was closed with `TooSlow`. This
+    // consumer's queue was then still full, so the connection was not a success.
     const proven = this.#slow && channel?.datums === 0 ? undefined : channel?.connectedAt
     if (this.#entry?.streams.has(this.#host.stream) === true) this.#planNext(reason, proven)
     else this.#cancelExpiry()
@@ -339,9 +344,11 @@ export class Upstream implements Subscriber {
   }
 
   /**
-   * Whether the consumer was disconnected for being slow, but has since emptied its queue. Such a consumer must keep
-   * trying to reconnect. A slow consumer that has given up tries again only when the application reads a queued item.
-   * With an empty queue, that would never happen.
+   * Whether the consumer was disconnected for being slow, but has since emptied its queue.
+   *
+   * Such a consumer must never give up reconnecting. After giving up, a slow consumer tries again only when the
+   * application reads a queued item. With an empty queue, there is nothing to read, so it would stay disconnected
+   * forever.
    */
   get #hasCaughtUp(): boolean {
     return this.#slow && this.#queued === 0

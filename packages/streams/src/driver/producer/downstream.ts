@@ -120,9 +120,10 @@ export class Downstream implements Countable {
     this.grace = new GracePeriod({
       clock: context.clock,
       sent: this.channel,
-      // If the consumer was disconnected for being too slow, the producer does not wait for it during the first
-      // `STABLE_CONNECTION_MS` of its new subscription. Otherwise it would delay the other consumers each time it
-      // reconnects.
+      // `from` is the earliest time at which the producer may wait for this consumer when the consumer's queue is full.
+      // It is later for a consumer that was disconnected for being too slow (`missed > 0`): the producer does not wait
+      // for it during the first `STABLE_CONNECTION_MS`. Otherwise the slow consumer would delay the other consumers
+      // each time it reconnects.
       from: context.clock.monotonic() + (options.missed > 0 ? STABLE_CONNECTION_MS : 0),
       rtt: () => context.rttOf(entry.peerId),
       onSpent: () => this.#host.onRoom(),
@@ -271,8 +272,11 @@ export class Downstream implements Countable {
   }
 
   /**
-   * Releases the subscription's resources. `reason` is passed to the producer, and `closed` is the close reason that
-   * the channel reports. The two can differ if the consumer node closed first.
+   * Ends the subscription and releases its resources.
+   *
+   * `reason` is this node's reason for ending it, and is passed to the local producer. `closed` is the reason with
+   * which the link actually closed, and the subscription's channel reports that one. The two can differ if the
+   * consumer's node closed the link first.
    */
   #end(reason: CloseReason, closed: CloseReason | Promise<CloseReason> = reason): void {
     if (this.#over) return
@@ -315,9 +319,12 @@ export class Downstream implements Countable {
     const { items, bytes } = this.#window
     if (items > MAX_CREDIT_ITEMS || bytes > WINDOW_BYTES)
       throw protocolViolation('the consumer granted more flow-control credit than the protocol allows')
-    // Bound the producer's memory use: limit the sum of unused credit and sent but unacknowledged items. The limit is
-    // twice the maximum credit, because a correct consumer node may grant credit once without acknowledging any items.
-    // It does so if it has not yet received the id for resuming the subscription.
+    // The producer keeps sent items until the consumer node acknowledges them. A consumer node that grants credit
+    // (permission to send more) but never acknowledges could therefore exhaust the producer's memory. To prevent that,
+    // limit the sum of unused credit and unacknowledged items.
+    //
+    // The limit is twice the maximum credit, because a correct consumer node may make one grant that acknowledges
+    // nothing. That happens if it has not yet received the id for resuming the subscription.
     if (items + sent > 2 * MAX_CREDIT_ITEMS || bytes + sentBytes > 2 * WINDOW_BYTES)
       throw protocolViolation('the consumer keeps granting credit without acknowledging the items it received')
   }

@@ -85,7 +85,8 @@ export class Fanout {
     if (this.#closed) return Promise.reject(this.#refusal(datum))
     try {
       const bytes = this.#encode(datum)
-      // The application's codec may have closed the producer or aborted the signal.
+      // Check both conditions again. Encoding has run the application's codec, which may have closed the producer or
+      // aborted the signal.
       if (this.#closed) throw this.#refusal(datum)
       signal?.throwIfAborted()
       if (this.#waiting.size === 0 && this.#options.isOnline() && this.#take(datum, bytes, true)) return TAKEN
@@ -151,19 +152,21 @@ export class Fanout {
       this.#options.undelivered(datum)
       return true
     }
-    // With `lagging: 'wait'`, every subscription keeps the item until it is acknowledged. Move it into a pooled buffer
-    // once, and let all of them share that copy.
+    // With `lagging: 'wait'`, each subscription keeps the item in memory until its consumer acknowledges it. Store the
+    // item compactly in a pooled buffer here, so that all subscriptions share one copy instead of making their own.
     const item = this.#options.lagging === 'wait' ? this.#slabs.adopt(bytes) : bytes
     for (const downstream of matching) if (!downstream.push(item)) this.#lag(downstream)
-    this.missedItems.count(datum) // this must follow the loop above, so that the datum also counts as missed for slow consumers that the loop has just disconnected
+    this.missedItems.count(datum) // Count the datum as missed by the consumers that were disconnected for being too slow. This must come after the loop above, which may just have disconnected more of them.
     this.datums += 1
     this.bytes += bytes.length
     return true
   }
 
   /**
-   * Whether a send should briefly wait because some consumers have a full queue while others have room. `GracePeriod`
-   * limits that wait. With `lagging: 'drop'`, the send never waits if a consumer on another node has room.
+   * Whether a send should wait briefly, to give consumers with a full queue time to catch up. This applies when other
+   * consumers still have room. Each consumer's `GracePeriod` limits how long sends wait for it.
+   *
+   * With `lagging: 'drop'`, the send does not wait at all if at least one consumer on another node has room.
    */
   #waitsInGrace(matching: readonly Downstream[]): boolean {
     let waits = false

@@ -6,8 +6,9 @@ import type { Clock } from '@mosaik/core'
  */
 export const GRACE_MS = 500
 /**
- * Amount of sent data that renews a consumer's grace period: either this many items or this many bytes. The grace
- * period is the limited time for which sends may wait while the consumer's queue is full.
+ * Amount of data that must be sent to a consumer before its grace period is reset to the full length: either this many
+ * items or this many bytes. The grace period is the total time for which sends may wait while the consumer's queue is
+ * full.
  */
 const RENEWAL = { datums: 1_024, bytes: 1024 * 1024 }
 
@@ -15,7 +16,10 @@ export interface GracePeriodOptions {
   readonly clock: Clock
   /** Live counts of the items and bytes sent to the consumer. */
   readonly sent: { readonly datums: number; readonly bytes: number }
-  /** Monotonic time before which no send waits for the consumer. */
+  /**
+   * Monotonic time from which sends may wait for this consumer when its queue is full. Before that time, the consumer
+   * is treated as slow at once.
+   */
   readonly from: number
   readonly rtt: () => number | undefined
   readonly onSpent: () => void
@@ -24,11 +28,12 @@ export interface GracePeriodOptions {
 /**
  * Limits how long sends wait for a consumer with a full queue, before that consumer is treated as slow.
  *
- * Some waiting is needed. In a burst, the nearest consumer frees its queue first, and distant ones follow a round trip
- * later without being slow.
+ * A full queue alone does not prove that a consumer is slow. In a burst, the queues of all consumers fill up. The
+ * nearest consumer makes room first, and distant ones need up to a round trip longer.
  *
- * Only the time that sends spend waiting counts towards the limit. At other times the producer may keep its event loop
- * busy, and so cannot receive the consumers' credit messages.
+ * Only the time that sends spend waiting counts towards the limit. While no send waits, the producer may be keeping its
+ * own event loop busy. It then cannot receive the messages in which consumers report free room, which is not their
+ * fault.
  */
 export class GracePeriod {
   readonly #options: GracePeriodOptions
@@ -41,8 +46,9 @@ export class GracePeriod {
   }
 
   /**
-   * Lets a send wait until the consumer has room, and starts the timer that limits this wait unless it is already
-   * running. Returns false if the consumer has no waiting time (grace period) left.
+   * Called when a send finds the consumer's queue full. Returns true if the send may wait for room, and false if the
+   * consumer has no waiting time (grace period) left. The first waiting send starts a timer, which calls `onSpent` when
+   * the remaining time is used up.
    */
   wait(): boolean {
     if (this.#waiting !== undefined) return true

@@ -54,8 +54,9 @@ export class StreamProducer implements Producer<unknown> {
   #writable: WritableStream<unknown> | undefined
   readonly #closing = createClosing()
   /**
-   * A function that cancels the scheduled warning about a send that waits too long for consumers. It stays set after
-   * the warning is logged. Undefined if no such warning is scheduled or was logged.
+   * A function that cancels the timer for a warning that a send has waited too long for consumers. It stays set after
+   * the warning has been logged, so that the warning is not scheduled again for the same wait. Otherwise it is
+   * undefined while no timer is running.
    */
   #cancelLateWarning: (() => void) | undefined
   /** Whether the warning about a consumer with a different stream definition has already been logged. */
@@ -220,8 +221,9 @@ export class StreamProducer implements Producer<unknown> {
   }
 
   /**
-   * Ends a subscription that is being kept for a peer after a lost connection. Called when a new subscribe request from
-   * that peer fails a rule or ticket check. Only a subscription with the same filter as the request is ended.
+   * Ends a subscription that this producer is keeping so that a disconnected peer can resume it. Called when that peer
+   * subscribes again, and its request fails a rule or ticket check. Only the subscription with the same filter as the
+   * refused request is ended.
    */
   dismiss(peerId: PeerId, subscribe: Subscribe, reason: CloseReason): void {
     const key = subscriptionKey(peerId, subscribe)
@@ -233,8 +235,8 @@ export class StreamProducer implements Producer<unknown> {
   }
 
   /**
-   * Called when a peer's catalog entry has changed. Checks its subscriptions against the rules again, or ends them if
-   * the peer has left the catalog.
+   * Called when a peer's catalog entry has changed. Checks whether this producer's rules still allow the peer's
+   * subscriptions. If the peer has left the catalog (`entry` is undefined), ends those subscriptions.
    */
   review(peerId: PeerId, entry: PeerEntry | undefined): void {
     if (entry === undefined) this.#fanout.missedItems.forget(peerId)

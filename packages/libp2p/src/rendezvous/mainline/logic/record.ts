@@ -48,12 +48,14 @@ const isRecent = (own: MainlineRecord, record: MainlineRecord | undefined): bool
   record !== undefined && Math.abs(own.at - record.at) <= RECORD_RENEWAL_MS
 
 /**
- * Chooses where this node publishes its record, `own`. A slot is one of the network's shared DHT keys. Returns a list
- * of one slot, or an empty list if nothing should be written.
+ * Chooses the slot in which this node publishes its record, `own`. A slot is one of a fixed set of DHT keys that all
+ * nodes of the network share. Returns a list of one slot, or an empty list if nothing should be written.
  *
- * If a slot already holds this node's record, only that slot is written, and only when the record is outdated.
- * Otherwise an empty or old slot is chosen. A node that reaches none of the listed peers (`isIsolated`) may overwrite
- * any slot.
+ * 1. If a slot already holds this node's record, that slot is chosen if the record is outdated. Otherwise nothing is
+ *    written.
+ * 2. If no slot holds it, a slot is chosen that is empty or holds an old record.
+ * 3. If there is no such slot, the node may overwrite any slot, but only if it reaches none of the peers listed in the
+ *    slots (`isIsolated`).
  *
  * @param slots the slots that could be read; `record` is undefined if a slot is empty or malformed
  * @param random a number in [0, 1), so that nodes that choose at the same time pick different slots
