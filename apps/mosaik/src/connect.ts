@@ -100,8 +100,9 @@ export async function waitForPeers(network: Network, { options, signal }: Pick<R
       signal,
     },
   )
-  // Sync the catalog (the list of known nodes) with a few peers, to learn about all other nodes. At this point, the
-  // catalog may contain only the first peer that was discovered. One sync is enough, so wait only for the first to end.
+  // The catalog (the list of known nodes) may so far contain only the first peer that was discovered. To learn about
+  // all other nodes, sync the catalog with a few peers in parallel. One sync is enough, so wait only until the first of
+  // them ends.
   const compared = [...catalog]
     .slice(0, SYNCED_PEERS)
     .map(({ peerId }) =>

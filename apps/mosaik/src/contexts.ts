@@ -62,9 +62,9 @@ export function readContexts(file: string | undefined = contextsFile()): Context
 }
 
 /**
- * Saves the contexts by replacing their file atomically, and returns the file's path. Only the user may read the file,
- * because knowing a network's name can be enough to join it. Throws `ERR_INVALID_OPTION` if the user has no
- * configuration directory.
+ * Saves the contexts (named sets of connection flags) by replacing their file atomically, and returns the file's path.
+ * Only the user may read the file, because it holds network names, and knowing a network's name can be enough to join
+ * it. Throws `ERR_INVALID_OPTION` if the user has no configuration directory.
  */
 export function writeContexts(contexts: Contexts, file: string | undefined = contextsFile()): string {
   if (file === undefined)
@@ -92,8 +92,8 @@ const KEPT = {
 } as const
 
 /**
- * The saved environment variables that are safe to print. The values of all others are hidden, even if the user added
- * them to the contexts file by hand.
+ * The variables of a saved context (a named set of connection flags) whose values are safe to print. The values of all
+ * other variables are hidden, including any that the user has added to the contexts file by hand.
  */
 const PRINTABLE: ReadonlySet<string> = new Set([KEPT.networkId, KEPT.peers, KEPT.zeroConfig, KEPT.relays, KEPT.listen])
 

@@ -37,8 +37,10 @@ export function inheritedSettings(argv: readonly string[], given: Environment, w
 }
 
 /**
- * Wraps a command so that it can run next to a service whose environment variables it has inherited. Those variables
- * may name ports, addresses or keys that the service is already using. In that case, the command's node ignores them.
+ * Wraps a command so that it can run next to a Mosaik service whose environment variables it has inherited. Those
+ * variables may name ports, addresses or a key that the service is already using. The command's own node then ignores
+ * the conflicting settings, and uses free ports or a random key instead.
+ *
  * `inherited` lists the settings that came from such variables.
  */
 export function besideService(command: ProgramCommand, inherited: ReadonlySet<Setting>): ProgramCommand {

@@ -11,8 +11,8 @@ const argv = process.argv.slice(2)
 const warn = (message: string): void => void process.stderr.write(`mosaik: ${message}\n`)
 
 /**
- * Returns the environment with the saved context applied. If that context cannot be used, prints the reason and returns
- * undefined.
+ * Returns the environment variables, completed with the saved context: a stored set of connection flags. If that
+ * context cannot be used, prints the reason and returns undefined.
  */
 function environment(): NodeJS.ProcessEnv | undefined {
   try {

@@ -19,7 +19,10 @@ const SNP_REPORT_BYTES = 1184
 const CBOR_TAG = 0xd9
 /** Size limit for an evidence file. It is far above what any platform produces, even as hex. */
 const MAX_EVIDENCE_BYTES = 2 ** 20
-/** Maximum size of input files other than evidence, in bytes. The largest such files are bundles. */
+/**
+ * Maximum size in bytes of an input file that is not attestation evidence. The largest such files are bundles of vendor
+ * certificates and revocation lists.
+ */
 const MAX_BYTES = 2 ** 26
 
 /** Returns the `<file>` operand shared by all commands that read evidence. */

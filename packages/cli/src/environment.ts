@@ -26,9 +26,12 @@ const SHARED: ReadonlySet<string> = new Set([
 export const LIBRARY_VARIABLES: readonly string[] = ['MOSAIK_QUORUM', 'MOSAIK_MACHINE_DIR', 'MOSAIK_DATA_DIR']
 
 /**
- * Prefix of the environment variables of the `mosaik` command. A bare `MOSAIK_` would be unsafe for two reasons.
- * Kubernetes sets `MOSAIK_PORT` for a Service named mosaik, and `--port` would read it. Also, an unrelated
- * `MOSAIK_HOST` or `MOSAIK_WRITE` could expose the web UI to other machines.
+ * Prefix of the environment variables that set the flags of the `mosaik` command. For example, `MOSAIK_CLI_PORT` sets
+ * `--port`.
+ *
+ * The shorter prefix `MOSAIK_` would be unsafe, for two reasons:
+ * - Kubernetes sets `MOSAIK_PORT` for a Service named mosaik, and `--port` would read it.
+ * - A `MOSAIK_HOST` or `MOSAIK_WRITE` that was set for another purpose could expose the web UI to other machines.
  */
 const CLI_PREFIX = 'MOSAIK_CLI_'
 /**

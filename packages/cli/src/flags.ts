@@ -37,7 +37,7 @@ export interface ConnectionOptions extends OutputOptions {
   /** Additional addresses to advertise, which the node cannot detect itself. */
   readonly announce?: readonly string[]
   readonly tags: readonly string[]
-  /** Display name of this node. Undefined: the name of the program or its role, and the host name. */
+  /** Display name of this node. If undefined, the name is made from the program's name or role, and the host name. */
   readonly nodeLabel?: string
   /** Multiaddrs to listen on. If the list is empty, the program's default applies, or else the library's. */
   readonly listen: readonly string[]
@@ -94,8 +94,9 @@ export function connectionFlags(defaults: ConnectionDefaults = {}, json?: 'event
 }
 
 /**
- * Makes commander store a shared flag's value under the property `name`. A program may define its own flag with the
- * same spelling, and the two values must not clash.
+ * Makes commander store a flag's value under the property `name`, instead of a property named after the flag. It is
+ * used for flags that all programs share. A program may define its own flag with the same spelling, and the two values
+ * must not overwrite each other.
  */
 function storedAs(name: keyof ConnectionOptions, option: Option): Option {
   return Object.assign(option, { attributeName: () => name })

@@ -33,8 +33,8 @@ export interface CommandLine {
 }
 
 /**
- * A program with a single command line, or with one for each of its roles. `--version` prints the version of the
- * program's package.
+ * The description of a program's command line. It is either a single `CommandLine`, or one for each of the program's
+ * subcommands. The flag `--version` prints the version of the program's package.
  */
 export type ProgramLine<Line extends CommandLine = CommandLine> =
   | Line

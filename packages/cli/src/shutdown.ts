@@ -13,7 +13,10 @@ export interface Shutdown {
   readonly signal: AbortSignal
   /** The reason for the first request to stop. Undefined until a stop has been requested. */
   readonly reason: EndingReason | undefined
-  /** Writes to stdout. If the program that reads stdout has fallen too far behind, this program is asked to stop. */
+  /**
+   * Writes to stdout. If too much output is still unread, for example in a pipe to a stalled program, it requests a
+   * graceful stop of this program.
+   */
   write(text: string): void
   /**
    * Marks the program as finished and sets its exit code. If something still keeps the process alive, the next signal

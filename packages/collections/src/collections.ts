@@ -215,7 +215,7 @@ class NodeCollections implements Collections {
         shared.replica.publicName,
       )
     }
-    void group.close() // The collection is already open on this node, so its existing group handle is used and the new handle is closed. This does not leave the group. The `preference` that was passed when the new handle joined stays in effect.
+    void group.close() // The collection is already open on this node, so keep its existing group handle and close the new one. The node stays in the group, because the existing handle is still open. Closing the new handle does not undo the `preference` option with which it joined.
     return shared
   }
 

@@ -109,8 +109,10 @@ function misplaced(guard: string): MosaikError {
 }
 
 /**
- * Derives the group key from the collection's id and secret. The id is included so that collections with the same
- * secret get different keys. Otherwise nodes would see one key with two group ids, and report a configuration mismatch.
+ * Derives the key of the collection's Raft group from the collection's id and secret.
+ *
+ * The id is included so that two collections with the same secret get different keys. Otherwise their groups would have
+ * the same key but different group ids, which nodes report as a configuration mismatch.
  */
 function keyOf(id: StoreId, secret: string | undefined): GroupKey {
   if (secret === undefined) return groupKey(deriveId(id, 'collection'))

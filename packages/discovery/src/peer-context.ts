@@ -3,8 +3,10 @@ import type { Clock, Endpoint, Expiration, Logger, PeerId, Prng, TicketValidator
 import type { Discovery, PeerEntry } from './types.ts'
 
 /**
- * Maximum duration of a ticket expiry timer, in ms. A longer wait is split, because the wall clock can jump and timers
- * do not follow it.
+ * Maximum delay of a timer that waits for a ticket to expire, in ms.
+ *
+ * A ticket expires at a wall-clock time, but timers do not notice when the wall clock jumps. So a longer wait is split
+ * into several timers, and the wall clock is read again after each.
  */
 const LONGEST_TIMER_MS = 60 * 60 * 1000
 /** Maximum number of concurrent catalog syncs that one protocol may start. Further requests fail. */

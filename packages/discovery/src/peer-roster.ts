@@ -15,8 +15,8 @@ export interface PeerFollower {
 }
 
 /**
- * Watches a node's catalog and connections, and reports changes to a `PeerFollower`. All parts of one protocol share
- * one roster.
+ * Watches a node's catalog of peers and its connections, and reports changes to a listener (a `PeerFollower`). Each
+ * protocol uses a single roster for all of its components.
  */
 export interface PeerRoster {
   /** The catalog entries of all other nodes, as last reported to the roster's listener (its `PeerFollower`). */

@@ -3,7 +3,7 @@ import type { Duration, Endpoint, GroupId, NetworkId, PeerId, StreamId, Tag, Tic
 export interface DhtOptions {
   /** Addresses of nodes that serve this DHT, at most 64. Leave it empty on the DHT's first node. */
   bootstrap: readonly string[]
-  /** Whether this node stores records for other nodes. Default true. */
+  /** Whether this node also acts as a DHT server, which stores other nodes' DHT records. Default true. */
   serve?: boolean
   /**
    * How often this node renews its own record in the DHT, and searches the DHT for peers. Default 60 s, at least 1 s. A
@@ -109,7 +109,10 @@ export interface PeerEntry {
    */
   readonly hints?: ReadonlyMap<GroupId, string>
   readonly tickets: readonly Ticket[]
-  /** Label, versions and names. Missing for nodes of release 0.1.0, and in entries added with `insert`. */
+  /**
+   * Human-readable information about the node: its label, its software versions, and the names of its streams and
+   * groups. Missing for nodes of release 0.1.0, and in entries added with `insert`.
+   */
   readonly about?: About
   /**
    * Time at which the node became unreachable, in ms since the epoch by the clock of the peer that noticed. Missing
@@ -182,8 +185,10 @@ export interface Discovery extends AsyncDisposable {
   /** The value of the option `hidden`. */
   readonly isHidden?: boolean
   /**
-   * Whether the first dial of a bootstrap address, or the catalog sync that follows it, is still pending. Once one
-   * address of a DNS name has answered, the node waits at most 2 s for the name's other addresses.
+   * Whether this node is still making first contact with its bootstrap addresses. It is true while the first dial of
+   * such an address is pending, and during the catalog sync that follows that dial.
+   *
+   * A DNS name may have several addresses. Once one of them has answered, the node waits at most 2 s for the others.
    */
   readonly isBootstrapping?: boolean
   /**
@@ -257,8 +262,9 @@ export interface Discovery extends AsyncDisposable {
   /** Removes all entries that were added with `insert`. */
   clearUnsigned(): void
   /**
-   * Returns the smoothed round-trip time to a peer in ms, also if `maxRtt` hides the peer. Undefined before the first
-   * measurement, and after four probe intervals without a reply.
+   * Returns the smoothed round-trip time to a peer in ms. This works even for a peer that is hidden from the catalog
+   * because it is slower than `maxRtt`. Undefined before the first measurement, and after four probe intervals without
+   * a reply.
    */
   rtt(peer: PeerId): number | undefined
   /**

@@ -192,7 +192,10 @@ export interface CollectionDefinition {
   }
   /** The definition has a secret, which is never shown. */
   readonly hasSecret: boolean
-  /** The number of ticket validators in the definition; they cannot be shown. */
+  /**
+   * Number of ticket validators in the collection's definition. A report cannot describe the validators themselves, so
+   * it gives only their number.
+   */
   readonly validators: number
 }
 
@@ -226,8 +229,10 @@ export interface NodeEventReport {
 
 export interface GroupEventReport {
   /**
-   * Kind of event; `GroupTransition` describes the kinds. `elected` means that the group has elected a leader. The
-   * other kinds mean that the reporting node itself has started or entered a lineage.
+   * Kind of event:
+   * - `elected`: the group has elected a leader.
+   * - `founded`, `recovered` and `merged`: the reporting node itself has started or entered a lineage.
+   *   `GroupTransition` describes how these differ.
    */
   readonly type: GroupTransition['type']
   /** Time from the event to the report, in ms, measured on a monotonic clock. */

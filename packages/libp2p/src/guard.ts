@@ -34,8 +34,9 @@ export function guardedClock(clock: Clock, logger: Logger): Clock {
   }
 }
 
-// The user's logger and metrics registry are called from all over the library, so their exceptions must not propagate.
-// The first exception of each is emitted as a process warning.
+// The code below wraps the user's logger and metrics registry, so that they never throw. The library calls them in many
+// places that could not handle an exception. The first exception from the logger, and the first from the registry, is
+// emitted as a process warning. Later ones are ignored.
 
 type Attempt = <T>(run: () => T, instead: T) => T
 

@@ -82,7 +82,11 @@ export interface ServiceHost {
   learn(peer: PeerId, addresses: readonly string[]): void
   /** See `Endpoint.departed`. */
   departed(peer: PeerId): void
-  /** Keeps the records of disconnected peers in libp2p's peer store, for a DHT. See `PeerRecords.retain`. */
+  /**
+   * Keeps disconnected peers in libp2p's peer store, because a DHT reads their addresses from there. `isRouted` checks
+   * whether a peer is still in the DHT's routing table. Returns a function that cancels the request. See
+   * `PeerRecords.retain`.
+   */
   retainRecords(isRouted: (peer: Libp2pPeerId) => Promise<boolean>): () => void
   /** Starts recording protocol names in libp2p's peer store. See `PeerRecords.recordProtocols`. */
   recordProtocols(): Promise<void>

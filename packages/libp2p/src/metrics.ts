@@ -39,8 +39,10 @@ export function networkMetrics(metrics: Metrics, labels: Labels): NetworkMetrics
 }
 
 /**
- * Publishes the network's name as a metric until `closing` aborts. If the name is itself a network id, it is meant to
- * be unguessable, so only its first digits are published.
+ * Publishes the network's name as a metric until `closing` aborts.
+ *
+ * An application may use a network id as the name, so that nobody can guess it. The metric must not reveal such a name,
+ * and shows only its first digits.
  */
 export function publishNetworkName(metrics: Metrics, name: string, id: NetworkId, closing: AbortSignal): void {
   const scope = metricsScope(metrics)

@@ -45,9 +45,11 @@ export class PeerRecords {
     const put = datastore.put.bind(datastore)
     datastore.put = (key, value, options) => put(key, new Uint8Array(value), options)
 
-    // libp2p rewrites a peer's record for every new handler and stream, only to add the protocol name. Skip those
-    // writes until `recordProtocols` is called, because nothing reads the names before then. A skipped write returns an
-    // empty object instead of the record. That is safe, because libp2p ignores the result.
+    // Avoid needless writes to libp2p's peer store. For every new handler and stream, libp2p rewrites a peer's record
+    // only to add the protocol's name. Nothing reads those names until `recordProtocols` is called, so skip such writes
+    // until then.
+    //
+    // A skipped write returns an empty object instead of the record. That is safe, because libp2p ignores the result.
     const { peerStore } = libp2p
     const merge = peerStore.merge.bind(peerStore)
     peerStore.merge = (peer, data, options) =>

@@ -21,8 +21,11 @@ let failure: Error | undefined
 let wasListed = false
 
 /**
- * Returns the addresses of this machine and never throws. The system call fails without a free file descriptor and in sandboxes without
- * `AF_NETLINK`. The result is then the last successful one, or loopback if there was none.
+ * Returns the IP addresses of this machine's network interfaces. Never throws.
+ *
+ * Listing the interfaces fails if the process has no free file descriptor, or runs in a sandbox that forbids
+ * `AF_NETLINK` sockets. The function then returns the last list that it obtained, or only the loopback address if it
+ * never obtained one.
  */
 export function interfaceAddresses(): readonly InterfaceAddress[] {
   try {
@@ -50,7 +53,11 @@ export const hasIp6 = (): boolean => interfaceAddresses().some(({ family }) => f
 
 export const isWildcard = (host: string): boolean => host === '0.0.0.0' || host === '::'
 
-/** Returns the hosts at which a socket bound to `host` can be dialled. IPv6 link-local addresses need a zone and are left out. */
+/**
+ * Returns the hosts at which a socket bound to `host` can be dialled. For a wildcard such as `0.0.0.0`, these are the
+ * addresses of this machine's network interfaces. IPv6 link-local addresses are left out, because they work only with a
+ * zone id such as `%eth0`.
+ */
 export function boundHosts(host: string): string[] {
   if (!isWildcard(host)) return [host]
   const wanted = host === '::' ? 'IPv6' : 'IPv4'

@@ -61,7 +61,10 @@ export class Expiry<Key> {
   }
 }
 
-/** Time by which a timer may fire early, ms. */
+/**
+ * Allowance for a timer that fires early, in ms. If the next tick is at most this far away, `toNextTick` assumes that
+ * the timer has just fired for that tick, and skips to the following one.
+ */
 const EARLY_MS = 2
 
 /**

@@ -53,8 +53,8 @@ export function inspectorOptions(options: NetworkOptions['inspect'], { about }: 
 }
 
 /**
- * Returns the discovery options with the network's `bootstrap` added. `zeroConfig: 'internet'` selects the public DHT,
- * unless the caller has set `dht`.
+ * Builds the discovery options from the network's options. The top-level `bootstrap` addresses are appended to
+ * `discovery.bootstrap`. With `zeroConfig: 'internet'`, `dht` defaults to the public DHT.
  */
 export function discoveryOptions({ discovery, bootstrap = [], zeroConfig }: NetworkOptions): DiscoveryOptions {
   const own = check.options('discovery', discovery)

@@ -58,8 +58,13 @@ export interface NetworkOptions {
    */
   env?: boolean | Environment
   /**
-   * On SIGTERM or SIGINT, the node stops being ready, runs `drain`, closes the network and exits. A program that has
-   * its own listener for the signal must exit by itself. A second signal ends the process at once. Default false.
+   * Whether the node shuts down gracefully on SIGTERM or SIGINT. Default false.
+   *
+   * On such a signal, the node reports that it is not ready, runs the `drain` callback of `CloseOnSignalOptions`, and
+   * closes the network. It then exits the process. If the program has its own listener for the signal, the node leaves
+   * the exit to the program.
+   *
+   * A second signal ends the process at once.
    */
   closeOnSignal?: boolean | CloseOnSignalOptions
   /** Identity of the node. Default: the key in `dataDir`, or a fresh random key, so a new peer id at each start. */

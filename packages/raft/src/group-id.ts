@@ -42,7 +42,8 @@ export interface ConsensusOptions {
    * Which members may vote. Default `any`.
    *
    * With `durable`, only members with a durable store can vote, lead or start the group. All other members are
-   * observers. A successful write is then on disk, and the group waits while the durable members are unavailable.
+   * observers. Every successful write is then on disk. In return, the group makes no progress while its durable members
+   * are unavailable.
    *
    * This option is part of the group's id. Writing `any` explicitly gives a different id than omitting the option, so
    * all members must write it the same way.
@@ -80,7 +81,7 @@ export interface SyncOptions {
 export interface GroupIdParts {
   readonly key: GroupKey
   readonly consensus?: 'fast' | ConsensusOptions | undefined
-  /** Omitted for a group that only elects a leader. */
+  /** The name and version of the group's state machine. Omitted for a group that has none and only elects a leader. */
   readonly machine?: { readonly name: string; readonly version?: number } | undefined
   readonly sync?: SyncOptions | undefined
   /** The group's ticket validators. Their order affects the id. */

@@ -34,9 +34,11 @@ export interface MergeCoverages {
    */
   readonly theirs: Pick<Coverage, 'has'>
   /**
-   * The set of writes that the merged state has seen, initially the union of `ours` and `theirs`. The merge may drop an
-   * entry of either state. The state machine must then add the id of the write that created that entry (its stamp) to
-   * this set, so that a later merge does not restore the entry as a new one.
+   * The set of writes that the merged state has seen. It starts as the union of `ours` and `theirs`.
+   *
+   * Whenever the merge discards an entry of either state, the state machine must add the id of the write that created
+   * the entry (its stamp) to this set. A later merge then sees that the entry was removed, and does not bring it back
+   * as a new one.
    */
   readonly merged: Pick<Coverage, 'add'>
 }
@@ -59,8 +61,8 @@ export interface PreparedMerge {
 }
 
 /**
- * Long-running work as a generator. It must yield every few milliseconds, and must leave the state unchanged if it is
- * abandoned at any yield.
+ * A long computation, written as a generator so that its caller can pause it. It must yield every few milliseconds. The
+ * caller may abandon it at any yield, and the state machine's state must then be unchanged.
  *
  * Internal: shared by Mosaik's packages; programs should not need it.
  *
@@ -94,8 +96,11 @@ export interface StateMerging<Command, Reply> {
    */
   apply(command: Command, context: ApplyContext, session: string, number: number, coverage: Coverage): Reply
   /**
-   * Gives every entry a new stamp, derived from the entry's content. A stamp normally identifies the command that wrote
-   * the entry. The group applies no commands until all steps of this method have finished.
+   * Gives every entry a new stamp: the id by which a merge recognizes a write. A stamp normally identifies the command
+   * that wrote the entry, but this method derives it from the entry's content. It is called when the group starts
+   * recording stamps, so that the existing entries get one too.
+   *
+   * The group applies no commands until all steps of this method have finished.
    */
   restamp(): Steps<void>
   /**
@@ -117,17 +122,19 @@ export interface StateMerging<Command, Reply> {
    */
   records(): Iterable<Uint8Array>
   /**
-   * Shortens a record of another state before it is sent to be merged into the current state. `record` comes from that
-   * other state's `records()`. A value is omitted if the current state already holds it, stored by the same write (that
-   * is, with the same stamp).
+   * Makes a record smaller before it is sent to be merged into the current state. `record` comes from the `records()`
+   * method of the other state in the merge.
+   *
+   * The result omits each value that the current state already has. A value counts as present only if the same write
+   * stored it in both states, that is, if both entries have the same stamp (write id).
    */
   abridge(record: Uint8Array): Uint8Array
   /**
-   * Merges another state into a copy of the current state. `records` encodes the other state. The records may lack
-   * values that the current state already has (see `abridge`).
+   * Merges another state, encoded in `records`, into a copy of the current state. The records may lack values that the
+   * current state already has (see `abridge`).
    *
-   * The returned generator does the work in steps, and makes the copy in its first step. The caller may commit the
-   * generator's result only if no command has been applied since that step.
+   * The returned generator does the work in steps, and makes the copy in its first step. Commands that are applied
+   * after that step are missing from the copy. So the caller may commit the result only if there were none.
    */
   merge(records: Iterable<Uint8Array>, coverages: MergeCoverages): Steps<PreparedMerge>
 }

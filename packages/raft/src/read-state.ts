@@ -17,8 +17,8 @@ export interface ReadStateOptions extends WaitOptions {
   /** The group's key. The caller proves that it has the key without sending it. */
   key: GroupKey
   /**
-   * Copies whatever state the member has applied. This needs no leader, but may miss acknowledged commands. Default
-   * false: a linearizable read.
+   * Whether to copy the state that the member has applied so far, even if it is outdated. That needs no leader, but the
+   * copy may lack acknowledged commands. Default false, which makes the read linearizable.
    */
   stale?: boolean
   /** Called with the number of items received so far and the total number of items. */

@@ -16,8 +16,8 @@ import type { GroupKey } from './group-key.ts'
 import { CannotLead, encodeSteerRequest, MAX_STEER_BYTES, STEER_ACTIONS, STEER_PROTOCOL, steerProof } from './wire/steering.ts'
 
 /**
- * Maximum time to wait for the member's response, ms. With default timing, the member reports its own timeout before
- * this one expires.
+ * Maximum time to wait for a member to respond to a request for a leadership transfer or a recovery, ms. With the
+ * default timing options, that operation times out sooner on the member itself, so the caller gets the member's error.
  */
 const ANSWER_MS = 60_000
 

@@ -113,7 +113,10 @@ export interface SnapshotSource {
 
 /** Builds a state from its items, which arrive in the order of their keys. */
 export interface SnapshotReceiver {
-  /** Adds the next items. The receiver may keep their bytes; the items of one call share memory. */
+  /**
+   * Adds the next items. The receiver may keep their bytes without copying them. The items of one call share a buffer,
+   * so keeping one of them keeps that whole buffer in memory.
+   */
   add(items: readonly SnapshotItem[]): void
   /**
    * Replaces the machine's state with the added items. If this is never called, the receiver is discarded and the state
@@ -158,9 +161,10 @@ export interface JoinOptions {
     resubmitBytes?: number
   }
   /**
-   * Whether to propose this member's commands again when its lineage is merged into another one. The commands keep
-   * their order, and each is applied once, however many members resubmit it. The `superseded` event is emitted before
-   * they are resubmitted. Default false.
+   * Whether to keep this member's commands when its lineage (one history of the group) is merged into another one. If
+   * true, the member proposes those commands again in the other lineage, in their original order. Each command is
+   * applied once, even if several members resubmit it. The `superseded` event is emitted before the commands are
+   * resubmitted. Default false.
    */
   resubmit?: boolean
   /**
@@ -268,11 +272,13 @@ export type GroupEvent =
   | { readonly type: 'leader'; readonly leader: PeerId | undefined; readonly term: Term }
   | { readonly type: 'membership'; readonly members: readonly Member[] }
   /**
-   * This member has started or joined a lineage. If `parent` is set, the parent lineage has lost its majority and the
-   * new lineage continues it. The new lineage may then lack writes that only the parent's lost members held.
+   * This member has started or joined a lineage (one history of the group).
    *
-   * After a restart from its store, a member emits this event for each ancestor lineage that the store still records.
-   * It then emits one for its own lineage.
+   * If `parent` is set, that earlier lineage has lost its majority, and the new lineage continues its log. The new
+   * lineage may then lack some writes: those that were stored only on the members that the parent has lost.
+   *
+   * When a member restarts from its store, it emits this event once for each ancestor lineage that the store still
+   * records, and then once for its own lineage.
    */
   | { readonly type: 'lineage'; readonly lineage: LineageId; readonly parent?: LineageId; readonly fork?: Index }
   /**
@@ -447,8 +453,8 @@ export interface GroupsOptions {
   /** Timeout of a new bond's handshake, in which both members prove that they have the group's key. Default 2 s. */
   handshakeTimeout?: Duration
   /**
-   * Default `quorum` (the number of members that must confirm each write) for this node's groups and collections. From
-   * 1 to 255, default 1.
+   * Default `quorum` for this node's groups and collections. A write must be confirmed by a majority of the voters, and
+   * also by at least `quorum` members. From 1 to 255, default 1.
    */
   quorum?: number
 }

@@ -21,7 +21,7 @@ export interface Burst {
   readonly size: number
   /** The clock of the calling process. */
   readonly clock: Clock
-  /** Timeout of the ordinary calls in the burst, ms. */
+  /** Timeout of the burst's ordinary calls, ms. An ordinary call is one that the simulator gives no reason to fail. */
   readonly timeout: number
   /** Approximate duration of one call, in ms. */
   readonly flightMs: number

@@ -20,8 +20,8 @@ export interface CampaignOptions {
 }
 
 /**
- * A worker thread is replaced after this many seeds, to bound its memory. Killed simulated processes leave promises
- * that never settle, and Node retains about 3 MB of them per seed.
+ * Number of seeds after which a worker thread is replaced, to bound its memory use. When the simulator kills a process,
+ * that process's promises never settle. Node keeps them in memory, which leaks about 3 MB per seed.
  */
 const SEEDS_OF_A_WORKER = 250
 

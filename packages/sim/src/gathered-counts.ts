@@ -9,13 +9,16 @@ const COUNTERS: Readonly<Record<string, Count>> = {
 }
 
 /**
- * Counts how many calls and strong queries the library has batched, summed over all simulated processes, including
- * those that have ended.
+ * Counts the calls and linearizable queries that Mosaik has combined into batches. The counts are summed over all
+ * simulated processes, including those that have ended.
  */
 export class GatheredCounts {
   readonly counts: Record<Count, number> = { 'calls gathered': 0, 'reads gathered': 0 }
 
-  /** Returns a metrics registry for one simulated machine. */
+  /**
+   * Returns a metrics registry for one simulated machine. Its counters of batched calls and queries add to `counts`,
+   * which all machines share.
+   */
   metrics(): Metrics {
     const registry = createMetrics()
     return {

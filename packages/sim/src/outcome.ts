@@ -25,7 +25,10 @@ export interface SeedOutcome {
   readonly healedInMs: number | undefined
   /** Statistics of the run, keyed by what they count. */
   readonly counts: Readonly<Record<string, number>>
-  /** The last lines of the run's log. `wire` has the last trace events before a violation. */
+  /**
+   * The last lines of the run's log. The next field, `wire`, holds the last events of the simulator's trace before an
+   * invariant was violated.
+   */
   readonly story: readonly string[]
   readonly wire: readonly string[]
 }

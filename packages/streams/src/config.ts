@@ -45,8 +45,10 @@ export interface ConsumerSettings {
 export interface StreamDefinitionParts {
   readonly codec: Codec<unknown>
   /**
-   * A variant of `codec` that skips the defensive copies of the bytes. It differs from `codec` only if the stream's
-   * codec sets `zeroCopy`. Its `decode` may modify or keep its input, so pass it only bytes that nothing else uses.
+   * A variant of `codec` that does not copy bytes. `codec` copies the result of `encode` and the input of `decode`, for
+   * safety. The copies are skipped only if the user's codec sets `zeroCopy`; otherwise this is the same as `codec`.
+   *
+   * Its `decode` may modify or keep its input, so pass it only bytes that nothing else uses.
    */
   readonly directCodec: Codec<unknown>
   readonly defaults: StreamDefaults<unknown>

@@ -11,17 +11,17 @@ import type { StreamDef, StreamDefaults } from './types.ts'
 const PARTS: unique symbol = Symbol.for('mosaik.stream') as never
 
 /**
- * Defines a stream by its name and type. The name identifies the stream on all nodes, so define it once and import it
- * on both sides.
+ * Defines a stream by its name and type. The name identifies the stream on all nodes, so define the stream once and
+ * import it in both the producer and the consumer.
  *
- * `type` is a Standard Schema (zod, valibot, arktype …), which is checked on both sides, or a custom codec. Without it,
- * data are encoded as CBOR and not checked.
+ * `type` is a Standard Schema (zod, valibot, arktype …) or a custom codec. A schema is checked by both the producer and
+ * the consumer. Without `type`, data are encoded as CBOR and not checked.
  *
- * Top-level options in `defaults` apply to both sides, and its `producer` and `consumer` sections to one side. The
- * `require` and `requireTicket` of the definition and of the call both apply; for other options, the call overrides the
- * definition.
+ * `defaults` holds default options. Its top-level options apply to both sides, and its `producer` and `consumer`
+ * sections apply to one side each. An option passed to `produce` or `consume` overrides the default. The exceptions are
+ * `require` and `requireTicket`: a peer must satisfy both the default and the passed value.
  *
- * The id is `uniqueId(name)` or, with a version, `deriveId(uniqueId(name), 'v' + version)`. Throws
+ * The stream's id is `uniqueId(name)` or, with a version, `deriveId(uniqueId(name), 'v' + version)`. Throws
  * `ERR_INVALID_OPTION`.
  */
 export function defineStream<T, Input = never>(

@@ -161,10 +161,11 @@ class NodeStreams implements Streams, PeerFollower {
     // Close consumers first, so that local producers need not drain their queues for them.
     const consumers = [...this.#consumers].map((consumer) => consumer.close(CloseReasons.GracefulShutdown))
     for (const producer of this.#producers.values()) void producer.close()
-    // Cut off the producers that are still delivering queued items if discovery closes first. That happens when the
-    // node's shutdown times out.
+    // Closing producers may still be delivering their queued items. If the node's shutdown times out, discovery closes
+    // before they have finished. In that case, end their subscriptions at once.
     //
-    // `until(() => false)` is used only to detect the close: it never resolves, and it rejects when discovery closes.
+    // `until(() => false)` serves only to detect that discovery has closed: it never resolves, and it rejects on the
+    // close.
     this.#context.discovery.catalog.until(() => false).catch(() => this.#leaving.forEach((_, producer) => producer.cutOff()))
     await Promise.all([...consumers, ...this.#leaving.values()])
     this.#context.endpoint.unhandle(STREAMS_PROTOCOL) // unregister the protocol last, so that consumers can still reconnect while queued items are being delivered

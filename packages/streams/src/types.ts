@@ -17,7 +17,7 @@ export interface PeerCondition {
    * with 0 the condition always holds. Default 1.
    */
   minimumOf?: number
-  /** The tags that a peer must all have to count towards the condition. Default: none. */
+  /** Required tags. A peer counts towards the condition only if it has all of them. Default: none. */
   tags?: string | readonly string[]
   /**
    * A filter on peers. A peer counts only if the filter returns true for it; a filter that throws excludes the peer.
@@ -132,8 +132,8 @@ export interface ConsumerOptions<T> {
    */
   where?: Criteria<T>
   /**
-   * Size of the consumer's queue for each producer, 1 to 1 048 576 items. It also holds at most 32 MiB of payload.
-   * Default 1024.
+   * Maximum number of items that the consumer queues for each producer, 1 to 1 048 576. Default 1024. Whatever this
+   * number is, each such queue holds at most 32 MiB of payload.
    */
   bufferSize?: number
   /** How the consumer retries a producer. Default: the `backoff` of `createStreams`. */
@@ -188,8 +188,10 @@ export interface Stats {
   /** Total encoded size of the items counted in `datums`, in bytes. */
   readonly bytes: number
   /**
-   * Number of items missed because of `lagging: 'drop'`. A producer counts an item once for each consumer that missed
-   * it. A consumer also counts invalid items, and items that it missed while disconnected for being slow.
+   * Number of items missed because of `lagging: 'drop'`.
+   * - At a producer, an item counts once for each consumer that missed it.
+   * - At a consumer, the number also includes invalid items, and items that were sent while the consumer was
+   *   disconnected for being too slow.
    */
   readonly dropped: number
   /**
@@ -239,7 +241,7 @@ export interface When {
   subscribed(options?: PeerCondition & WaitOptions): Promise<void>
   /** Resolves when no peer is connected. */
   unsubscribed(options?: WaitOptions): Promise<void>
-  /** Resolves when the condition does not hold. */
+  /** Resolves when the condition given in `options` does not hold. This is the opposite of `subscribed`. */
   unmet(options?: PeerCondition & WaitOptions): Promise<void>
 }
 
@@ -264,8 +266,10 @@ export interface End extends AsyncDisposable {
 }
 
 /**
- * The result of `trySend`. `offline`: `onlineWhen` does not hold. `full`: a send would have to wait, for room or behind
- * other sends. `closed`: the producer is closed.
+ * The result of `trySend`. If the datum was not accepted, `reason` says why:
+ * - `offline`: the producer's `onlineWhen` condition does not hold.
+ * - `full`: the datum would have to wait, because a queue is full or earlier sends are still waiting.
+ * - `closed`: the producer is closed.
  */
 export type Sent<T> = { readonly ok: true } | { readonly ok: false; readonly reason: 'offline' | 'full' | 'closed'; readonly datum: T }
 /** The result of `tryReceive`. `empty`: no datum is available now. `closed`: the consumer is closed. */
@@ -318,7 +322,7 @@ export interface Consumer<T> extends End, AsyncIterable<T> {
 }
 
 /**
- * A channel with extra information for monitoring.
+ * A channel (one subscription between a producer and a consumer), with extra information for monitoring.
  *
  * Internal: shared by Mosaik's packages; programs should not need it.
  *

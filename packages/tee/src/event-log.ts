@@ -12,7 +12,7 @@ export interface LoggedEvent {
   readonly register: number
   /** Event type, as defined by the TCG PC Client specification. */
   readonly type: number
-  /** SHA-384 digest with which the register was extended, as hex. */
+  /** The event's SHA-384 digest, as hex. This is the value that was hashed into the measurement register. */
   readonly digest: string
   readonly data: Uint8Array
 }

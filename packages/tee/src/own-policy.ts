@@ -45,12 +45,16 @@ const PROGRAM_REGISTERS: Readonly<Record<Platform, readonly string[]>> = {
  * Creates a policy that accepts peers that run the same program as this guest:
  * `teeValidator({ ...(await ownPolicy(provider)), collateral })`.
  *
- * `registers` defaults to `mrtd`, `rtmr1` and `rtmr2` for TDX, `measurement` for SNP, and `rim`, `rem1` and `rem2` for
- * CCA. `vmpl` defaults to this guest's privilege level. Nothing else is copied from this guest. For example, even a
- * guest in debug mode needs `allow: ['debug']` to accept other guests in debug mode.
+ * The policy copies two things from this guest:
+ * - The values of the measurement registers that the option `registers` names. The default is `mrtd`, `rtmr1` and
+ *   `rtmr2` for TDX, `measurement` for SNP, and `rim`, `rem1` and `rem2` for CCA.
+ * - The guest's privilege level, unless the option `vmpl` is set.
  *
- * Rejects with the errors of `provider.quote`, and with `ERR_INVALID_OPTION` for unknown registers. `teeValidator`
- * checks the other fields.
+ * Nothing else is copied. For example, even a guest in debug mode needs `allow: ['debug']` to accept other guests in
+ * debug mode.
+ *
+ * Rejects with the errors of `provider.quote`, and with `ERR_INVALID_OPTION` for unknown registers. The other options
+ * are validated later, by `teeValidator`.
  */
 export async function ownPolicy(provider: QuoteProvider, options: OwnPolicyOptions = {}): Promise<OwnPolicy> {
   if (check.having('provider', provider, ['quote']) === undefined)

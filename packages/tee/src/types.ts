@@ -217,7 +217,10 @@ export type TdxAllowance = Exclude<TcbStatus, 'UpToDate' | 'Revoked'> | 'debug' 
 
 /** Which TDX guests are trusted. */
 export interface TdxPolicy {
-  /** To identify a program, set `mrtd`, `rtmr1` and `rtmr2`; `mrtd` alone covers only the firmware. */
+  /**
+   * The accepted values of the guest's measurement registers. To accept only a specific program, set `mrtd`, `rtmr1`
+   * and `rtmr2`. `mrtd` alone identifies only the firmware.
+   */
   readonly measurements: Criteria<TdxMeasurements>
   /**
    * Conditions to accept that are refused by default. Default: none. Any patch status other than `UpToDate` can be
@@ -307,8 +310,8 @@ export interface SnpPolicy {
    */
   readonly vmpl?: number
   /**
-   * Minimum security version of each firmware component. A report contains both "reported" and "committed" versions,
-   * and both must reach the minimum. Default: no minimum.
+   * Minimum security version of each firmware component. An attestation report lists two versions for each component,
+   * which AMD calls "reported" and "committed". Both must reach the minimum. Default: no minimum.
    */
   readonly minTcb?: Partial<SnpTcb>
   /** DER certificates (ARK) to trust in place of AMD's roots, for use with mocks. */
@@ -337,7 +340,7 @@ export interface SnpVerdict {
 
 /** Attestation key of a CCA platform. CCA has no common root; obtain the key from the platform's manufacturer. */
 export interface CcaKey {
-  /** Public key, PEM or JWK as text. */
+  /** The public key as text, in PEM or JWK format. */
   readonly key: string
   /**
    * If set, the key is trusted only for the platform instance with this id (hex). Likewise, `implementationId`

@@ -105,12 +105,13 @@ async function* typed({ signal }: Run): AsyncGenerator<unknown> {
  */
 const KNOWN_MS = 5_000
 /**
- * Maximum time to wait for subscriptions that cannot be predicted, ms. Before publishing, the command waits for the
- * stream's consumers to subscribe. It learns of them from the nodes' status reports, but the reports do not give the
- * exact number of subscriptions:
+ * Maximum time to wait for subscriptions that may or may not come, ms.
+ *
+ * Before publishing, the command waits for the stream's consumers to subscribe. It learns of the consumers from the
+ * nodes' status reports. But the reports do not tell it exactly how many subscriptions to expect, for two reasons:
  * - `mosaik sub` does not list its consumer in a status report.
- * - Several consumers on one node may make one subscription or several. They share one only if their `where` filters
- *   are equal.
+ * - Consumers on the same node share a subscription if their `where` filters are equal, and otherwise make separate
+ *   ones.
  */
 const UNKNOWN_MS = 1_000
 const POLL_MS = 10

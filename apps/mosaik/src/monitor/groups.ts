@@ -104,8 +104,8 @@ function membersOf(
     const missingSince = isReachable ? undefined : (seen.get(peerId)?.unreachableSince ?? silentSince(member, authority))
     return { peerId, name: nameOf(peerId), standing, isLeader, isReachable, missingSince, lag, isDurable: durable.get(peerId) }
   })
-  // Check whether the group's report lists all members; a long member list is truncated. Only with a complete list is
-  // it safe to conclude, below, that an unlisted node is not a member.
+  // A group's report truncates a long member list, so check whether this report lists all members. The code below
+  // treats an unlisted node as not being a member, which is safe only if the list is complete.
   const isWhole = authority === undefined || authority.report.omittedMembers === 0
   const listed = new Set(members.map(({ peerId }) => peerId))
   const others = claimed.filter(({ peerId, isVisitor }) => isWhole && !isVisitor && !listed.has(peerId))

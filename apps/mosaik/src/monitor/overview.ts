@@ -47,8 +47,8 @@ function nodeState(observedNode: ObservedNode, nameOf: NameOf): NodeState {
 }
 
 /**
- * Maximum time to detect that a node has failed, ms. A node that started up to this long before a failure was detected
- * can still count as the failed node's replacement.
+ * Maximum time that it takes to detect a failed node, ms. A replacement may start before the failure is detected. So a
+ * node that started up to this long before the detection can still count as the failed node's replacement.
  */
 const DETECTION_MS = 10_000
 

@@ -100,8 +100,8 @@ function groupFacts(reported: readonly Fact<GroupEventReport>[]): readonly Fact[
   const begun = new Set<GroupId>()
   for (const report of reported) {
     const { type, group, name, lineage, term } = report.event
-    // A `founded` event means that the group has started a new Raft log, which the timeline shows as a fork of the
-    // group. If it is the group's first event, though, it is only the normal bootstrap, so skip it.
+    // A `founded` event means that a member has started a new Raft log for the group. The timeline shows that as a
+    // fork. Skip the event if it is the group's first, because it is then just the group's normal start.
     const isFirst = type === 'founded' && !begun.has(group)
     begun.add(group)
     if (isFirst) continue
@@ -124,8 +124,10 @@ function eventOf({ at: exact, event, witnesses }: Fact, nameOf: NameOf): Unworde
 }
 
 /**
- * Combines similar events into one. Two events are similar if they differ only in the group that they concern. Two
- * `lost` or two `returned` events are also similar if they differ only in the node that they concern.
+ * Combines similar events that happened at about the same time into one. Two events are similar in either of these
+ * cases:
+ * - They differ only in the group that they concern.
+ * - Both are `lost` events, or both are `returned` events, and they differ only in the node that they concern.
  */
 function combined(events: readonly Unworded[]): readonly Unworded[] {
   const all: Unworded[] = []

@@ -38,8 +38,9 @@ export interface TimelineEvent {
   /** Time at which the first node noticed the event, in ms since the epoch on this machine's clock. */
   readonly at: number
   /**
-   * The kind of event. Both `founded` (a separate lineage was bootstrapped) and `recovered` (members continued without
-   * a majority) mean that the group forked.
+   * The kind of event. Two kinds mean that a group's history has forked:
+   * - `founded`: some members started a separate lineage (Raft log) of the group.
+   * - `recovered`: members continued the group without a majority.
    */
   readonly type: HistoryEvent['type']
   /** A one-sentence description of the event, with the names of nodes and groups. */

@@ -143,9 +143,10 @@ const once: Changes<OnceWriter<unknown>> = {
 /**
  * Implements the web page's edits of a priority queue.
  *
- * Some edits must check that a key is absent, or that an entry's priority is unchanged. The queue's
- * `compareExchangeValue` cannot do that, because it compares only values. Such an edit therefore takes two steps first:
- * 1. It makes a write that changes nothing, which brings this node's replica up to date.
+ * Some edits are allowed only if a key is absent, or if an entry's priority is unchanged. The queue's
+ * `compareExchangeValue` cannot check that, because it compares only values. Such an edit therefore checks the
+ * condition itself, before it writes:
+ * 1. It makes a write that changes nothing. When that write returns, this node's replica is up to date.
  * 2. It checks the condition on that replica.
  */
 const queue: Changes<Queue> = {
@@ -182,7 +183,7 @@ async function removeEach(
   isAsShown: (entry: Fields) => boolean,
 ): Promise<Committed<unknown>> {
   const [probe = {}] = old
-  await exchange(probe, probe['value']) // Write the entry's value back unchanged. Once this write has completed, this replica is up to date.
+  await exchange(probe, probe['value']) // Bring this replica up to date, by writing the first entry's value back unchanged. A write completes only once the replica has applied all earlier writes.
   if (!old.every(isAsShown)) changed()
   const written = await Promise.all(old.map((entry) => exchange(entry, undefined)))
   const kept = old.filter((_, i) => written[i]?.result !== true).map(({ key }) => textOf(key))
@@ -196,7 +197,7 @@ function isQueued(handle: Queue, { priority, key, value }: Fields): boolean {
 }
 
 async function indexOf(handle: VecWriter<unknown>, { index, value }: Fields): Promise<number> {
-  await handle.truncate(Number.MAX_SAFE_INTEGER) // a no-op write that brings this replica up to date
+  await handle.truncate(Number.MAX_SAFE_INTEGER) // This write changes nothing. It is made because this node's replica is up to date once a write has returned.
   return typeof index === 'number' && isEqual(handle.get(index), value) ? index : changed()
 }
 

@@ -19,10 +19,16 @@ export interface OverviewSource {
   readonly clock: Clock
 }
 
-/** Returns the API handlers that only need the overview. */
+/**
+ * Returns the web API's handlers that can answer from the monitor's overview of the network alone, without contacting
+ * any node.
+ */
 export function overviewHandlers({ network, canWrite, overview, trends, clock }: OverviewSource): Pick<ApiHandlers, 'events' | 'values'> {
   let drawn: { readonly of: Overview; readonly event: PageEvent } | undefined
-  /** Serializes an overview once, and shares the result among all browsers. */
+  /**
+   * Converts an overview to the event that is sent to browsers. The latest result is cached, so that an overview is
+   * serialized only once for all browsers.
+   */
   const draw = (now: Overview): PageEvent => {
     if (drawn?.of === now) return drawn.event
     const page = pageStateOf(now, { network, canWrite, now: clock.now(), trends })

@@ -1,7 +1,7 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 
-/** Path of the page's bundle, which the build writes next to this module. */
+/** Path of the web page's bundled script, which the build writes next to this module. */
 const BUILT = fileURLToPath(new URL('page.js', import.meta.url))
 
 /**

@@ -24,11 +24,17 @@ export interface PageState {
   readonly timeline: readonly Omit<TimelineEvent, 'seenBy'>[]
   /** Recent items per second of all streams together, the oldest first. */
   readonly trend: readonly number[]
-  /** Numbers of stream edges and warnings that were left out to keep this message small. */
+  /**
+   * Numbers of items that were left out to keep this message small. `edges` counts the omitted links from a stream's
+   * producer to a consumer, and `warnings` the omitted warnings.
+   */
   readonly omitted: { readonly edges: number; readonly warnings: number }
 }
 
-/** A node without its report. The page fetches the report when it shows the node's details. */
+/**
+ * A node as it is sent to the web page: without its detailed status report. The page fetches that report only when it
+ * shows the node's details.
+ */
 export type PageNode = Omit<NodeState, 'report'>
 
 export interface PageStream extends StreamState {
@@ -36,7 +42,7 @@ export interface PageStream extends StreamState {
   readonly trend: readonly number[]
 }
 
-/** The rates of a stream at one moment. */
+/** A stream's rates of items and of dropped items at one moment. */
 export interface Sample {
   /** Time of the sample, ms since the epoch. */
   readonly at: number

@@ -29,8 +29,8 @@ export interface Result {
 
 const PAUSE_MS = 1_000
 /**
- * Maximum fraction of its orders that a trader sends before the leader is killed. The trader holds back the rest. On a
- * busy machine it might otherwise finish before the failover.
+ * Maximum fraction of its orders that a trader sends before the demo kills the leader. The trader sends the rest
+ * afterwards. Without this limit, a trader on a busy machine might finish all its orders before the failover.
  */
 const EARLY_SHARE = 0.7
 

@@ -4,7 +4,7 @@ import { ITEM_GAP, type StatusItem, type StatusLine, statusLinesOf } from './sta
 
 /** The demo's output. Its status display is redrawn in place on a terminal, and printed periodically elsewhere. */
 export interface DemoView {
-  /** Prints a line about an event, which stays visible. */
+  /** Prints a line about an event. Unlike the status display, the line is not overwritten later. */
   say(line: string): void
   /** Prints a warning from a child process to stderr. */
   warn(line: string): void

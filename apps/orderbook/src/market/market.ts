@@ -147,12 +147,13 @@ function emptyTally(): AccountTotals {
   }
 }
 
-/** The resting orders of one trader, by sequence number. */
+/** One trader's orders that are waiting in the book to be filled, by sequence number. */
 export class OpenOrders {
   #bySequence = new Map<number, Resting>()
   /**
-   * One more than the highest sequence number ever added. `add` uses it to detect an order that arrives out of
-   * sequence. `#bySequence` is then no longer sorted, and `#isInOrder` becomes false.
+   * One more than the highest sequence number ever added. It lets `add` detect an order whose number is lower than an
+   * earlier one's. The insertion order of `#bySequence` is then no longer ascending, so `add` sets `#isInOrder` to
+   * false.
    */
   #next = 0
   #isInOrder = true
@@ -215,8 +216,8 @@ export class FillRing {
   }
 
   /**
-   * Stores a fill in the buffer slot for its fill number, without changing `count`. That number must be within the
-   * range that the buffer currently keeps.
+   * Stores a fill (a trade) in the ring buffer, at the slot for the fill's number. Unlike `add`, it does not change
+   * `count`, the total number of fills. The fill's number must lie within the range that the buffer currently keeps.
    */
   put(fill: Fill): void {
     this.#fills[(fill.number - 1) % this.#kept] = fill

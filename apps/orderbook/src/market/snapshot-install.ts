@@ -26,7 +26,10 @@ type FillRow = [
   pair: number, price: number, quantity: number, buyer: number, buyerSequence: number, seller: number, sellerSequence: number, taker: Side,
 ] // prettier-ignore
 
-/** Returns a receiver that builds a new market from snapshot items, and passes it to `replace` on commit. */
+/**
+ * Returns a snapshot receiver that builds a new market from the items that it is given. Its `commit` method passes the
+ * finished market to `replace`.
+ */
 export function receiverOf(limits: MarketLimits, replace: (market: Market) => void): SnapshotReceiver {
   const market = createMarket(limits)
   return {

@@ -2,8 +2,8 @@ import type { PriceTime } from './book-side.ts'
 import type { Side } from './types.ts'
 
 /**
- * The kinds of snapshot item. The kind is the first byte of an item's key, so items appear in this order. An item
- * refers only to items of earlier kinds.
+ * The kinds of item in a snapshot of the market. An item's key starts with its kind, so the items are sorted in this
+ * order. An item refers only to items of earlier kinds: for example, an order refers to an account.
  */
 export const KIND = { market: 0, trader: 1, account: 2, order: 3, fill: 4 } as const
 
@@ -55,9 +55,11 @@ export function placeOfKey(key: Uint8Array): OrderPlace {
 }
 
 /**
- * Converts the start key of a snapshot iteration to the fixed length `LONGEST`, the maximum length of any key. A
- * shorter key is padded with zeros, and a longer one is truncated. An iteration that starts at the converted key still
- * finds every key at or after the original one.
+ * Brings a key to the fixed length `LONGEST`, the maximum length of any key. A shorter key is padded with zeros, and a
+ * longer one is truncated.
+ *
+ * It is used for the key at which an iteration over a snapshot starts. The conversion skips nothing: the iteration
+ * still finds every key at or after the original one.
  */
 export function padKey(key: Uint8Array): Uint8Array {
   const full = new Uint8Array(LONGEST)

@@ -18,7 +18,7 @@ export interface OrderId {
  */
 export interface Order extends OrderId {
   readonly type: 'order'
-  /** Name of the pair. The same rules apply as for a trader's name. */
+  /** Name of the trading pair. Like a trader's name, it has 1 to 64 ASCII letters, digits and `. _ : @ / -`. */
   readonly pair: string
   readonly side: Side
   /** Price of one lot, as a whole number of ticks (the smallest price unit), from 1 to 2⁵³ − 1. */

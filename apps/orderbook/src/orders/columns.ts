@@ -114,8 +114,8 @@ export function invalidOrder(message: string): MosaikError {
 export const TABLE: RecordRules = {
   required: COLUMNS.filter((column) => column !== 'order'),
   columns: columnPositions,
-  // Detects an unquoted decimal comma. In a comma-separated row, 7,31 splits into two cells, which shifts a value into
-  // the `order` column.
+  // Rejects a number with an unquoted decimal comma. In a comma-separated row, `7,31` splits into two cells and shifts
+  // the later cells to the right. A value then lands in the last column, `order`, which only a cancel may fill in.
   check: ({ type = '', order = '' }, separator) => {
     if (separator !== ',' || type.trim().toLowerCase() !== 'order' || /^\s*0?\s*$/.test(order)) return undefined
     return invalidOrder(

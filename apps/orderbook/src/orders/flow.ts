@@ -26,13 +26,14 @@ const REMEMBERED = 64
 const NEARER = 1 / 6
 /**
  * Initial distance of a generated order's price from the market's mid price, in ticks (price steps). A buy starts this
- * far above the mid price, and a sell this far below it. A random offset (see `NEARER`) then lowers the buy price, or
- * raises the sell price.
+ * far above the mid price, and a sell this far below it, which makes an immediate trade likely.
+ *
+ * A random offset (see `NEARER`) then moves the price the other way: it lowers a buy price, and raises a sell price.
  */
 const EAGER = 2
 /**
- * Base quantities of generated orders, indexed by the number of heads in eight coin flips. This approximates a
- * log-normal distribution with integers.
+ * Base quantities of generated orders. The generator flips eight coins, and uses the number of heads as the index into
+ * this list. The result approximates a log-normal distribution, using only integers.
  */
 const LOTS = [1, 2, 3, 5, 8, 13, 20, 30, 50] as const
 

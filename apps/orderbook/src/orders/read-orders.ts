@@ -75,10 +75,11 @@ interface Run {
 }
 
 /**
- * Renumbers each trader's instructions 1, 2, 3 … to close gaps. The order book accepts nothing after a missing sequence
- * number. Gaps can be in the file itself, or come from skipped lines.
+ * Renumbers each trader's instructions as 1, 2, 3 … so that their sequence numbers have no gaps. After a gap, the order
+ * book would accept no further instruction from that trader. Gaps can be in the input file itself, or arise when lines
+ * of the file are skipped.
  *
- * The same file always gets the same numbers. Memory grows with the number of traders and gaps.
+ * The same file always gets the same numbers. Memory use grows with the number of traders and gaps.
  */
 export class Numbering {
   readonly #traders = new Map<string, { taken: number; readonly runs: Run[] }>()

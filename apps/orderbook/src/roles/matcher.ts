@@ -105,9 +105,11 @@ async function emitStatus({ network, book, group, emit, isChecked = false }: Mat
     const members = group.members.value
     const voters = members.filter(({ standing }) => standing === 'voter').length
     emit('status', { leader, isLeader, term, members: members.length, voters, instructions, open: ordersOpen, fills })
-    // Count the changes to the order book's state. The book is idle if this count is the same as in the previous round.
-    // Duplicate and out-of-order (`gaps`) instructions are not executed, but they still change the state, because the
-    // state includes a counter for each kind.
+    // Count the changes to the order book's state. If the count is the same as in the previous round, the book is idle,
+    // and its state is reported below.
+    //
+    // Duplicate and out-of-order (`gaps`) instructions count too. They are not executed, but each one increments a
+    // counter that is part of the state.
     const changes = instructions + duplicates + gaps
     if (isChecked && changes === before && changes !== checked) {
       emit('state', { ...totals, digest: digestOf(book), broken: book.brokenSums() })

@@ -36,9 +36,9 @@ export interface TraderStanding extends TraderProgress {
 export interface Report {
   readonly client: string
   /**
-   * The progress of each trader that is mentioned in the latest batches from the trader process. One process can act
-   * for several traders. A batch mentions a trader if it holds one of the trader's instructions, or a request for the
-   * trader's next sequence number.
+   * The progress of individual traders. One trader process can act for several traders. The list covers each trader for
+   * which that process has recently sent either an instruction (an order or a cancel) or a request for the trader's
+   * next sequence number.
    */
   readonly standings: readonly TraderStanding[]
   /**
@@ -166,8 +166,9 @@ function reportSchema() {
 }
 
 /**
- * Returns the schema of a `FillBatch`, a batch of trades (fills). The fills must have consecutive numbers. If a batch
- * had a gap, an observer would request the missing fills forever.
+ * Returns the schema of a `FillBatch`, a batch of trades (fills). The schema requires the fills to have consecutive
+ * numbers. If it accepted a batch with a gap, the observer that receives the batch would request the missing fills
+ * forever.
  */
 function publishedSchema() {
   const id = z.object({ trader: z.string(), sequence: POSITIVE })

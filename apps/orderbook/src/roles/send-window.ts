@@ -19,8 +19,9 @@ export class SendWindow {
    */
   readonly #traders = new Map<string, { expected: number; rejected: number; readonly rejectedBefore: number }>()
   /**
-   * Traders whose queued instructions cannot be sent yet, because their next expected sequence number is unknown.
-   * `isAsked` is true if that number was requested from the leader since the last resend (`rewind()`).
+   * Traders whose queued instructions cannot be sent yet, because this process does not know which sequence number the
+   * market expects next from them. `isAsked` is true once the process has asked the leader for that number. `rewind()`
+   * clears the flag, so that the request is repeated.
    */
   readonly #unknown = new Map<string, { isAsked: boolean }>()
   /** Number of instructions that were sent again. */
@@ -62,8 +63,8 @@ export class SendWindow {
   }
 
   /**
-   * Returns up to `most` traders whose next expected sequence number must be requested from the leader. A trader's
-   * instructions are held back until that number is known.
+   * Returns up to `most` traders to ask the leader about, and marks them as asked. For these traders, this process does
+   * not know yet which sequence number the market expects next. Their instructions are held back until it does.
    */
   asks(most: number): readonly string[] {
     const asks = this.#unknown.entries().filter(([, { isAsked }]) => !isAsked).take(most) // prettier-ignore

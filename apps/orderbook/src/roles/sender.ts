@@ -59,10 +59,12 @@ export class OrderSender {
    */
   #takers = ''
   /**
-   * The last gap that the leader reported. A gap means that an instruction is missing, and makes this sender resend.
-   * Every batch that is already in flight then makes the leader report the same gap again, and those repeats must not
-   * cause more resends. The value is the JSON of the report's `standings`, which hold the sequence numbers that the
-   * leader expected.
+   * The last gap (missing instruction) that the leader reported, kept so that each gap causes only one resend. The
+   * leader reports the same gap again for every batch that was already in flight, and this sender ignores those
+   * repeats.
+   *
+   * The gap is stored as the JSON of the report's `standings`, which hold the sequence numbers that the leader
+   * expected.
    */
   #gap = ''
 

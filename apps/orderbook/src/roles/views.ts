@@ -22,8 +22,8 @@ export interface UpdateViewsOptions {
 
 const EVERY_MS = 100
 /**
- * Maximum number of traders whose views are checked in one update round. A view is a collection derived from the order
- * book, such as the traders' positions. The check finds the entries that no longer match the book.
+ * Maximum number of traders for which one update round compares the views with the order book, to find outdated
+ * entries. A view is a collection derived from the order book, such as the traders' positions.
  */
 const TRADERS = 256
 /** Maximum number of open orders listed per trader. */
@@ -44,9 +44,11 @@ export function openViews({ collections }: Network): Views {
 }
 
 /**
- * Keeps the views (collections derived from the order book) up to date until the signal aborts. Each round checks 256
- * traders. If a view differs from the book, the full correct value is written, never a delta. So if a previous leader's
- * delayed write puts an outdated value into a view, a later round corrects it.
+ * Keeps the views (collections derived from the order book) up to date until the signal aborts. It works in rounds, and
+ * each round compares the views with the book for the next 256 traders.
+ *
+ * Where a view differs from the book, this function writes the full correct value, never a delta. This repairs errors:
+ * a previous leader's delayed write may put an outdated value into a view, and a later round then overwrites it.
  */
 export async function updateViews({ clock, book, views, emit }: UpdateViewsOptions, signal: AbortSignal): Promise<void> {
   const prices = new PricesSoFar(book)

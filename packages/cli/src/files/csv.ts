@@ -89,11 +89,11 @@ export class CsvParser {
       if (this.#state === 'skip') continue
       const offset = this.#text.length + i
       const isMismatched = !this.#step(code, offset)
-      // Detect an unclosed quote early. A row that spans several lines fails once it has twice as many separators
-      // (`#cuts`) as the header has cells (`width`).
+      // Detect an unclosed quote early. Such a quote can make one row swallow the following lines. So reject a row that
+      // spans several lines once it has twice as many separators (`#cuts`) as the header has cells (`width`).
       //
-      // This keeps parsing fast. After such a row has failed, all its lines but the first are parsed again. Ending the
-      // row early limits how often the same line can be parsed again.
+      // This keeps parsing fast. When such a row is rejected, the parser goes back to the row's second line and
+      // continues from there. The earlier the rejection, the fewer lines are parsed again.
       if (!isMismatched && offset < maxLine && (this.#breaks === 0 || this.#cuts.length < 2 * width)) continue
       return this.#fail(piece, i, isMismatched ? MISMATCHED : `the row has more than ${maxLine} characters`)
     }

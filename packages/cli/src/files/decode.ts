@@ -15,8 +15,10 @@ const NOT_WINDOWS = /[\x81\x8d\x8f\x90\x9d]|Ã[\xa0-\xbf]|â€/g
 type Encoding = 'ascii' | 'utf-8' | 'utf-16le' | 'utf-16be' | 'windows-1252'
 
 /**
- * Decodes a file with a single encoding. UTF-16 is recognized by its byte order mark or its first character. Otherwise
- * the first non-ASCII character decides between UTF-8 and Windows-1252, which spreadsheets on Windows use.
+ * Decodes a file's bytes to text. The encoding is detected once, and applies to the whole file.
+ *
+ * UTF-16 is recognized by its byte order mark or its first character. In any other file, the first non-ASCII character
+ * decides between UTF-8 and Windows-1252, which spreadsheets on Windows use.
  */
 export async function* decoded(
   pieces: AsyncIterable<Buffer>,

@@ -7,11 +7,12 @@ import type { TextStream } from './text.ts'
 const SEPARATORS = [',', ';', '\t', '|']
 const DECLARATION = /^\s*"?sep=(.)"?[\s,;]*$/i
 /**
- * Threshold for telling a title row from a faulty header. A CSV file may have title rows above its header, and the
- * search for the header skips them. But a row that lacks a required column is not skipped as a title in two cases, and
- * the search fails:
- * - The row names at least this many of the required columns. The error reports an incomplete header.
- * - Otherwise, the row has at least this many non-empty cells. The error reports that the header is missing.
+ * Threshold for telling a title row from a faulty header. A CSV file may have title rows above its header, so the
+ * search for the header normally skips rows that lack a required column.
+ *
+ * In two cases, such a row is too full to be a title, and the search fails instead:
+ * - The row names at least this many of the required columns. The error says that the header is incomplete.
+ * - The row names fewer of them, but has at least this many non-empty cells. The error says that the header is missing.
  */
 const ENOUGH = 4
 const MAX_TITLES = 20
@@ -99,7 +100,7 @@ function readerOf(
   }
 }
 
-/** Finds the first row that names all required columns. */
+/** Finds a table's header: the first row that contains the names of all `required` columns. */
 async function namingHeader(peek: Peek, required: readonly string[]): Promise<Header | FileRecord | undefined> {
   const missingIn = ({ cells }: Reading): string[] => {
     const names = new Set(cells.map((cell) => cell.trim().toLowerCase()))
@@ -147,7 +148,7 @@ async function countTitles(peek: Peek): Promise<number> {
     if (row === undefined || next === undefined) break
     const isSetOff = next.line > row.line + 1 || readings.some(({ cells }) => cells.length > 1)
     if (isSetOff && (await isWide(index + 1)) && (await isWide(index + 2))) return index + 1
-    if (!isSetOff && index > 0) break // the file is a table with one column; do not look further ahead, which could block if the input is a pipe
+    if (!isSetOff && index > 0) break // The file is a table with one column. Stop here, because reading further ahead could block if the input is a pipe.
   }
   return 0
 }

@@ -38,7 +38,7 @@ export async function* jsonValues(stream: TextStream, max: number, keepArrays: b
   yield* scanner.end()
 }
 
-/** Finds where values begin and end, without parsing them. */
+/** Finds where each JSON value in a text begins and ends, without parsing the values. */
 class Scanner {
   readonly #max: number
   readonly #keepArrays: boolean

@@ -50,8 +50,9 @@ async function hasValuePerLine(file: string, first: string, stream: TextStream):
   const isNamedSo = JSON_LINES_NAME.test(file)
   const isCut = first.length >= MAX_START
   if (!first.startsWith('[')) return isCut ? !JSON_NAME.test(file) : isJson(first) || !(CONTINUED.test(first) || JSON_NAME.test(file))
-  // A file that starts with an array of objects is not read line by line: each object in the array is a record. That
-  // holds even if more arrays follow, as in paginated output, and programs write such arrays under any file name.
+  // Decide how to read a file that starts with an array of objects. Normally each object in the array is one record, so
+  // the file is not read line by line. That holds even if more arrays follow, as in paginated output. The file name
+  // need not end in `.json`, because programs write such arrays under any name.
   //
   // The exception is a file whose name indicates JSON Lines (`isNamedSo`). There, each line may be one record that
   // happens to be an array.
@@ -74,8 +75,8 @@ function isJson(text: string): boolean {
 async function peekLines(stream: TextStream, count: number): Promise<readonly string[]> {
   let read = ''
   let lines: string[] = []
-  // Read until `lines` has `count + 1` elements. Its last element may be an unfinished line, so only then are `count`
-  // lines complete.
+  // Read until `lines` has `count + 1` elements. The last element may be an unfinished line, so one extra element is
+  // needed to be sure of `count` complete lines.
   while (lines.length <= count && read.length < 2 * MAX_START) {
     const piece = await stream.read()
     if (piece === undefined) break

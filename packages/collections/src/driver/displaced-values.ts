@@ -21,8 +21,8 @@ export interface DisplacedText {
   /** The entry's key. Undefined in a Cell or Once. */
   readonly key: string | undefined
   /**
-   * The value that was kept instead of `value` when the two conflicted in a merge. Undefined if there was no conflict,
-   * and `value` was evicted because a queue exceeded its capacity.
+   * The value that won the merge conflict in which `value` was discarded. Undefined if `value` was discarded for
+   * another reason: a queue exceeded its capacity and evicted it.
    */
   readonly kept: string | undefined
   readonly value: string

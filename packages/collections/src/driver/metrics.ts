@@ -15,7 +15,7 @@ export interface ReplicaMetricsInit {
   readonly network: NetworkId
   readonly group: GroupId
   readonly store: StoreId
-  /** The collection's name, or the short form of its group id if it has a secret. */
+  /** The collection's name. For a collection that has a secret, the short form of its group id is used instead. */
   readonly name: string
   readonly kind: CollectionKind
 }

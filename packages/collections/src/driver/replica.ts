@@ -76,7 +76,7 @@ export class CollectionReplica<State> {
     this.#wakeups.until(() => false).catch((error: unknown) => this.#end(error as Error))
     init.machine.observe(this.#observer)
     void this.#followLineages(init.group.events())
-    this.#keepCurrent(this.#ending.signal).catch(() => {}) // The background task rejects when the group ends. Ignore that error here, because `#end` passes it to waiting callers.
+    this.#keepCurrent(this.#ending.signal).catch(() => {}) // `#keepCurrent` rejects when the group ends. That error can be ignored here, because `#end` already passes it to waiting callers.
   }
 
   get version(): Version {
@@ -151,7 +151,7 @@ export class CollectionReplica<State> {
   }
 
   #onApplied(write: () => AppliedWrite, { index }: ApplyContext): void {
-    if (index <= this.group.position.value.index) return // Skip a write that was already published. A write can be applied a second time: a member may rebuild its state from a snapshot, to add the metadata that merges need, and then replay the later log entries.
+    if (index <= this.group.position.value.index) return // Skip a write that was already published as a change. This happens when a member rebuilds its state from a snapshot, to add the metadata that merges need. It then replays the later log entries, and so applies their writes a second time.
     this.#publishReset()
     const lineage = this.group.lineage ?? NO_LINEAGE
     this.#changes.publish(() => ({ type: 'write', version: { lineage, index }, ...write() }))

@@ -1,17 +1,20 @@
 import { MosaikError } from '@mosaik/core'
 
 /**
- * For an error that makes members refuse a command, the text that they reply with. That text is fixed, because the
- * reply must be identical on every member. An error is listed only if the text differs from its message.
+ * A map from an error to the text that members reply with when that error makes them refuse a command. The text is
+ * fixed, because the reply must be identical on every member. An error that is not in the map uses its own message as
+ * that text.
  */
 const codes = new WeakMap<object, string>()
 
 /**
  * Creates an `ERR_INVALID_DATUM` error.
  *
- * Such an error can make the members of a group refuse a replicated command. Their reply then contains the text
- * `refusal`, which defaults to `message`. The reply must be identical on every member, even across releases. So if the
- * error can cause a command to be refused, pass a fixed text from `REFUSALS` as `refusal`.
+ * If such an error occurs while a replicated command is applied, the members refuse the command, and reply with the
+ * text `refusal`. That text defaults to `message`.
+ *
+ * The reply must be identical on every member, even if they run different releases. So if the error can occur while a
+ * command is applied, pass one of the fixed texts in `REFUSALS` as `refusal`.
  */
 export function invalidDatum(message: string, datum: unknown, refusal: string = message): MosaikError {
   const error = new MosaikError('ERR_INVALID_DATUM', message, { datum })

@@ -18,7 +18,10 @@ interface Origin {
  * replica's state includes a given version.
  */
 export class LineageGraph {
-  /** The parent and fork index of each known lineage. The value is undefined if the parent is unknown. */
+  /**
+   * For each known lineage, the lineage that it continues (its parent) and the log index at which it branched off. The
+   * value is undefined if no parent is known.
+   */
   readonly #known = new Map<LineageId, Origin | undefined>()
 
   /** Records that this member has bootstrapped or joined a lineage. */

@@ -301,7 +301,7 @@ class QueueIndexes<P, V> {
     return this.set({ priority, text: previous?.text ?? text, order, value }, stamp)
   }
 
-  /** Like `put`, but takes a ready-made `QueueSlot`. */
+  /** Stores an entry that is already built as a `QueueSlot`. Returns the previous entry with the same key, if any. */
   set(slot: QueueSlot<P, V>, stamp: PackedStamp): QueueSlot<P, V> | undefined {
     const { text, order } = slot
     const previous = this.byKey.set(text, slot, stamp)

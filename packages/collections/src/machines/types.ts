@@ -34,8 +34,9 @@ export interface AppliedWrite {
 /** Callbacks that a machine calls synchronously after its state has changed. They must not throw. */
 export interface MachineObserver {
   /**
-   * Called for each write that is not refused, even if it changed nothing. Writes in the same batch have the same log
-   * index. Each call of `write()` returns a fresh copy of the write's description.
+   * Called for each write that is not refused, even if it changed nothing. The argument `write` is a function that
+   * returns a description of the write, as a fresh copy on each call. Writes in the same batch have the same log index
+   * in `context`.
    */
   applied?: ((write: () => AppliedWrite, context: ApplyContext) => void) | undefined
   /**
@@ -55,9 +56,11 @@ export interface MachineObserver {
 export type CollectionKind = 'map' | 'vec' | 'set' | 'cell' | 'once' | 'priority-queue'
 
 /**
- * The state machine of one replica. Its command codec throws `ERR_INVALID_DATUM` for invalid arguments before anything
- * is sent. If a malformed command arrives anyway, the machine replies with `refused` and does not throw. Schemas have
- * no influence on how a command is applied.
+ * The state machine of one replica of a collection.
+ *
+ * For invalid arguments, its command codec throws `ERR_INVALID_DATUM` before the command is sent. If a malformed
+ * command arrives anyway, the machine replies with `refused` and does not throw. Applying a command never depends on
+ * the application's schemas, which may differ between members.
  */
 export interface CollectionMachine<State> extends MergingStateMachine<CollectionCommand, unknown, unknown, CollectionReply> {
   readonly kind: CollectionKind
@@ -76,7 +79,10 @@ export interface CollectionMachine<State> extends MergingStateMachine<Collection
   observe(observer: MachineObserver | undefined): void
 }
 
-/** The options of every machine. Together with the kind, they are part of the group's id. */
+/**
+ * The options that the state machine of every collection takes. The id of the collection's Raft group is derived from
+ * these options, together with the kind of collection.
+ */
 export interface MachineOptions {
   readonly id: StoreId
   readonly version?: number | undefined

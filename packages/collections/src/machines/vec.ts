@@ -121,7 +121,7 @@ function receiverOf<T>(
         try {
           aside.push(decodeElement(element, item[1], misfit), stamp, stamps.swap)
         } catch {
-          dropped++ // skip a malformed item; a write with the same content would have been refused
+          dropped++ // Skip a malformed snapshot item. A write with the same content would have been refused too.
         }
       }
     },

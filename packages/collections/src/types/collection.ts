@@ -8,7 +8,10 @@ export interface CollectionOptions {
    * id, so each version is a separate collection.
    */
   version?: number
-  /** Settings for how members that are behind catch up. Part of the group's id. */
+  /**
+   * Settings for how a member that has fallen behind catches up. They are part of the group's id, so members with
+   * different settings end up in different groups.
+   */
   sync?: SyncOptions
   /**
    * A shared secret. Only nodes with the same secret can find and join the collection, and each member must prove that
@@ -67,10 +70,10 @@ export interface CollectionConditions {
    * Resolves when this replica includes every write up to `version`.
    *
    * `version` may come from an earlier lineage (an earlier history of the group). The call then resolves only if the
-   * current lineage continues that lineage's log at least up to the version's index.
+   * current lineage has inherited the earlier one's log at least up to the version's index.
    *
    * The call rejects with `ERR_SUPERSEDED` in two cases:
-   * - The current lineage does not continue that log so far.
+   * - The current lineage has not inherited the log up to that index.
    * - The version's lineage was absorbed by another lineage in a merge.
    */
   reaches(version: Version | Committed<unknown> | Write<unknown>, options?: WaitOptions): Promise<void>

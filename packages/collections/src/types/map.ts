@@ -7,9 +7,11 @@ import type { Collection, DisplacingReset, Lagged, Write, Wrote } from './collec
 export interface MapReader<K, V> extends Collection<ReadonlyMap<K, V>, MapChange<K, V>>, ReadonlyMap<K, V> {}
 
 /**
- * A replicated Map that can be written. Each write resolves once it has been applied on this node. `undefined` cannot
- * be stored (`ERR_INVALID_DATUM`). `K` and `V` are the schemas' output types; the other parameters are their input
- * types, where those differ.
+ * A replicated Map that can be written. Each write resolves once it has been applied on this node. Writing `undefined`
+ * fails with `ERR_INVALID_DATUM`.
+ *
+ * `K` and `V` are the types that the key and value schemas output. A schema may accept a different type than it
+ * outputs. `KeyInput` and `ValueInput` are those accepted types, and writes take them too.
  */
 export interface MapWriter<K, V, KeyInput = never, ValueInput = never> extends MapReader<K, V> {
   /** Sets a key's value. Returns the previous one. */

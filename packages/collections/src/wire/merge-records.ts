@@ -26,8 +26,8 @@ export interface RecordEntry {
   /** The entry's key, encoded as a string by `keyText`. Undefined in a Vec. */
   readonly key: string | undefined
   /**
-   * The entry's value, in the same encoding as in a snapshot. It is undefined if the sender left it out. The sender
-   * does that when the lineage into which it is merging already has this entry.
+   * The entry's value, in the same encoding as in a snapshot. Undefined if the sender left the value out because the
+   * receiving lineage already has this entry.
    */
   readonly value: Uint8Array | undefined
 }

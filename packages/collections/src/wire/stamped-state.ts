@@ -5,8 +5,10 @@ import { firstIndex, indexKey } from './index-key.ts'
 import { contentNumber, readMergeRecord, type RecordEntry, RecordWriter } from './merge-records.ts'
 
 /**
- * Number of stamps that are packed into one snapshot item. Each entry of the collection has one stamp: the id of the
- * write that stored it. A full item usually takes 6 KiB, or 80 KiB if every entry was written by a different client
+ * Number of stamps that are stored together in one item of a snapshot. A stamp is the id of the write that stored a
+ * collection entry, and each entry has one.
+ *
+ * An item with this many stamps usually takes 6 KiB. It takes 80 KiB if every entry was written by a different client
  * session.
  */
 const STAMPS_PER_ITEM = 1_024
@@ -63,8 +65,8 @@ export class StampReader {
    */
   swap: PackedStamp = NO_STAMP
   /**
-   * Number of snapshot items that should hold stamps (write ids), but were malformed or missing. An entry that loses
-   * its stamp this way is identified by a hash of its content instead.
+   * Number of malformed or missing items in the snapshot's list of stamps. A stamp is the id of the write that stored a
+   * collection entry. An entry whose stamp is lost is identified by a hash of its content instead.
    */
   dropped = 0
   readonly #items: readonly SnapshotItem[] | undefined

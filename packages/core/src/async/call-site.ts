@@ -2,10 +2,11 @@ import { MosaikError } from '../check/error.ts'
 
 const CALLED = '\n  called\n'
 /**
- * Maximum number of stack traces captured in one synchronous stretch of code. Each capture takes several microseconds,
- * so further calls into Mosaik get no trace.
+ * Maximum number of stack traces that are captured in one burst of calls into Mosaik. A burst consists of the calls
+ * made before the microtask queue next runs. Each capture takes several microseconds, so further calls in the burst get
+ * no trace.
  *
- * If a stretch makes more calls than this, the next stretch captures only one trace. That keeps the cost low for a
+ * After a burst with more calls than this, the next burst captures only one trace. That keeps the cost low for a
  * program that makes many calls in a loop.
  */
 const MAX_CAPTURES_PER_TICK = 8

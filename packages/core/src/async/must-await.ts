@@ -1,10 +1,11 @@
 import { MosaikError } from '../check/error.ts'
 
 /**
- * Helps to detect a forgotten `await`. Returns a function that wraps a promise, at a cost of 0.1 µs.
+ * Returns a function that marks a promise so that a forgotten `await` causes an error. Marking a promise takes 0.1 µs.
  *
- * `names` lists properties of the resolved value. Reading one on the promise itself throws `ERR_NOT_AWAITED` instead of
- * returning undefined. `what` names the call in that error.
+ * `names` lists properties of the value that the promise resolves with. Reading one of them on the promise itself
+ * throws `ERR_NOT_AWAITED` instead of returning undefined. `what` is the name of the call that returned the promise,
+ * for the error message.
  *
  * Internal: shared by Mosaik's packages; programs should not need it.
  *

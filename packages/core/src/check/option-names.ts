@@ -10,7 +10,10 @@ import { editDistance } from './edit-distance.ts'
  * @category Internal
  */
 export interface OptionNames {
-  /** The function or option that takes this object, as shown in warnings: `createNetwork`, `discovery.dht`. */
+  /**
+   * The name that warnings use for the function or option that takes this options object, such as `createNetwork` or
+   * `discovery.dht`.
+   */
   readonly of: string
   /** The valid names. An option that is itself an options object maps to its nested names. */
   readonly names: ReadonlyMap<string, OptionNames | undefined>

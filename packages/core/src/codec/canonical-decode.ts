@@ -219,8 +219,11 @@ class Reader {
   }
 
   /**
-   * Returns true if the key just read sorts after the previous key. The arguments are the keys' offsets in the input.
-   * Lengths need no comparison, because one encoded key is never a prefix of another.
+   * Returns true if the map key that was just read sorts after the previous key. The previous key occupies the input
+   * from `previousStart` to `previousEnd`, and the new key begins at `start`.
+   *
+   * Comparing the bytes is enough, without comparing lengths, because the encoding of one key is never a prefix of a
+   * different key's encoding.
    */
   #ascends(previousStart: number, previousEnd: number, start: number): boolean {
     for (let i = 0; previousStart + i < previousEnd && start + i < this.position; i++) {

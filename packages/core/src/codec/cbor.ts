@@ -15,8 +15,9 @@ export interface CborOptions {
    * Reads and writes exactly as release 0.1.0 did. Use it for bytes stored with that release, and for state that must
    * be identical on 0.1.0 and newer members. Default: false.
    *
-   * In this mode, 64-bit integers from 2³² to 2⁵³ decode as bigints. The codec also accepts values that change in
-   * transit: `Headers`, lone surrogates, and objects whose content is lost.
+   * In this mode, 64-bit integers from 2³² to 2⁵³ decode as bigints. The codec also accepts some values that it
+   * normally rejects because they do not decode to what was encoded: `Headers`, strings with a lone surrogate, and
+   * objects whose content is lost in encoding.
    */
   readonly compatible?: boolean
 }

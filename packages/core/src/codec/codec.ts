@@ -14,10 +14,11 @@ export interface Codec<T> {
   /**
    * Whether streams may use this codec's bytes without copying them, which is faster. Default false.
    *
-   * If true, the bytes that `encode` returns must never change afterwards. `decode` may still modify or return its
-   * input, but that input is a view into a network buffer. It may start at any offset, so it may be misaligned for a
-   * typed array such as `Float32Array`. Keeping the input also keeps the whole buffer in memory, which typically has 64
-   * KiB and includes other traffic.
+   * If true, the codec must allow for the following:
+   * - The bytes that `encode` returns must never change afterwards.
+   * - The input of `decode` is a view into a network buffer. `decode` may still modify or return that view.
+   * - The view may start at any offset, so it may be misaligned for a typed array such as `Float32Array`.
+   * - Keeping the view keeps the whole buffer in memory. That buffer typically has 64 KiB and includes other traffic.
    */
   readonly zeroCopy?: boolean | undefined
 }
@@ -51,7 +52,10 @@ export interface StandardIssue {
  */
 export type Datum<T> = StandardSchemaV1<unknown, T> | Codec<T>
 
-/** A `Datum` from which TypeScript also infers the input type of a schema. */
+/**
+ * A `Datum`: a schema or codec that describes a payload of type `T`. If it is a schema, this form lets TypeScript also
+ * infer the type that the schema accepts as input, `Input`.
+ */
 export type DatumWithInput<T, Input> = Datum<T> | StandardSchemaV1<Input, T>
 
 /**

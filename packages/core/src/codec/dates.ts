@@ -19,7 +19,8 @@ export function millisecondsOfDate(value: object): number | undefined {
 /** Returns the Date whose time divided by 1000 is exactly `seconds`, or undefined if there is none. */
 export function dateOfSeconds(seconds: number): Date | undefined {
   const near = Math.round(seconds * 1000)
-  // Floating-point rounding may put the original millisecond one above or below `near`.
+  // The date's time was divided by 1000 to get `seconds`. Floating-point rounding may make `near` differ from that time
+  // by one millisecond, so try both neighbours too.
   for (const time of [near, near - 1, near + 1]) {
     const date = new Moment(time)
     if (time / 1000 === seconds && !Number.isNaN(date.getTime())) return date

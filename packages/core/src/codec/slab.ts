@@ -23,13 +23,14 @@ export interface SlabAllocator {
   /** Returns a copy, which later changes to `bytes` do not affect. */
   copy(bytes: Uint8Array): Uint8Array
   /**
-   * Like `copy`, but may return `bytes` itself, so the caller must never modify them. Returning `bytes` keeps their
-   * whole underlying buffer in memory. The copy is therefore skipped only in two cases, in which that wastes little:
+   * Like `copy`, but may skip the copy and return `bytes` itself. The caller must therefore never modify `bytes`.
+   *
+   * `bytes` may be a view of a larger buffer, and keeping the view keeps that whole buffer in memory. So the copy is
+   * skipped only in two cases, in which little memory is wasted:
    *
    * - `bytes` is large and fills its whole buffer.
-   * - `bytes` is small, its buffer has at most 16 KiB, and calls of this method will probably keep at least half of
-   *   that buffer. The method assumes that they will keep as many bytes from this buffer as they did from the previous
-   *   one.
+   * - `bytes` is small, its buffer has at most 16 KiB, and at least half of that buffer will probably be passed to this
+   *   method. The estimate is the number of bytes that were passed from the previous buffer.
    */
   adopt(bytes: Uint8Array): Uint8Array
 }
@@ -82,10 +83,12 @@ class Slabs implements SlabAllocator {
     if (buffer !== this.#source) {
       const { byteLength } = buffer
       if (byteLength > MAX_SLAB_BYTES) return this.copy(bytes)
-      // The bytes come from a different buffer than last time. Decide whether to keep views into this buffer, or to
-      // copy bytes out of it. A view keeps the whole buffer in memory, so use views only if they are likely to cover at
-      // least half of it. As the estimate, use the number of bytes that were taken from the previous buffer
-      // (`#runBytes`). This rule limits the retained memory to twice the bytes taken.
+      // `bytes` lies in a different buffer than in the previous call. Decide whether to return views into this new
+      // buffer, or copies.
+      //
+      // A view saves copying, but keeps the whole buffer in memory. So use views only if callers are likely to keep at
+      // least half of the buffer. Assume that they will keep as many bytes from this buffer as they did from the
+      // previous one (`#runBytes`). With this rule, the memory held is at most twice the bytes that callers keep.
       this.#isDense = 2 * this.#runBytes >= byteLength
       this.#source = buffer
       this.#runBytes = 0

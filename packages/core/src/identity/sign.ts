@@ -21,8 +21,9 @@ const CACHED_BYTES = 64
 const keys = new Map<string, KeyObject>()
 
 /**
- * Cache of recently verified signatures, oldest first. Verification is the main cost of handling a signed message. The
- * same message arrives by several routes, and at every node in the process.
+ * Cache of recently verified signatures, oldest first. Verification is the main cost of handling a signed message, and
+ * the cache avoids repeating it. The same message often reaches a node by several routes, and also reaches every other
+ * node that runs in this process.
  */
 const verified = new Set<string>()
 

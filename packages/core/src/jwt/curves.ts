@@ -51,8 +51,11 @@ const P = 2n ** 255n - 19n
 const D = 37095705934669439343138083508754565189542113879843219016388785533085940283555n // -121665/121666 mod P
 
 /**
- * Used to reject Ed25519 public keys of small order, which are recognized by their y coordinate. The four points of
- * order 8 have this y or its negation. The points of order 1, 2 and 4 have y = 1, -1 and 0.
+ * The y coordinate of an Ed25519 point of order 8. It is used to reject public keys of small order, for which anyone
+ * can forge signatures.
+ *
+ * All points of small order can be recognized by their y coordinate. The four points of order 8 have this y or its
+ * negation. The points of order 1, 2 and 4 have y = 1, -1 and 0.
  */
 const ORDER_8 = 2707385501144840649318225287225658788936804267575313519463743609750303402022n
 

@@ -55,8 +55,8 @@ function payloadOf(options: Omit<JwtIssueOptions, 'key'>): object {
 }
 
 /**
- * Returns `iat`, `nbf` and `exp` in seconds. Undefined values are omitted from the JSON, and `options.claims` overrides
- * any of the three.
+ * Returns the JWT claims `iat`, `nbf` and `exp`, in seconds. A claim that is undefined here is left out of the token.
+ * If `options.claims` contains one of the three, that value is used instead of the one returned here.
  */
 function timesOf(
   { expiresAt, expiresIn, issuedAt, notBefore }: Omit<JwtIssueOptions, 'key'>,

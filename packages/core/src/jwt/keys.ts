@@ -16,8 +16,8 @@ export interface VerifyingKey {
    */
   readonly fingerprint: UniqueId
   /**
-   * True if the key is a shared secret (an `HS…` algorithm), so that only someone who knows the secret can compute
-   * `fingerprint`.
+   * True if the key is a shared secret (an `HS…` algorithm) and not a public key. Only someone who knows that secret
+   * can then compute `fingerprint`.
    */
   readonly secret: boolean
   verify(signed: Uint8Array, signature: Uint8Array): boolean

@@ -49,8 +49,8 @@ export function jwtValidator(options: Omit<JwtValidatorOptions, 'keys'> & { read
   const policy = checkPolicy(options)
   let hasWarned = false
   /**
-   * Warns once if a token has an audience but `audiences` is not set. Tokens for other services are then accepted too,
-   * which is rarely intended.
+   * Warns once if a token names its audience (the services that it is meant for) but the option `audiences` is not set.
+   * Without that option, the validator also accepts tokens that are meant for other services, which is rarely intended.
    */
   const warnOfAudience = (payload: Readonly<Record<string, unknown>>, { logger }: TicketHolder): void => {
     if (policy.audiences !== undefined || hasWarned || logger === undefined) return
@@ -137,8 +137,9 @@ function checkPolicy(options: Omit<JwtValidatorOptions, 'keys'>): Policy {
 }
 
 /**
- * Validates a list option and returns its strings sorted and deduplicated. Their order then cannot affect the hash of
- * the validator's configuration. Rejects an empty list, which would accept no token.
+ * Validates an option that is a list of strings, and returns the strings sorted and without duplicates. The validator's
+ * configuration is hashed, and sorting keeps the caller's order from affecting that hash. Rejects an empty list,
+ * because no token could match it.
  */
 function checkTexts(name: string, texts: readonly string[] | undefined): readonly string[] | undefined {
   if (texts === undefined) return undefined

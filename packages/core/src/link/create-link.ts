@@ -47,8 +47,9 @@ class StreamLink implements Link {
   readonly #inbox: LinkInbox
   readonly #windowBytes: number
   /**
-   * Current size of the peer's flow-control window, in bytes. It starts at `INITIAL_CREDIT_BYTES`, and grows to
-   * `windowBytes` when this side first sends credit.
+   * Size in bytes of the flow-control window that this side has granted to the peer. It limits how much the peer may
+   * send that this side has not consumed yet. It starts at `INITIAL_CREDIT_BYTES`, and grows to `windowBytes` with this
+   * side's first credit frame.
    */
   #grantedWindow = INITIAL_CREDIT_BYTES
   /**
@@ -262,7 +263,10 @@ class StreamLink implements Link {
     this.abort({ ...CloseReasons.ProtocolViolation, detail: error instanceof Error ? error.message : String(error) })
   }
 
-  /** Marks the link as ended. Call this before acting on the stream, which may call back synchronously. */
+  /**
+   * Marks the link as ended. Call this before ending or aborting the underlying stream. The stream may call back into
+   * the link synchronously, and the link must already be marked as ended by then.
+   */
   #end(reason: CloseReason): void {
     this.#ended = reason
     this.#cancelFirst?.()

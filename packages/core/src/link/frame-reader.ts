@@ -18,9 +18,11 @@ const MAX_CLOSE_REST_BYTES = 5 + MAX_CLOSE_NAME_BYTES + MAX_CLOSE_DETAIL_BYTES
 /** Initial buffer size for a frame that spans several chunks. The buffer grows further only as data arrives. */
 const FIRST_ALLOCATION_BYTES = 4096
 /**
- * Threshold for keeping a received payload without copying it. A payload is a view into a received chunk, and keeps the
- * chunk's whole underlying buffer in memory. So a payload may be kept uncopied only if its chunk fills at least 1 /
- * `DENSE_SHARE` of that buffer.
+ * Threshold for keeping a received payload without copying it.
+ *
+ * A payload is a view into a received chunk, which may itself be a view into a larger buffer. Keeping the payload keeps
+ * that whole buffer in memory. To limit the waste, a payload is kept uncopied only if its chunk fills at least
+ * `1 / DENSE_SHARE` of the buffer.
  *
  * For comparison, Node reads TLS records of up to 16 KiB into shared buffers of 64 KiB, so a full record fills a
  * quarter.
@@ -130,8 +132,8 @@ export class LinkFrameReader {
   }
 
   /**
-   * Fast path for consecutive complete message frames. Returns the offset at which it stopped; `push` handles
-   * everything else.
+   * Fast path of `push`: delivers the complete message frames in `chunk`, starting at offset `from`. It stops at
+   * anything else, such as an incomplete frame, and returns that offset. `push` continues from there.
    */
   #messages(chunk: Uint8Array, from: number): number {
     const { buffer, byteOffset, length: end } = chunk

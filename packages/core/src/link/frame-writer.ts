@@ -10,8 +10,9 @@ const SMALLEST_SLAB_BYTES = 1024
  */
 const FULL_SLAB_BYTES = BATCH_BYTES + 256
 /**
- * Size in bytes that decides what happens to an unfinished batch of frames when its buffer runs out of room. A smaller
- * batch is copied to a new buffer, and keeps growing there. A batch of this size or more is finished as it is.
+ * Size in bytes below which a batch of frames counts as small. It matters when the write buffer runs out of room in the
+ * middle of a batch. A small batch is copied to a new buffer, and keeps growing there. Any other batch is finished as
+ * it is.
  */
 const SMALL_BATCH_BYTES = BATCH_BYTES / 4
 /** If a write buffer (slab) fills up after fewer than this many batches of frames, the next buffer is made larger. */
@@ -46,8 +47,10 @@ class Slab {
   }
 
   /**
-   * Marks this buffer as full. Parts of the buffer have been lent out as batches of frames to send. The buffer is freed
-   * once the `done` function of every such batch has been called.
+   * Marks this buffer as full, so that it is freed once nothing uses it any more.
+   *
+   * Frames that are still being sent may lie in this buffer: `lend` hands them out in batches, without copying. The
+   * buffer is freed when the `done` function of every such batch has been called.
    */
   retire(): void {
     this.#full = true
@@ -66,8 +69,8 @@ class Slab {
 }
 
 /**
- * A sequence of complete frames, ready to send. Calling `done` lets the writer reuse the memory; otherwise the garbage
- * collector frees it.
+ * A sequence of complete frames, ready to send. Call `done` when `bytes` is no longer needed, so that the frame writer
+ * can reuse the memory. If `done` is never called, the garbage collector frees the memory instead.
  */
 export interface LinkBatch {
   readonly bytes: Uint8Array
@@ -90,8 +93,9 @@ export class LinkFrameWriter {
   #start = 0
   #end = 0
   /**
-   * Size of the next buffer to allocate, in bytes. It is adjusted according to `#served`: the number of batches of
-   * frames that have been finished in the current buffer.
+   * Size of the next buffer to allocate, in bytes. It depends on `#served`, the number of batches of frames that the
+   * current buffer has held. The size grows if a buffer fills up after only a few batches, and shrinks if it lasts for
+   * many.
    */
   #slabBytes = SMALLEST_SLAB_BYTES
   #served = 0

@@ -106,7 +106,8 @@ export function decodeClose(rest: Uint8Array): CloseReason | string {
 }
 
 function boundedText(text: string, maxBytes: number): string {
-  // encodeInto stops before the character that does not fit; lone surrogates become U+FFFD
+  // Truncate the text to `maxBytes` of UTF-8. `encodeInto` never cuts a character in half: it stops before the first
+  // one that does not fit. It also replaces lone surrogates with U+FFFD.
   const bytes = new Uint8Array(maxBytes)
   const { written } = encoder.encodeInto(singleLine(String(text)), bytes)
   return decoder.decode(bytes.subarray(0, written))

@@ -93,10 +93,11 @@ export interface Link {
    */
   close(reason: CloseReason, timeoutMs?: number): Promise<void>
   /**
-   * Ends the link immediately and discards the queued messages. The peer receives the reason if it reads within a
-   * second, and otherwise sees `UnexpectedClose`.
+   * Ends the link immediately and discards the queued messages. A close frame tells the peer the reason. If the peer
+   * does not read that frame within a second, it sees the reason `UnexpectedClose` instead.
    *
-   * If `reason` is `UnexpectedClose`, no close frame is sent, and the peer sees that reason too.
+   * If `reason` is itself `UnexpectedClose`, no close frame is sent. The peer sees that reason anyway, because the
+   * stream ends without such a frame.
    */
   abort(reason: CloseReason): void
 }

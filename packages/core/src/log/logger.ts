@@ -94,8 +94,8 @@ const NO_PEERS_WARNING =
 export interface LateWarningOptions {
   readonly clock: Pick<Clock, 'after'>
   /**
-   * The node's logger. Each warning text is logged only once per logger. On a node without peers, all waiting
-   * operations warn with the same text, so only one warning appears.
+   * The node's logger. Each distinct warning text is logged only once per logger. For example, a node without peers
+   * logs only one warning, however many operations are waiting, because they all use the same text.
    */
   readonly logger: Logger
   readonly isAlone: () => boolean

@@ -75,8 +75,11 @@ export function rememberWarnings(logger: Logger, clock: Clock): { readonly logge
 }
 
 /**
- * Drops a warning's outdated counts, and returns the number of counting periods that remain. A period is outdated if it
- * is more than an hour from `now`. That includes future periods, which exist if the clock was set back.
+ * Drops the outdated counts of one warning, and returns how many counts remain. A warning has one count for each period
+ * (`PERIOD_MS`) in which it occurred.
+ *
+ * A count is outdated if its period is more than an hour before or after `now`. A period can lie in the future if the
+ * clock was set back.
  */
 function forgetOld({ counts }: Kind, now: number): number {
   for (const period of counts.keys()) if (Math.abs(period * PERIOD_MS - now) > HOUR_MS) counts.delete(period)

@@ -19,10 +19,10 @@ export function prometheusText(families: ReadonlyMap<string, Family>): string {
  * Renders OpenMetrics 1.0. The output also passes `promtool check metrics`, which parses only the older Prometheus
  * format 0.0.4.
  *
- * This takes two adjustments:
- * - A counter is declared as `x_total` and has no TYPE line, which both formats allow. OpenMetrics normally declares a
- *   counter as `x` but names its samples `x_total`, and promtool would then find no help text for the samples.
- * - An info series is written as a gauge, because its samples would have the same problem.
+ * OpenMetrics normally declares a counter as `x`, but names its samples `x_total`. Because the names differ, promtool
+ * would find no help text for the samples. Info series have the same problem. So the output makes two adjustments:
+ * - A counter is declared as `x_total` and has no TYPE line, which both formats allow.
+ * - An info series is written as a gauge.
  */
 export function openMetricsText(families: ReadonlyMap<string, Family>): string {
   const lines: string[] = []
@@ -52,8 +52,9 @@ function openMetricsName({ name, kind }: Family, families: ReadonlyMap<string, F
 }
 
 /**
- * Returns true if the histogram's sum can only grow. If its values can be negative, OpenMetrics forbids the `_sum`
- * sample, and therefore `_count` too.
+ * Returns true if the histogram's sum can only grow, because it records no negative values. For any other histogram,
+ * OpenMetrics forbids the `_sum` sample. `_count` must then be left out too, because it may appear only together with
+ * `_sum`.
  */
 function isSumMonotonic({ family, sum }: Series): boolean {
   return sum >= 0 && (family.buckets[0] ?? 0) >= 0

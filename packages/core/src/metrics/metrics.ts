@@ -44,17 +44,18 @@ export interface Metrics {
    */
   beforeText?(task: () => void): () => void
   /**
-   * Returns a view of this registry for an object with a limited lifetime. Closing the view removes its series, except
-   * those that are also used elsewhere.
+   * Returns a view of this registry, for use by an object with a limited lifetime. Closing the view removes the time
+   * series that were requested through it. A series stays if other code has requested it too and still uses it.
    */
   scope?(): MetricsScope
 }
 
-/** A view of a registry whose series are removed when it is closed. */
+/** A view of a metrics registry. Closing the view removes the series that were created through it. */
 export interface MetricsScope extends Metrics {
   /**
-   * Removes this scope's series from the registry, except those that are also used elsewhere. Later updates through
-   * this scope are ignored. Idempotent.
+   * Removes the series that were obtained through this scope from the registry. A series stays if it was also obtained
+   * through another open scope, or directly from the registry. Later updates through this scope are ignored.
+   * Idempotent.
    */
   close(): void
 }

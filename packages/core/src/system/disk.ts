@@ -70,7 +70,10 @@ function systemFile(path: string, handle: FileHandle): DiskFile {
   }
 }
 
-/** Writes all of `bytes` with the callback API, because promises account for half the cost of a small write. */
+/**
+ * Writes all of `bytes` to a file. It uses Node's callback API, because a small write costs twice as much with the
+ * promise API.
+ */
 function writeTo(fd: number, offset: number, bytes: Uint8Array): Promise<void> {
   return new Promise((done, reject) => {
     const next = (written: number): void => {
@@ -125,8 +128,8 @@ async function syncDirectory(path: string): Promise<void> {
 }
 
 /**
- * Makes a path absolute. A path that contains `..` is not normalized. After a symbolic link, collapsing `..` would give
- * a different directory.
+ * Makes a path absolute, without collapsing any `..` in it. Collapsing could change the meaning: if `link` is a
+ * symbolic link, `link/..` is the parent of the link's target, not the directory that contains `link`.
  */
 function absolute(path: string): string {
   if (isAbsolute(path)) return path

@@ -16,11 +16,11 @@ const SQLITE_BUSY = 5
 const RENEW_MS = 1_000
 
 /**
- * Locks `path` exclusively, using two locks that the kernel releases when the process exits.
- *
- * The first is a POSIX record lock, which also excludes processes in other containers, on other hosts and of earlier
- * releases. However, POSIX drops it whenever this process closes any descriptor of the file, for example during a
- * backup. The second lock (see `takeKernelLock`) protects the file until the record lock is re-acquired.
+ * Locks `path` exclusively. It takes two locks, and the kernel releases both when the process exits:
+ * 1. A POSIX record lock. It also keeps out processes that run in other containers, on other hosts, or with an earlier
+ *    release of Mosaik. However, POSIX drops it whenever this process closes any descriptor of the file, for example
+ *    during a backup. It is therefore re-acquired periodically.
+ * 2. A second lock (see `takeKernelLock`), which protects the file while the record lock is dropped.
  *
  * The file `<path>.holder` names the locking process, for error messages.
  */
@@ -46,8 +46,9 @@ export async function lock(path: string): Promise<DiskLock> {
   return {
     verify: (paths) => guard.verify(paths.length === 0 ? [] : [path, ...paths]),
     unlock: async () => {
-      // Remove the `.holder` file, which names the locking process. If the directory was replaced, leave the file
-      // alone, because it belongs to another process. Release the locks in either case.
+      // Remove the `.holder` file, which names the process that holds the lock. First verify that the directory has not
+      // been replaced by another one. If it has, the `.holder` file in it belongs to another process and must stay.
+      // Release the locks in either case.
       await guard
         .verify([path])
         .then(() => rm(holderPath, { force: true }))
@@ -58,14 +59,16 @@ export async function lock(path: string): Promise<DiskLock> {
 }
 
 /**
- * Takes a POSIX record lock on a file, or returns undefined if the lock is already held. It uses SQLite, the only part
- * of Node that locks files; nothing is stored in the database.
+ * Takes a POSIX record lock on a file, or returns undefined if someone else holds the lock.
  *
- * 1. It starts a query and never finishes it. That makes SQLite hold its shared lock on the file.
- * 2. It runs an empty exclusive transaction. That fails if another connection has a shared lock too, which means that
- *    someone else holds the lock.
- * 3. It repeats that transaction periodically to renew the lock. At the end of each transaction, SQLite sets the shared
- *    lock in the kernel again, without releasing it first.
+ * SQLite is the only part of Node that can lock files. This function therefore opens the file as a database, but stores
+ * nothing in it:
+ *
+ * 1. Start a query and never finish it. That makes SQLite keep a shared lock on the file.
+ * 2. Run an empty exclusive transaction. It fails if another connection also has a shared lock, which means that
+ *    someone else has already taken the file.
+ * 3. Repeat that transaction periodically, to renew the lock. At the end of each transaction, SQLite asks the kernel
+ *    for the shared lock again, without releasing it first.
  */
 async function takeRecordLock(path: string): Promise<Disposable | undefined> {
   const { DatabaseSync } = await import('node:sqlite')
@@ -88,7 +91,7 @@ async function takeRecordLock(path: string): Promise<Disposable | undefined> {
     return {
       [Symbol.dispose]: () => {
         clearInterval(renewal)
-        query.return?.() // Release the lock by ending the SQLite query that holds it. Until then, this reference to `query` keeps it from being garbage-collected.
+        query.return?.() // Release the lock, by ending the SQLite query that holds it. This line also keeps `query` referenced while the lock is held, so that it is not garbage-collected earlier.
         opened.close()
       },
     }

@@ -61,7 +61,8 @@ export function createTicket(cls: string, data: Uint8Array | string): Ticket {
   const ticket: Ticket = {
     id: deriveId(id, bytes),
     class: id,
-    // Each access returns a copy, because the catalog shares its tickets with validators and applications.
+    // Each access returns a copy. The catalog hands the same ticket object to validators and applications, and none of
+    // them may be able to change the bytes for the others.
     get data() {
       return bytes.slice()
     },

@@ -24,7 +24,7 @@ export interface DiscoveryMetrics {
   readonly unfetched: Counter
   /** Inbound sync streams that were refused because too many were open. */
   readonly inboundRefused: Counter
-  /** Catalog syncs in which the two nodes' clocks were too far apart. */
+  /** Number of catalog syncs that found the two nodes' clocks too far apart. */
   readonly skewed: Counter
   /**
    * Number of messages with suspicions (reports of unreachable peers) that this node has sent. `lossesHeard` counts the

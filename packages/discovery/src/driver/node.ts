@@ -62,8 +62,9 @@ export class DiscoveryNode {
     const antiEntropy = new AntiEntropy(node, this.#syncer, neighbours)
     this.connector = new Connector(node, neighbours)
     this.pinger = new RttPinger(node)
-    // `new Announcer` throws if discovery is already running on this endpoint. The announcer is the first component to
-    // join a gossip topic, and so the first to notice that the topic is already in use.
+    // `new Announcer` throws if discovery is already running on this endpoint. The announcer joins a gossip topic,
+    // which fails if the other instance has already joined that topic. No component created above joins a topic, so
+    // this is where the conflict shows.
     this.#announcer = new Announcer(node)
     this.#failureDetector = new PeerFailureDetector(node, neighbours)
     this.#rendezvousClient = new RendezvousClient(node, this.connector)

@@ -5,8 +5,8 @@
 const BURST_PEERS = 32
 const QUIET_MS = 500
 /**
- * Maximum duration of a burst of joining peers, in ms. Without it, a steady flow of new peers would defer catalog syncs
- * forever.
+ * Maximum duration of a burst of joining peers, in ms. Catalog syncs are deferred during a burst. Without this limit, a
+ * steady flow of new peers would defer them forever.
  */
 const LONGEST_MS = 15_000
 

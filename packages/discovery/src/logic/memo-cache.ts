@@ -12,7 +12,7 @@ const MAX_PER_PEER = 8
 export class MemoCache<V> {
   readonly #limit: number
   readonly #results = new Map<string, { readonly value: V; readonly peer: PeerId | undefined }>()
-  /** Keys of each peer's results, the oldest first. */
+  /** For each peer, the cache keys of the results that describe that peer, the oldest first. */
   readonly #byPeer = new Map<PeerId, string[]>()
 
   constructor(limit: number) {

@@ -14,8 +14,8 @@ export interface RedialTargets {
 }
 
 /**
- * Lists of addresses, keyed by peer id. If the peer is unknown, the address itself is the key. The least recently
- * updated come first.
+ * Lists of addresses, keyed by peer id. If the peer id behind an address is unknown, the address itself is the key. The
+ * map is ordered by the time of the last update, oldest first.
  */
 type AddressesByPeer = Map<string, readonly string[]>
 
@@ -34,7 +34,7 @@ export class RedialBook {
    */
   readonly #heardOf: AddressesByPeer = new Map()
   readonly #pastNeighbours = new Set<PeerId>()
-  /** The peer that was reached at each bootstrap address, for addresses without a peer id. */
+  /** For each bootstrap address that does not contain a peer id, the peer that answered at that address. */
   readonly #owners = new Map<string, PeerId>()
 
   constructor(bootstrap: readonly string[]) {
@@ -48,9 +48,11 @@ export class RedialBook {
   }
 
   /**
-   * Records that a peer has been a gossip neighbour. This decides where its addresses are kept for redialling once its
-   * catalog entry expires. Those of a former neighbour go to `#known`, the peers that this node was connected to.
-   * Otherwise they would go to `#heardOf`, the peers that it has only seen in the catalog.
+   * Records that a peer has been a gossip neighbour, so that it is later redialled as a known peer.
+   *
+   * When a peer's catalog entry expires, its addresses are kept in one of two lists. A former neighbour goes to
+   * `#known`, the peers that this node was connected to. Without this record, it would go to `#heardOf`, the peers that
+   * this node has only seen in the catalog.
    */
   neighbourAdded(peer: PeerId): void {
     this.#pastNeighbours.delete(peer)

@@ -7,8 +7,8 @@ import type { PeerId } from '@mosaik/core'
  */
 const ENOUGH = 4
 /**
- * Number of connections above which a node drops its extra neighbours. It dialled those when it had fewer than `ENOUGH`
- * connections. With `ENOUGH` to `MANY` connections, a node neither adds nor drops extra neighbours.
+ * Number of connections above which a node drops its extra neighbours. Extra neighbours are the peers that a node dials
+ * while it has fewer than `ENOUGH` connections. With `ENOUGH` to `MANY` connections, a node neither adds nor drops any.
  */
 const MANY = 5
 const RING = 2 ** 32
@@ -21,7 +21,10 @@ const NEAR = RING / 16
 
 export interface RingPeer {
   readonly peerId: PeerId
-  /** The hash of the peer's id, whose first digits give its position on the ring. */
+  /**
+   * The hash of the peer's id. To choose neighbours, peers are arranged in a ring, and the first digits of this hash
+   * give the peer's position in it.
+   */
   readonly key: string
 }
 

@@ -8,7 +8,7 @@ export const REFUTATION_MS = 2000
  * peer of a full catalog.
  *
  * Each suspicion refers to one version of the suspected peer's catalog entry. Above the limit, the node first evicts
- * the suspicions whose version it does not have, and then the oldest ones.
+ * suspicions that refer to a version which is not in its own catalog. After those, it evicts the oldest suspicions.
  */
 const MAX_SUSPICIONS = 16_384
 /**
@@ -46,21 +46,21 @@ export interface ReportedSuspicion extends Suspicion {
 }
 
 /**
- * The result of adding a suspicion (a report that a peer is unreachable). Each suspicion refers to one version of that
+ * The result of adding a suspicion (a report that a peer is unreachable). Each suspicion names one version of that
  * peer's catalog entry.
  *
  * - `news`: the suspicion is new and must be forwarded.
- * - `early`: it refers to a version that has not arrived yet, and is kept until that version arrives.
- * - `void`: it is ignored. Either it is already known, or a stored suspicion refers to the current version and this one
- *   does not.
+ * - `early`: it names a version that this node has not received yet. It is kept until that version arrives.
+ * - `void`: it is ignored, for one of two reasons. It is already known. Or it names a version other than the current
+ *   one, while a suspicion about the current version is already stored.
  */
 export type SuspicionOutcome = 'news' | 'early' | 'void'
 
 interface Held extends Suspicion {
   /**
-   * Monotonic time since which this suspicion (a report that a peer is unreachable) has been known. It is the time at
-   * which this node received the report, minus the time for which the sending neighbour said it had already known of
-   * it.
+   * Monotonic time since which this suspicion (a report that a peer is unreachable) has been known. It includes the
+   * time for which the neighbour that sent the report had already known of it. For example, if the neighbour had known
+   * for 2 s, this value is 2 s before the report arrived.
    */
   readonly receivedAt: number
   /** Monotonic time at which the suspicion is confirmed, unless the peer refutes it first. */
@@ -69,8 +69,11 @@ interface Held extends Suspicion {
 }
 
 /**
- * Stores the suspicions (reports of unreachable peers) that this node has raised or received. The callback `latest`
- * takes a hashed peer id, and returns the version id of that peer's latest entry.
+ * Stores the suspicions (reports of unreachable peers) that this node has raised or received.
+ *
+ * Each suspicion refers to one version of the suspected peer's catalog entry. To tell whether that version is current,
+ * the class calls `latest`. This callback takes a hashed peer id, and returns the id of the latest version of that
+ * peer's entry.
  */
 export class Suspicions {
   readonly #latest: (key: string) => string | undefined
@@ -95,11 +98,12 @@ export class Suspicions {
   }
 
   /**
-   * Called when a new version of a peer's entry arrives, to update any suspicion against that peer. A suspicion is a
-   * report that the peer is unreachable, and it refers to one version of the peer's entry.
-   * - If the suspicion refers to the new version, it arrived early and now takes effect. The method returns true, and
-   *   the caller must forward the suspicion.
-   * - If the suspicion refers to any other version, the new version refutes it, and it is dropped.
+   * Updates the suspicion against a peer, if there is one, when a new version of that peer's catalog entry arrives. A
+   * suspicion is a report that the peer is unreachable, and it refers to one version of the peer's entry.
+   * - If the suspicion refers to the new version, it has merely reached this node before the entry did. It takes effect
+   *   now. The method returns true, and the caller must forward the suspicion.
+   * - If the suspicion refers to any other version, the new entry counts as proof that the peer is alive. The suspicion
+   *   is dropped.
    */
   arrived(key: string): boolean {
     const held = this.#held.get(key)

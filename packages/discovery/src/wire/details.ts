@@ -80,8 +80,11 @@ export function checkLimits(details: Details): void {
 }
 
 /**
- * Returns a list with one extra ticket that carries `about`, the node's label and names. Returns an empty list if that
- * ticket would not fit into the catalog entry. Leaving it out is harmless, because `about` is only for display.
+ * Packs `about` (the node's label and names) into an extra ticket, which is how a catalog entry carries that
+ * information. Returns a list with that one ticket.
+ *
+ * Returns an empty list if the ticket would not fit into the entry. Leaving it out is harmless, because `about` is only
+ * for display.
  */
 function aboutIfItFits(details: Details): Ticket[] {
   if (details.about === undefined || details.tickets.length >= MAX_TICKETS) return []

@@ -11,8 +11,9 @@ export const MAX_ENTRY_ADDRESSES = 32
 /** Maximum size of the encoded content of one entry, in bytes. */
 export const MAX_DETAILS_BYTES: number = 512 * 1024
 /**
- * Maximum size of a catalog entry's content that is gossiped along with the entry's announcement, in bytes. Every node
- * has to fetch larger content separately. For short content, that would cost more than gossiping it.
+ * Maximum size of a catalog entry's content that is included in the entry's gossip announcement, in bytes. Larger
+ * content is left out, and every node fetches it separately. Small content is included, because those fetches would
+ * cost more than gossiping it.
  */
 export const MAX_ANNOUNCED_BYTES = 1024
 /** Maximum size of the signed part (the head) of a catalog entry or departure notice, in bytes. */
@@ -44,5 +45,5 @@ export const MAX_FETCH = 256
 export const MAX_SUSPICIONS_PER_MESSAGE = 4096
 /** Maximum size of a ping message, in bytes. A ping has no payload. */
 export const MAX_PING_BYTES = 64
-/** Maximum number of pings on one link. */
+/** Maximum number of pings that a peer may send on one link (one stream of the ping protocol). */
 export const MAX_PINGS = 16

@@ -51,8 +51,9 @@ interface HeadParts {
 }
 
 /**
- * Signs this node's entry or departure. The signed part (the head) is
+ * Signs this node's catalog entry, or its notice that it has left. The signature covers a small header (the head):
  * `[1, network, peer id, startedAt, updatedAt, content digest | null]`.
+ * The digest is null in a notice that the node has left.
  */
 export function signStatement(parts: HeadParts, mark: UniqueId, sign: (bytes: Uint8Array) => Uint8Array): Statement {
   const { peerId, startedAt, updatedAt, details } = parts
@@ -69,7 +70,10 @@ export type WireHead = readonly [bytes: Uint8Array, signature: Uint8Array]
  */
 export type WireStatement = readonly [bytes: Uint8Array, signature: Uint8Array, details: Uint8Array | null]
 
-/** The decoded signed part of an entry or departure. `foreign` is true if it belongs to another network. */
+/**
+ * The decoded signed part of a peer's catalog entry or departure notice. `foreign` is true if it was signed for another
+ * network.
+ */
 export type DecodedHead = { readonly head: Head; readonly foreign: boolean }
 
 /**
@@ -80,7 +84,8 @@ export function decodeHead([bytes, signature]: WireHead, mark: UniqueId): Decode
   const text = toLatin1(bytes) + toLatin1(signature)
   let read = heads.get(text)
   if (read === undefined) {
-    // Copy the bytes: the head is kept for a long time, and a view would retain the whole message.
+    // Copy the bytes, because the decoded result is cached for a long time. A view would keep the whole received
+    // message in memory.
     read = readHead(new Uint8Array(bytes), new Uint8Array(signature))
     heads.add(text, read, read.head.peerId)
   }
@@ -130,7 +135,10 @@ export function decodeDetailsOf(head: Head, bytes: Uint8Array): EncodedDetails {
   return bytes.length > MAX_ANNOUNCED_BYTES ? details : allDetails.add(name, details, head.peerId)
 }
 
-/** Whether these bytes match the content digest in an entry's signed head. */
+/**
+ * Whether `details` is the content of the catalog entry that `head` belongs to. `head` is the entry's small signed
+ * part, which names the content by its digest.
+ */
 export function isOf(head: Head, details: Uint8Array): boolean {
   const known = allDetails.get(head.peerId + head.details)
   return (known !== undefined && compareBytes(known.bytes, details) === 0) || detailsId(details) === head.details

@@ -15,7 +15,10 @@ const WANTED_BYTES = KEY_BYTES + ABBREVIATED_BYTES
 const MAX_ITEMS = MAX_CATALOG_PEERS + MAX_TOMBSTONES + 1
 
 export type SyncMessage =
-  /** Starts a comparison, with the sender's clock and the root hash of its catalog. */
+  /**
+   * Starts a comparison of two catalogs. `now` is the sender's current time, and `root` is a hash of the sender's whole
+   * catalog.
+   */
   | { readonly type: 'compare'; readonly now: number; readonly root: UniqueId }
   /**
    * The reply to `compare`. A catalog is divided into buckets, and `hashes` holds the hash of each, to show where the

@@ -13,8 +13,8 @@ const PER_PEER = { burst: 64, everyMs: 250 }
 /** Maximum number of peers whose rate limit state is stored. */
 const MAX_PEERS = 1024
 /**
- * Maximum time for which a link from a peer that requests a report stays open, in ms. It is long enough for the peer to
- * have this node measure its rates, which takes at most 10 s.
+ * Maximum lifetime of a link on which a peer requests a report, in ms. A peer may spend up to 10 s measuring this
+ * node's traffic rates, so the link must stay open longer than that.
  */
 const LINK_MS = 20_000
 /** Time for which a report is cached, in ms, so that many concurrent readers cost no more than one. */

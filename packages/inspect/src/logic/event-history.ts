@@ -26,9 +26,10 @@ export const MAX_HISTORY: number = 3 * MAX_PER_TOPIC
  */
 const EXPIRED_MS = 300_000
 /**
- * Time within which a restarted node's new catalog entry is expected to arrive after the node has connected, in ms.
- * Until the entry arrives, the node looks like its old process, and is recorded as `returned`. That event is removed
- * again if the new entry arrives within this time.
+ * Maximum expected delay between a restarted node connecting and its new catalog entry arriving, in ms.
+ *
+ * Only the new entry reveals the restart. Until it arrives, the old process seems to have come back, so the history
+ * records a `returned` event. If the new entry arrives within this time, that event is removed again.
  */
 const ENTRY_MS = 5_000
 
@@ -82,7 +83,10 @@ export class EventHistory {
     else if (isYounger) this.#addNode('joined', entry, now)
   }
 
-  /** Records that an entry was removed from the catalog. `wallTime` is in ms since the epoch. */
+  /**
+   * Records that a peer's entry was removed from the catalog. `now` is the monotonic time in ms, and `wallTime` is the
+   * same moment in ms since the epoch.
+   */
   removed(peer: PeerId, now: number, wallTime: number): void {
     const entry = this.#entries.get(peer)
     this.#entries.delete(peer)
@@ -107,8 +111,8 @@ export class EventHistory {
   /**
    * Corrects the event history when a peer that appeared to be up turns out to have restarted. `run` is the catalog
    * entry of the peer's old process. There are two cases:
-   * - The history says that the old process has just come back (a `returned` event). In fact the new process had
-   *   connected, and its catalog entry had not arrived yet. The wrong event is removed.
+   * - The history has a recent `returned` event, which says that the old process is reachable again. That event is
+   *   wrong, and is removed: it was the new process that had connected, before its catalog entry arrived.
    * - Otherwise, nobody noticed that the old process had stopped. A `lost` event is recorded for it now.
    */
   #restarted(run: PeerEntry, now: number): void {

@@ -2,8 +2,9 @@ import { shortId } from '@mosaik/core'
 import type { GroupId, LoggedWarning } from '@mosaik/core'
 
 /**
- * Matches the "group NAME" or "collection NAME" prefix of a warning, so that the name can be hidden. It matches any
- * name, and so also covers groups that have since been closed.
+ * Matches the "group NAME" or "collection NAME" prefix of a warning, so that the name can be hidden. The pattern
+ * matches any name, not only those of this node's open groups. That is needed because a warning may be about a group
+ * that has since been closed.
  */
 const TITLE = /^(group|collection) .*?(?=(?: waits)?: )/
 

@@ -6,8 +6,8 @@ export const INSPECT_PROTOCOL = '/mosaik/inspect/1.0'
 export const MAX_REPORT_BYTES: number = 1024 * 1024
 export const MAX_INSPECT_REQUEST_BYTES = 1024
 /**
- * Maximum number of report requests on one link. Two are enough, because a caller can compute rates from the difference
- * between two reports.
+ * Maximum number of reports that a caller may request on one link. A caller that measures rates needs two, because it
+ * computes the rates from the difference between them. No caller needs more.
  */
 export const MAX_REQUESTS = 2
 

@@ -65,9 +65,10 @@ export interface Ack {
   readonly proof: UniqueId
   readonly incarnation: string
   /**
-   * Sequence number of the latest hello frame that the accepting node has sent in its own dials. It matters when both
-   * nodes dial each other at once. The dialer that receives this ack then ignores the accepting node's hellos up to
-   * this number, because they belong to dials that were given up.
+   * Sequence number of the latest hello frame that the sender of this ack has sent in its own dials.
+   *
+   * It is needed when two nodes dial each other at once. If B accepts A's connection, B gives up its own dials, but
+   * their hellos may still reach A. A therefore ignores B's hellos up to this number.
    */
   readonly crossing: number
 }

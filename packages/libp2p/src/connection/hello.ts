@@ -49,8 +49,11 @@ export interface HelloExchangeInit {
 }
 
 /**
- * Describes each way in which the network secrets of two nodes can differ. The key is the detail text of the refusal
- * (code 101). The value has one description for the acceptor, which refuses, and one for the dialer.
+ * The ways in which the network secrets of two nodes can differ. In each case, the node that accepted the connection
+ * refuses it with code 101.
+ *
+ * Each key is the detail text that is sent with that refusal. Its value describes the mismatch twice: as the accepting
+ * node sees it, and as the dialling node sees it.
  */
 const MISMATCHES = {
   SecretRequired: { acceptor: 'missing-on-peer', dialer: 'missing-on-this-node' },
@@ -61,9 +64,11 @@ const MISMATCHES = {
 const OTHER_NETWORK: HelloRefusal = { reason: CloseReasons.DifferentNetwork, label: 'network', detail: CloseReasons.DifferentNetwork.name }
 
 export function createHelloExchange({ id, networkId, secrets, keys }: HelloExchangeInit, incarnation: string): HelloExchange {
-  // A hello contains a proof that its sender knows the network id. A node that requires a network secret makes that
-  // proof with `closedId` instead. Older releases, which do not support secrets, cannot verify such a proof and refuse
-  // the connection. That is intended.
+  // The first frame of a connection (the hello) contains a proof that its sender knows the network id. A node that
+  // requires a network secret computes that proof from `closedId` instead of from the network id.
+  //
+  // This deliberately shuts out older releases that do not support secrets: they cannot verify such a proof, and so
+  // refuse the connection.
   const closedId = deriveId(networkId, 'closed')
   const fields = (proof: UniqueId): AckFields => ({ version: CONTROL_VERSION, proof, incarnation })
   const provesName = (network: UniqueId, peer: PeerId, proof: UniqueId): boolean =>

@@ -66,8 +66,11 @@ const MAX_UNVERIFIED = 512
 export const GOODBYE_MS = 1500
 
 /**
- * Time for which a disconnected peer's incarnation ids are remembered, ms. A peer gets a new incarnation id at each
- * restart, and never uses an old one again. So if old ids keep coming back, two running nodes have the same secret key.
+ * Time for which this node remembers the incarnation ids of a disconnected peer, in ms. A peer picks a new incarnation
+ * id at each start, and never uses an old one again.
+ *
+ * The remembered ids reveal two running nodes that share a secret key, and so a peer id. Such nodes look like one peer
+ * that keeps reconnecting with an old incarnation id.
  */
 const INCARNATION_RETENTION_MS = 60_000
 
@@ -141,8 +144,9 @@ export class ConnectionManager {
   }
 
   /**
-   * Waits for the handshake of a new connection. It also resolves if the same peer passes the handshake on another
-   * connection. Rejects with the cause if the handshake fails.
+   * Waits until the handshake on a new connection has succeeded, and resolves to the verified connection to that peer.
+   * The result may be a different connection, if the same peer has passed the handshake on that one instead. Rejects
+   * with the cause if the handshake fails.
    */
   async settled(connection: Connection, signal: AbortSignal): Promise<PeerConnection> {
     const conn = this.#byConnection.get(connection)
@@ -318,8 +322,8 @@ export class ConnectionManager {
    * Starts Mosaik's handshake on a connection that this node has dialled: opens the control stream, and sends the hello
    * frame on it.
    *
-   * The peer may offer TLS ports on that stream. This node then dials those ports before it sends the hello. If a TLS
-   * connection succeeds, it replaces `conn`, and no hello is sent on `conn`.
+   * The peer may use the control stream to list ports on which it accepts TLS. This node then dials those ports before
+   * it sends the hello. If such a TLS connection succeeds, it replaces `conn`, and no hello is sent on `conn`.
    */
   async #sendHello(conn: PeerConnection, { attempt, upgrade }: Dialled): Promise<void> {
     const { selector } = this.#init
@@ -454,8 +458,8 @@ export class ConnectionManager {
    */
   #keepForeign(conn: PeerConnection, error: MosaikError): boolean {
     if (!this.#isTolerated(conn)) return false
-    // If the network requires a secret, never keep an inbound connection that has failed the handshake. Such a node
-    // keeps an unverified connection only if it dialled the relay or DHT server itself.
+    // If this node requires a network secret, keep the connection only if this node dialled the relay or DHT server
+    // itself. Never keep an inbound connection that has failed the handshake.
     if (!this.#init.secrets.isOpen && conn.connection.direction === 'inbound') return false
     for (const other of this.#conns.values()) if (other.peer === conn.peer && other.state === 'foreign') return false
     conn.state = 'foreign'

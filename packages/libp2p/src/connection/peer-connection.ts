@@ -9,11 +9,12 @@ import type { OpenStream } from '../stream/byte-stream.ts'
 /**
  * The state of a connection:
  *
- * - `new`: the hello has not been acked yet.
+ * - `new`: the handshake is unfinished, because the dialer's first frame (the hello) has not been acknowledged yet.
  * - `verified`: this is the one active connection to the peer.
  * - `retired`: another connection has taken over, and this one stays open until its streams end.
- * - `leaving`: the peer has sent a goodbye.
- * - `foreign`: the peer is a tolerated relay or DHT server outside this network. Mosaik's streams are refused.
+ * - `leaving`: the peer has announced a graceful close, with a goodbye frame.
+ * - `foreign`: the peer is a relay or DHT server outside this network. The connection is allowed, but Mosaik's streams
+ *   are refused on it.
  * - `closed`: the connection has ended.
  */
 export type PeerConnectionState = 'new' | 'verified' | 'retired' | 'leaving' | 'foreign' | 'closed'

@@ -34,9 +34,11 @@ export interface GateInit {
  * libp2p service learns of the connection.
  */
 export function gateConnection(connection: Connection, init: GateInit): void {
-  // `isOpen` means that this node also admits peers without a secret, so it never restricts the streams that a peer
-  // opens. If this node dialled the connection, it still delays its own streams until the handshake has ended. The peer
-  // may require a secret, and would then refuse streams that are opened earlier.
+  // `isOpen` means that this node also admits peers without a network secret. Such a node never restricts the streams
+  // that a peer opens.
+  //
+  // However, a peer that this node has dialled may require a secret. That peer would refuse streams that are opened
+  // before the handshake has ended. So on an outbound connection, this node still delays its own streams until then.
   if (init.isOpen && connection.direction === 'inbound') return
   gateOutboundStreams(connection, init)
   if (init.isOpen) return
@@ -90,9 +92,12 @@ function restrictProtocols(connection: Connection, { connections }: GateInit): v
 }
 
 /**
- * Holds back the streams that the peer opens on a connection that this node has dialled, until Mosaik's handshake has
- * ended. The peer completes the handshake by sending an ack frame, and may open streams right after that. Those streams
- * can reach this node before the ack does.
+ * Holds back the streams that the peer opens, until Mosaik's handshake has ended. Used on connections that this node
+ * has dialled.
+ *
+ * The peer completes the handshake by sending an ack frame, and may open streams right after that. Such a stream can
+ * reach this node before the ack does. The peer is not verified yet at that moment, so the stream would be refused if
+ * it were not held back.
  */
 function holdInboundStreams(connection: Connection, { connections, metrics }: GateInit): void {
   const { muxer, onIncomingStream } = connection as unknown as ConnectionInternals

@@ -12,8 +12,8 @@ import type { TlsConnection } from '../transport/tls/connection.ts'
 import { NEAR_MS } from '../transport/tls/transport.ts'
 
 /**
- * Timeout for dialling the TLS ports that a peer has offered, ms. The handshake on the original connection waits this
- * long at most.
+ * Timeout for switching a new connection to TLS, ms. To switch, this node dials the TLS ports that the peer has
+ * offered. Meanwhile, Mosaik's handshake on the original connection waits, for at most this time.
  */
 const TLS_DIAL_MS = 1000
 /** Time for which a TLS address is skipped after it has failed, ms. */

@@ -191,7 +191,9 @@ export class Dialer {
   #race(addresses: readonly string[], peer: PeerId | undefined, signal: AbortSignal, upgrade?: Upgrade): HappyEyeballs {
     const { clock, connections, selector } = this.#init
     const attempt = (address: string, either: AbortSignal): Promise<PeerConnection> => this.#attempt(address, peer, either, upgrade)
-    // The peer may connect to this node before the dial succeeds.
+    // If the peer connects to this node while the dial is running, that inbound connection can serve as the dial's
+    // result. This does not apply while an existing connection is being replaced (an upgrade), because the old
+    // connection would be taken as the result.
     const mayArrive = peer !== undefined && !connections.isUpgrading(peer)
     const arrival = (either: AbortSignal): Promise<PeerConnection> => connections.whenVerified(peer!, either)
     const race = new HappyEyeballs(
@@ -218,11 +220,11 @@ export class Dialer {
       if (isPeerId(found) && upgrade?.isEphemeral !== true) book.learn(found, [splitAddress(address).address])
       return conn
     } catch (error) {
-      // If the dial was cancelled, close its connection, unless that is already the peer's current connection.
-      //
-      // Also keep it if the dial is an upgrade, which replaces an existing connection. The peer may already have
-      // switched to the new connection and closed the old one, while its confirmation (the ack frame) is still on the
-      // way.
+      // If the dial was cancelled, the connection that it has opened is normally closed below. The connection is kept
+      // in two cases:
+      // - It has already become the current connection to the peer.
+      // - The dial is an upgrade, which replaces an existing connection. The peer may already have switched to the new
+      //   connection and closed the old one, although its confirmation (the ack frame) has not arrived here yet.
       const isUnwanted = upgrade === undefined && connections.current(found as PeerId)?.connection !== connection
       // Keep the connection open if the caller timed out during a TLS handshake that several dials can share. The next
       // caller can then reuse the connection.
@@ -235,8 +237,9 @@ export class Dialer {
   /**
    * Dials one address, after waiting until fewer than `MAX_PARALLEL_DIALS` dials are running.
    *
-   * The caller's `signal` is not passed to libp2p, whose transports keep listening to a signal even after the dial has
-   * succeeded. The dial gets a signal of its own instead, which cannot abort once the dial is over.
+   * The caller's `signal` is not passed to libp2p, because libp2p's transports keep listening to a signal and would
+   * react to an abort even after the dial has succeeded. The dial gets a signal of its own instead, which cannot abort
+   * once the dial is over.
    */
   async #dial(address: string, signal: AbortSignal): Promise<Connection> {
     const { clock } = this.#init

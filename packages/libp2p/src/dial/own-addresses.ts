@@ -33,8 +33,9 @@ export interface OwnAddresses {
 }
 
 /**
- * Tracks the addresses of a started node: those of its listeners, on the machine's current interfaces, and the
- * announced ones.
+ * Tracks the addresses at which a started node can be dialled. They come from two sources:
+ * - the node's listeners, on the network interfaces that the machine currently has;
+ * - additional addresses that are announced for the node.
  */
 export function watchAddresses(node: Libp2pNode, options: ResolvedOptions, clock: Clock, logger: Logger): OwnAddresses {
   const { id } = options

@@ -11,8 +11,8 @@ import { hostOf, isNearTls } from './logic/dial-order.ts'
  */
 export const BUSY_PEER_MS = 60_000
 /**
- * Limit on keeping handshakes running without a caller. Normally a handshake continues after its callers time out, so
- * that the next dial can reuse it. If more than this many handshakes are pending, it is cancelled instead.
+ * Number of pending handshakes above which an abandoned handshake is cancelled. A handshake is abandoned when all dials
+ * that waited for it have timed out. Up to this limit it keeps running, so that the next dial can reuse it.
  */
 export const MAX_PENDING = 256
 
@@ -20,7 +20,10 @@ export interface PendingHandshakesInit {
   readonly clock: Clock
   /** Aborts when the endpoint closes. */
   readonly closing: AbortSignal
-  /** Dials one address. `onStalled` is called if the TLS handshake makes no progress although the peer is not busy. */
+  /**
+   * Dials one address. `onStalled` is called if the TLS handshake is stuck because its packets get lost. It is not
+   * called if the peer is merely busy.
+   */
   readonly dial: (address: string, signal: AbortSignal, onStalled?: () => void) => Promise<Connection>
   /**
    * Resolves when Mosaik's own handshake (hello and ack) on a new connection has succeeded, and rejects when it has
@@ -30,7 +33,10 @@ export interface PendingHandshakesInit {
 }
 
 interface Handshake {
-  /** Key that identifies the peer and its host. */
+  /**
+   * The peer id and host of the dialled address, joined into one key. Dials over other transports use it to find the
+   * handshakes that they must wait for.
+   */
   readonly target: string
   readonly connection: Promise<Connection>
   /** Resolves when other dials no longer need to wait for this handshake, because it has ended or makes no progress. */
@@ -58,9 +64,11 @@ export class PendingHandshakes {
   /** Pending handshakes, keyed by the full address (with `/p2p/<peer id>`). */
   readonly #pending = new Map<string, Handshake>()
   /**
-   * Addresses at which dials do not share a handshake, so that each dial starts its own. An address is added when
-   * sharing has proved useless: a handshake was kept running after its callers had timed out, and then failed anyway.
-   * This can happen if a proxy accepts TCP connections for a peer that is reachable only over QUIC.
+   * Addresses for which each dial starts its own TLS handshake, instead of sharing one with other dials.
+   *
+   * A shared handshake keeps running after its callers have timed out, in case the peer is merely busy. If it then
+   * fails anyway, the wait was useless, and the address is added here. That can happen if a proxy accepts TCP
+   * connections for a peer that is reachable only over QUIC.
    */
   readonly #unresponsive = new Set<string>()
   readonly #unresponsiveExpiry: Expiry<string>
@@ -126,9 +134,11 @@ export class PendingHandshakes {
     }
     const onEnd = (): void => {
       this.#forget(address, handshake)
-      // Dials to the same peer over other transports may be waiting for this handshake to end. If it has succeeded,
-      // they are no longer needed, and their callers cancel them. Release them one event-loop iteration later, so that
-      // the cancellation comes before they start.
+      // Resolve the promise on which other dials to this peer are waiting, but only in the next event-loop iteration.
+      // Those dials use other transports, and were held back until this handshake ended.
+      //
+      // If the handshake has succeeded, the peer is connected, and the code that started those dials cancels them. The
+      // delay lets it do so before they begin.
       clock.turn(resolve)
     }
     void connection.then(hello).catch(onFailure).then(onEnd)
@@ -136,10 +146,13 @@ export class PendingHandshakes {
   }
 
   /**
-   * Called when the last caller that was waiting for a handshake has given up. Normally this cancels the handshake.
+   * Called when the last caller that was waiting for a handshake has given up. Cancels the handshake, unless the peer
+   * seems merely busy.
    *
-   * The handshake continues if the peer seems merely busy: the caller timed out, but the handshake has not stalled.
-   * Even then it is cancelled if more than `MAX_PENDING` handshakes are pending.
+   * The handshake keeps running only if all of these hold:
+   * - The caller gave up because of a timeout.
+   * - The handshake has not stalled. A stall means that its packets were lost.
+   * - At most `MAX_PENDING` handshakes are pending.
    */
   #abandon(address: string, handshake: Handshake, reason: unknown): void {
     handshake.isOverdue = true

@@ -7,14 +7,14 @@ import type { GossipStreams } from './streams.ts'
 export const BUSY_MS = 2_000
 export const QUIET_MS = 10_000
 /**
- * Time for which the router keeps the short heartbeat interval (`BUSY_MS`) after the mesh has changed, ms. It covers 15
- * short heartbeats, which is how long a pruned peer may need to rejoin the mesh.
+ * Time for which the router keeps the short heartbeat interval (`BUSY_MS`) after the gossipsub mesh has changed, ms. A
+ * peer that was pruned from the mesh may need 15 heartbeats to rejoin it, and this time covers 15 short ones.
  */
 const SETTLING_MS = 30_000
 /**
- * Number of messages between two heartbeats above which the router counts as busy. A busy router keeps the short
- * heartbeat interval (`BUSY_MS`). Its message caches are emptied only on a heartbeat, and would grow large during a
- * long interval.
+ * Number of messages between two heartbeats above which the router counts as busy, and keeps the short heartbeat
+ * interval (`BUSY_MS`). The router empties its message caches only on a heartbeat. With heavy traffic and a long
+ * interval, those caches would grow large.
  */
 const FEW_MESSAGES = 64
 
@@ -44,8 +44,9 @@ export class HeartbeatSchedule {
   /**
    * Returns the time until the next gossipsub heartbeat, in ms. Called at each heartbeat.
    *
-   * `isMeshComplete` is true if every subscriber is in the mesh, and so receives messages directly. No peer then
-   * depends on the IHAVE announcements that heartbeats send, so heartbeats can stay slow despite a few messages.
+   * Heartbeats normally speed up when there are messages, because peers outside the mesh learn of a message only from a
+   * heartbeat's IHAVE announcement. `isMeshComplete` is true if every subscriber is in the mesh, and so receives
+   * messages directly. Heartbeats then stay slow as long as there are only a few messages.
    */
   next(now: number, isMeshComplete: boolean): number {
     const messages = this.#messages
@@ -90,8 +91,8 @@ export async function createRouter(
     ignoreDuplicatePublishError: true,
     emitSelf: false,
     heartbeatInterval: BUSY_MS,
-    // With this short backoff, a node that leaves a topic and joins it again is back in the mesh after a second or two
-    // instead of ten.
+    // Time that a node must wait before it rejoins the mesh of a topic that it has left, ms. With this short value, the
+    // node is back in the mesh after a second or two instead of ten.
     unsubcribeBackoff: 1_000,
     pruneBackoff: 10_000,
     maxInboundDataLength: MAX_RPC_BYTES,

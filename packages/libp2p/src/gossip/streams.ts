@@ -13,14 +13,15 @@ const OPEN_TIMEOUT = 5_000
 const HEALTHY_AFTER = 30_000
 const RETRY = { initial: 200, factor: 2, max: 10_000, jitter: 0.5 } as const
 /**
- * Limits for inbound gossip streams that wait for their connection to pass the handshake: the longest wait in ms, and
- * the maximum number of waiting streams. Beyond either limit, the stream is reset.
+ * Limits for inbound gossip streams that arrive before their connection has passed Mosaik's handshake, and must wait
+ * for it. `PARK_TIMEOUT` is the longest wait in ms, and `MAX_PARKED` is the maximum number of waiting streams. A stream
+ * that exceeds either limit is reset.
  */
 const PARK_TIMEOUT = 10_000
 const MAX_PARKED = 1024
 /**
- * Maximum number of gossip streams per connection. Gossip needs one stream in each direction, and a second one while
- * the first is being replaced.
+ * Maximum number of gossip streams per connection, in each direction. Gossip normally needs one stream per direction.
+ * While that stream is being replaced, the old and the new one are both open.
  */
 const MAX_STREAMS = 4
 
@@ -246,16 +247,16 @@ interface PeerStreams {
   /** The stream on which this node writes. */
   outbound: Stream | undefined
   /**
-   * True once the gossip router has taken the outbound stream, and can therefore write to the peer. Until then, the
+   * Whether the gossip router has taken the outbound stream, and can therefore write to the peer. Until then, the
    * peer's inbound stream is withheld from the router.
    *
-   * This order lets the router add the peer to its mesh as soon as it reads the peer's topic subscription. If the
-   * router read the subscription before it could respond, it would add the peer only a second later.
+   * The inbound stream carries the peer's topic subscription. If the router can already respond when it reads that
+   * subscription, it adds the peer to its mesh at once. Otherwise it would do so only a second later.
    */
   ready: boolean
   /** The stream on which the peer writes. */
   inbound: Stream | undefined
-  /** An inbound stream that arrived before the router was ready. */
+  /** An inbound stream that is being withheld from the gossipsub router, because it arrived while `ready` was false. */
   waiting: Stream | undefined
   opening: boolean
   openedAt: number
@@ -296,11 +297,11 @@ function release(peerStreams: PeerStreams, reason: string): void {
 }
 
 /**
- * Returns a fake connection through which the gossip router gets an outbound stream that is already open. When the
- * router calls `newStream`, the fake calls `taken` and returns a wrapper of `stream`.
+ * Returns a fake connection that hands an already open outbound `stream` to the gossip router. When the router calls
+ * `newStream`, the fake calls `taken` and returns a wrapper of `stream` instead of opening a new one.
  *
- * The fake has only the properties and methods that the router uses. The router thus cannot open streams of its own,
- * which `GossipStreams` would not know about.
+ * This keeps the router from opening streams of its own, which `GossipStreams` would not know about. The fake has only
+ * the properties and methods that the router uses.
  */
 function outboundProxy(connection: Connection, stream: Stream, taken: () => void): Connection {
   const proxy = {

@@ -29,9 +29,10 @@ const ASK_INTERVAL = 10_000
 const CHECK_INTERVAL = 30 * 60_000
 const RETRY_INTERVAL = 90_000
 /**
- * Minimum time between two dial-backs to the same peer, ms. In a dial-back, a peer asks this node to dial it, so that
- * the peer learns whether it is reachable. Within this time, this node dials back at most `MAX_ANSWERED` different
- * peers.
+ * Minimum time between two dial-backs to the same peer, ms. In a dial-back, this node dials a peer at that peer's
+ * request, so that the peer learns whether it is reachable.
+ *
+ * In any period of this length, this node also dials back at most `MAX_ANSWERED` different peers.
  */
 const ANSWER_INTERVAL = 60_000
 const MAX_ANSWERED = 4_096
@@ -50,9 +51,10 @@ const NONE_REACHED: Reached = new Map()
 
 /**
  * Discovers public addresses that lead to this node but belong to no local interface. Examples are a cloud's 1:1 NAT
- * and a container with a published port. The node asks a verified peer on the internet which IP address its connection
- * comes from. The peer then dials the node back at that address. The node announces the addresses that the peer
- * reached.
+ * and a container with a published port. The steps are:
+ * 1. This node asks a verified peer on the internet which IP address this node's connection comes from.
+ * 2. The peer dials this node back at that IP address.
+ * 3. This node announces the addresses at which the peer reached it.
  */
 export async function createDialBack(host: ServiceHost): Promise<{ close(): Promise<void> }> {
   const dialBack = new DialBack(host)
@@ -156,9 +158,11 @@ class DialBack {
   }
 
   /**
-   * Returns true if this node already advertises a public address with the IP address `host`, so that it need not ask
-   * peers to dial it back there. The addresses in `found` do not count. They come from earlier dial-backs, and must be
-   * checked again.
+   * Returns true if this node already advertises a public address with the IP address `host`. In that case it need not
+   * ask peers to test that IP address by dialling back.
+   *
+   * The addresses in `found` are ignored here. They are advertised only because earlier dial-backs succeeded, so they
+   * must be tested again.
    */
   #has(host: string, found: Reached): boolean {
     const direct = this.#host.addresses.value.filter((address) => distance(address) === 'public')
@@ -272,8 +276,9 @@ export type Reached = ReadonlyMap<string, number>
 const MAX_FAILURES = 2
 
 /**
- * Returns the addresses that remain confirmed after a check. `answers` tells for each address whether the dial-back
- * succeeded.
+ * Returns the addresses of this node that count as reachable after a dial-back check. In that check, a peer tries to
+ * dial each address, and `answers` tells whether it succeeded. A previously confirmed address (in `before`) is dropped
+ * only after `MAX_FAILURES` failed checks in a row.
  */
 export function afterCheck(before: Reached, answers: ReadonlyMap<string, boolean>): Reached {
   const next = new Map<string, number>()

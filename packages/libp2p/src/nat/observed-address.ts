@@ -17,7 +17,11 @@ export const OBSERVED_ADDRESS_PROTOCOL = '/mosaik/seen/1.0'
 const ANSWER_TIMEOUT = 5_000
 const MAX_STREAMS = 4
 const MAX_LINE_BYTES = 512
-/** The two length-prefixed lines of libp2p's protocol negotiation, which are sent in one write. */
+/**
+ * The bytes that ask a peer for this node's observed address. They are the two length-prefixed lines with which
+ * libp2p's protocol negotiation (multistream-select) selects `OBSERVED_ADDRESS_PROTOCOL`. Both lines are sent in one
+ * write.
+ */
 const QUESTION = Buffer.from(`\x13/multistream/1.0.0\n\x11${OBSERVED_ADDRESS_PROTOCOL}\n`)
 
 /** Serves the protocol that tells a peer the address from which its connection comes. */
@@ -44,11 +48,11 @@ export function quicOf(libp2p: Libp2p): OwnQuic | undefined {
 /**
  * Asks the peer of a connection for this node's address, as the peer sees it.
  *
- * Over QUIC, the request uses a new connection, opened from the UDP socket that this node uses for all its dials. The
- * existing connection is less reliable: after this node's address has changed, the peer still reports the old address
- * on it.
+ * Over QUIC, the request is sent on a new connection, from the UDP socket that this node uses for all its dials. The
+ * existing connection could give an outdated answer: after this node's address has changed, the peer still reports the
+ * old address on it.
  *
- * If the new connection fails, the request uses the existing one. The new connection fails if the peer was reached at a
+ * If the new connection fails, the request falls back to the existing one. That happens if the peer was reached at a
  * hole-punched port, or if several nodes share the peer's address.
  */
 export async function observedAddress(libp2p: Libp2p, connection: Connection, signal: AbortSignal): Promise<string> {

@@ -56,7 +56,10 @@ export interface GatewayClient {
   getGateway(location: URL, options: { readonly signal: AbortSignal }): Promise<Gateway>
 }
 
-/** Makes `client` find gateways with `search`. The library's own SSDP parser throws from its socket handler on unexpected packets. */
+/**
+ * Makes `client` find gateways with the given `search` function instead of its built-in search. The built-in SSDP
+ * parser throws on unexpected packets, and does so inside a socket handler, where the caller cannot catch the error.
+ */
 export function replaceSearch(client: GatewayClient, search: (signal: AbortSignal) => Promise<readonly URL[]>, logger: Logger): void {
   const known = new Map<string, Gateway>()
   client.findGateways = async function* ({ signal }) {

@@ -117,8 +117,8 @@ async function reserveSlot(connection: Connection, signal: AbortSignal): Promise
 }
 
 /**
- * Parses the `HopMessage` that responds to a reservation request, and returns the relay's addresses. The expiry is
- * ignored, because it refers to the relay's clock.
+ * Parses the `HopMessage` that responds to a reservation request, and returns the relay's addresses. The reservation's
+ * expiry time is ignored, because it is given by the relay's clock, which may differ from this node's.
  */
 function readAnswer(message: Uint8Array): readonly string[] {
   let status: unknown

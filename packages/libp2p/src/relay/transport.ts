@@ -19,15 +19,18 @@ interface StockTransport extends Transport, Startable {
 
 /**
  * Creates libp2p's circuit relay v2 transport, which dials `…/p2p-circuit/p2p/<id>` and accepts relayed connections.
- * Every endpoint has this transport, to reach peers behind a relay. It is loaded at the first relayed connection.
- * Reservations are made in `client.ts`.
+ * Every endpoint has this transport, so that it can reach peers behind a relay.
+ *
+ * libp2p's implementation is imported only when the first relayed connection is made. This transport does not reserve
+ * slots at relays; `client.ts` does that.
  */
 export function circuitTransport(components: Components): Transport & Startable {
   let stock: StockTransport | undefined
   const load = async (): Promise<StockTransport> => {
     const { circuitRelayTransport } = await import('@libp2p/circuit-relay-v2')
-    // Create libp2p's own relay transport, but never start it. Starting it would do only two things, and neither is
-    // needed: register its protocol handler, which `start` below does instead, and search for relays.
+    // Create libp2p's own relay transport, but never start it. Starting it would do only two things:
+    // - Register its protocol handler. The `start` function below does that instead.
+    // - Search for relays, which is not needed.
     stock ??= circuitRelayTransport()(components) as StockTransport
     // Stop libp2p from making relay reservations of its own. When a relay delivers a connection, libp2p reserves a slot
     // there unless it already has one. This override tells libp2p that it has one at every relay.

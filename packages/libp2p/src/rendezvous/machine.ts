@@ -10,20 +10,21 @@ import { PeerListeners, type PeerSource } from './source.ts'
 /** Interval at which the shared directory of discovery files is polled for changes, ms. */
 const POLL_MS = 250
 /**
- * Minimum time between two writes of this node's discovery file, ms. It also applies to retries after the file was
- * removed or could not be written.
+ * Minimum time between two writes of the file through which other processes on this machine discover this node, ms. The
+ * same pause applies before the file is written again after a failed write, or after it was removed.
  */
 const WRITE_AGAIN_MS = 5_000
 /**
- * Interval between two reports of a discovered peer while this node has no connections, in ms. Each report names one of
- * the peers whose files are in the shared directory. One peer at a time is enough, because the first connected peer
- * tells this node about all others.
+ * Interval at which a node without connections is told of another peer on this machine, in ms. The peers come from the
+ * shared directory in which the nodes on this machine list themselves. One peer at a time is enough, because the first
+ * connected peer tells this node about all others.
  */
 const ISOLATED_MS = 500
 /**
- * Interval between two reports of a discovered peer while this node already has connections, in ms. Each report names
- * one peer from the directory in which the nodes on this machine list themselves. A connected node keeps discovering
- * peers so that the two halves of a split network find each other again.
+ * Interval at which another peer on this machine is reported as discovered while this node already has connections, in
+ * ms. Each report names one peer from the directory in which the local nodes list themselves.
+ *
+ * A connected node keeps discovering peers so that the two halves of a split network find each other again.
  */
 const CONNECTED_MS = 10_000
 /** Maximum number of discovery files that are tracked, over all networks. Further files are ignored. */

@@ -9,7 +9,10 @@ import { PeerListeners, type PeerSource } from './source.ts'
 
 /** Interval between mDNS queries, ms. */
 const INTERVAL = 10_000
-/** Maximum number of peers that are remembered for listeners that are added later. */
+/**
+ * Maximum number of discovered peers to remember. They are remembered so that a listener that is added later still
+ * learns of them.
+ */
 const MAX_REMEMBERED = 256
 const NAME_BYTES = 16
 

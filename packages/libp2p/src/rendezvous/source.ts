@@ -12,7 +12,7 @@ export interface PeerSource {
   close(): Promise<void>
 }
 
-/** The listeners to which a source reports discovered peers. */
+/** The listeners to notify when a way of finding peers, such as mDNS, has discovered a peer. */
 export class PeerListeners {
   readonly #logger: Logger
   readonly #listeners = new Set<(addresses: readonly string[]) => void>()

@@ -15,7 +15,7 @@ export interface ByteStreamInit {
   readonly onBug: (error: unknown) => void
 }
 
-/** A stream with the additional state that the endpoint tracks. */
+/** A `ByteStream` that also exposes the state of its reader, which the endpoint needs for tracking open streams. */
 export interface OpenStream extends ByteStream {
   /** True once a reader is attached. */
   readonly attached: boolean

@@ -29,7 +29,10 @@ export class Libp2pDuplex implements Duplex {
   #held: Uint8Array[] = []
   #batch: Uint8Array[] = []
   #batched = 0
-  /** State of each direction. `delivered` means that the sink has been notified of the end. */
+  /**
+   * State of the stream's sending direction (`#outbound`) and receiving direction (`#inbound`). `ended` means that the
+   * peer has finished sending, and `delivered` that the reader (the sink) has been told so.
+   */
   #outbound: 'open' | 'ending' | 'finished' = 'open'
   #inbound: 'open' | 'ended' | 'delivered' = 'open'
   #closed: { readonly error: Error | undefined } | undefined
@@ -53,7 +56,7 @@ export class Libp2pDuplex implements Duplex {
 
   attach(sink: DuplexSink): void {
     this.#sink = sink
-    this.#onRoom() // If `send` told a writer to wait before this sink was attached, that writer still needs its `onDrain`.
+    this.#onRoom() // `send` may have returned false before a sink was attached. Call the new sink's `onDrain` if there is room now, because the writer is still waiting for it.
     this.resume()
   }
 
@@ -110,7 +113,7 @@ export class Libp2pDuplex implements Duplex {
     this.#batched = 0
     this.#attempt(() => this.#stream.send(bytes))
     if (this.#stream.writeBufferLength >= HIGH_WATER_BYTES) this.#starved = true
-    else this.#onRoom() // Wake a writer that `send` told to wait while this batch was pending.
+    else this.#onRoom() // The buffer has room. If `send` returned false while this batch was pending, tell the writer that it may continue.
   }
 
   /**
@@ -180,7 +183,10 @@ export class Libp2pDuplex implements Duplex {
     sink.onClosed(this.#closed.error)
   }
 
-  /** Calls libp2p and ignores the exception that it throws for a closed stream. The `close` event reports the cause. */
+  /**
+   * Runs `call`, an operation on the libp2p stream, and ignores the exception that libp2p throws if the stream is
+   * closed. No error is lost, because the stream's `close` event reports why it closed.
+   */
   #attempt<T>(call: () => T): T | undefined {
     try {
       return call()

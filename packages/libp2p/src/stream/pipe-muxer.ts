@@ -49,7 +49,8 @@ export class PipeMuxer extends TypedEventEmitter<StreamMuxerEvents<PipedStream>>
     connection.addEventListener('close', (event) => this.abort(event.error ?? new Error('the connection is closed')), { once: true })
   }
 
-  // Inbound streams wait in the transport until the first `stream` listener is added.
+  // Overridden to start accepting inbound streams when the first `stream` listener is added. Until then, inbound
+  // streams wait in the transport.
   override addEventListener(...args: Parameters<TypedEventEmitter<StreamMuxerEvents<PipedStream>>['addEventListener']>): void {
     super.addEventListener(...args)
     if (args[0] !== 'stream' || this.#accepting) return
@@ -58,9 +59,9 @@ export class PipeMuxer extends TypedEventEmitter<StreamMuxerEvents<PipedStream>>
       if (this.status === 'open') this.safeDispatchEvent('stream', { detail: this.#wrap(pipe, 'inbound') })
       else pipe.reset(new Error('the connection is closing'))
     }
-    // Start accepting streams one microtask later. libp2p adds its `stream` listener while it is still constructing the
-    // connection object. At that point, the check of the network secret is not installed yet, so a stream accepted now
-    // would bypass it.
+    // Start accepting streams one microtask later. libp2p calls this method to add its `stream` listener while it is
+    // still constructing the connection object. Mosaik's check of the network secret is installed on that object only
+    // afterwards, so a stream accepted now would bypass the check.
     queueMicrotask(() => this.#source.accept(onPipe))
   }
 

@@ -13,8 +13,11 @@ import { isOutOfResources } from '../system.ts'
 const VERSION_PROBE = Buffer.concat([Buffer.of(0xc0, 0x1a, 0x1a, 0x1a, 0x1a, 8), Buffer.from('mosaik..'), Buffer.of(0)], 1200)
 
 /**
- * Returns true if the host's kernel accepts or refuses a TCP connection within `ms`. Also returns true if this process
- * has no free socket, because the path may be intact.
+ * Tests whether TCP packets reach a host. Returns true if the host accepts or refuses a connection within `ms`, since
+ * either response proves that the network path works.
+ *
+ * Also returns true if this process cannot open a socket. The test cannot run then, and the path must not be declared
+ * broken without evidence.
  */
 export function tcpAnswers(host: string, port: number, ms: number): Promise<boolean> {
   const socket = connect({ host, port }).unref()

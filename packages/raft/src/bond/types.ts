@@ -14,7 +14,10 @@ export interface BondsOptions {
   readonly handshakeTimeout?: Duration
   /** Returns the name by which warnings refer to a group. Default: the group's id. */
   readonly labelOf?: (groupId: GroupId) => string
-  /** Clock that the bonds' links use to schedule the flushing of buffered frames. Default: the endpoint's clock. */
+  /**
+   * Clock with which the links between group members (bonds) schedule the sending of their buffered frames. Default:
+   * the endpoint's clock.
+   */
   readonly linkClock?: Clock
 }
 
@@ -113,12 +116,15 @@ export interface GroupTransport {
    */
   send(peer: PeerId, bytes: Uint8Array, options?: { readonly bulk?: boolean }): boolean
   /**
-   * Returns when a large (bulk) frame from `peer` last made progress, as a monotonic time. Such a frame arrives in
-   * fragments, and every fragment except the final one updates this time. Returns undefined if the time has not been
-   * set since the current link (bond) to the peer was established.
+   * Returns the monotonic time at which the latest fragment of a large (bulk) frame arrived from `peer`. It shows
+   * whether a frame that is still incomplete is making progress. The final fragment of a frame does not update the
+   * time. Returns undefined if no time has been recorded since the current link (bond) to the peer was established.
    */
   lastPieceAt(peer: PeerId): number | undefined
-  /** Sets the peers to bond with even if their catalog entries do not list the group. Replaces the previous set. */
+  /**
+   * Sets the peers to which this group should connect (bond) even if their catalog entries do not list the group.
+   * Replaces the previous set.
+   */
   want(peers: Iterable<PeerId>): void
   setObserver(observer: boolean): void
   /**
@@ -126,13 +132,13 @@ export interface GroupTransport {
    * during this node's first `ms` milliseconds in the network, because it may not have discovered all nodes yet.
    */
   isBondedWithAll(ms: number): boolean
-  /** Returns the catalog entries of the nodes that advertise the group but are not bonded with this node. */
+  /** Returns the catalog entries of the nodes that advertise the group but have no link (bond) to this node. */
   unbonded(): readonly PeerEntry[]
   /** Returns whether the tickets in `entry` are currently valid for the group. */
   admits(entry: PeerEntry): boolean
   /**
-   * Sets the group's status, a short message that the next heartbeat carries to every bonded peer. It replaces any
-   * status that has not been sent yet. Throws `ERR_TOO_LARGE` if it is longer than 64 bytes.
+   * Sets the group's status, a short message that the next heartbeat carries to every connected (bonded) peer. It
+   * replaces any status that has not been sent yet. Throws `ERR_TOO_LARGE` if it is longer than 64 bytes.
    */
   setStatus(status: Uint8Array): void
   /**
@@ -143,7 +149,7 @@ export interface GroupTransport {
   leave(reason?: CloseReason): Promise<void>
 }
 
-/** The bonds of a node: one stream for each peer, shared by all groups that both nodes have joined. */
+/** A node's bonds. A bond is one stream to a peer, shared by all groups that both nodes have joined. */
 export interface Bonds extends AsyncDisposable {
   /**
    * Advertises the group, and maintains a bond (a link between group members) with every node that also advertises it.

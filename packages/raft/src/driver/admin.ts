@@ -118,11 +118,15 @@ function because(reason: CloseReason, error: unknown): CloseReason {
  * that the state is up to date.
  */
 const READ_MS = 10_000
-/** Time after which a caller that has stopped reading is disconnected, ms. */
+/**
+ * Timeout for a peer that has requested this member's state but has stopped reading it, ms. The peer is then
+ * disconnected.
+ */
 const STALL_MS = 30_000
 
 /**
- * Sends the member's state at one log index, and resolves when the caller has closed the link. Rejects with
+ * Sends a consistent copy of this member's state to the peer that requested it, and resolves when that peer has closed
+ * the link. Unless `isStale` is set, a linearizable read first ensures that the state is up to date. Rejects with
  * `ERR_OFFLINE` or `ERR_TIMEOUT`.
  */
 async function sendState(link: Link, member: GroupMember, isStale: boolean): Promise<void> {

@@ -34,9 +34,10 @@ export interface ApplyListener {
   applied(session: string, number: number, outcome: BatchOutcome | undefined): void
   expired(session: string): void
   /**
-   * Called after an installed snapshot has replaced the table of client sessions. The snapshot's content is reported
-   * before this call: `opened` for each of its sessions, and `applied` for each batch of commands whose outcome it
-   * remembers.
+   * Called after an installed snapshot has replaced the table of client sessions. Two other callbacks have already
+   * reported the new table's content by then:
+   * - `opened` was called for each session in the snapshot.
+   * - `applied` was called for each batch of commands whose result the snapshot holds.
    */
   restored(): void
   /**
@@ -78,8 +79,8 @@ export class Applier {
   }
 
   /**
-   * Applies entries synchronously. Long-running entries (see `isLongWork`) must go to `applyLong` instead. Throws
-   * `ERR_GROUP_FAILED`.
+   * Applies entries synchronously. Entries that take long to apply (see `isLongWork`) must be passed to `applyLong`
+   * instead. Throws `ERR_GROUP_FAILED`.
    */
   apply(entries: readonly Span[], options?: ApplyOptions): void {
     const listener = options?.isQuiet === true ? QUIET : this.#listener
@@ -102,15 +103,20 @@ export class Applier {
   }
 
   /**
-   * Applies a long-running entry, such as a merge, in steps. The state changes only in the last step. Throws
-   * `ERR_GROUP_FAILED`.
+   * Applies a log entry that takes long to apply, such as one that completes a merge. The generator does the work in
+   * steps, so that other tasks can run in between. The state changes only in the last step. Throws `ERR_GROUP_FAILED`.
    */
   *applyLong({ data }: Entry): Steps<void> {
     if (beginsStamps(data)) yield* this.merger.beginStamps()
     else if (data.kind === 'piece' && this.merger.hasStamps && this.merger.expects(data)) yield* this.merger.mergeStaged(data.session)
   }
 
-  /** Applies entries that are not known to be committed, without notifying callers. Throws `ERR_GROUP_FAILED`. */
+  /**
+   * Applies the entries after the commit index, although they are not known to be committed. A member does this before
+   * its state is merged into another lineage, because these entries may hold acknowledged writes.
+   *
+   * The clients that submitted the commands are not notified. Throws `ERR_GROUP_FAILED`.
+   */
   *applyTail(entries: readonly Entry[]): Steps<void> {
     for (const [i, entry] of entries.entries()) {
       if (isLongWork(entry.data)) yield* this.applyLong(entry)

@@ -18,13 +18,14 @@ const BATCHES_PER_ITERATION = 12
  */
 export class BatchScheduler {
   /**
-   * Clock for Raft groups. This scheduler runs tasks in batches with two phases: first the groups process their events,
-   * then the links send the resulting frames. A task passed to this clock's `turn` method runs in the first phase.
+   * Clock for Raft groups. Its `turn` method schedules a task for the first of this scheduler's two phases. In that
+   * phase, the groups process their events. In the second, the links send the resulting frames.
    */
   readonly groups: Clock
   /**
-   * Clock for network links. A task passed to its `turn` method runs after the groups have processed their events, in
-   * the same event-loop iteration. A link can thus send the frames of all groups together.
+   * Clock for network links. A task passed to this clock's `turn` method runs in the current event-loop iteration, but
+   * only after all groups have processed their events. By then every group has queued its frames, so a link can send
+   * them together.
    */
   readonly links: Clock
   readonly #clock: Clock

@@ -61,8 +61,10 @@ export interface MemberEnvironment {
 }
 
 /**
- * One incarnation of a member: a Raft core with its log writer, bonds and timers. A member continues as a new
- * incarnation, with a new id, in two cases: it has lost acknowledged entries, or it moves to another lineage.
+ * One incarnation of a member: a running Raft core with its log writer, links to peers and timers. A member starts a
+ * new incarnation, with a new id, in two cases:
+ * - It has lost log entries that it had acknowledged.
+ * - It moves to another lineage.
  */
 export interface Incarnation {
   readonly id: string
@@ -76,8 +78,8 @@ export interface Incarnation {
    */
   readonly handingOver: ReadonlySet<PeerId>
   /**
-   * Advances the Raft core's clock. The member calls this twice per heartbeat interval; an idle core skips most ticks.
-   * `heard` maps each bonded peer to the ms since its last contact.
+   * Advances the Raft core's clock. The member calls this twice per heartbeat interval. While the group is idle, most
+   * of these ticks are skipped. `heard` maps each connected peer to the ms since its last contact.
    */
   tick(now: number, heard: ReadonlyMap<PeerId, number>): void
   /** Schedules an extra tick in `ms`, replacing any extra tick that is already scheduled. */
@@ -88,8 +90,8 @@ export interface Incarnation {
    */
   canQuiesce(heard: ReadonlyMap<PeerId, number>): boolean
   /**
-   * Tells the Raft core and the peers what this member could bring into a merge of lineages. They are notified only of
-   * changes.
+   * Tells the Raft core and the peers how this member could carry its writes over if its lineage were merged into
+   * another one. They are notified only if the information has changed.
    *
    * @param holdings describes the state and log that this member could contribute
    * @param isHandingOver whether this member still has writes from another lineage to add to this one
@@ -127,7 +129,7 @@ export interface DriverContext {
    * incarnation is being replaced by the next.
    */
   readonly incarnation: Incarnation | undefined
-  /** The Raft state of the current incarnation, if there is one. */
+  /** The state of the member's running Raft core. Undefined while no core is running. */
   readonly state: Readonly<State> | undefined
   /**
    * How willing this member is to vote and lead. If this node has joined the group several times with different
@@ -145,7 +147,7 @@ export interface DriverContext {
   missing(): string
   /** Returns a random id for an incarnation or a client session. */
   newId(): string
-  /** Resumes regular ticks if this member is quiescent. */
+  /** Resumes regular ticks if this member has slowed them down because its group was idle (quiescent). */
   wake(): void
   /**
    * Tells the running Raft core how this member could carry its writes over to another lineage in a merge: by merging
@@ -163,16 +165,17 @@ export interface DriverContext {
    */
   startIncarnation(id: string, restored: RestoredState | undefined): void
   /**
-   * Ends the current incarnation (this member's identity for as long as its log survives). Resolves when all its
-   * committed entries are applied. Pending calls wait for the next incarnation.
+   * Stops the current incarnation, that is, this member's participation in the group under its current identity and
+   * with its current log. Resolves when all committed entries of that log are applied. Pending calls do not fail; they
+   * wait for the next incarnation to start.
    */
   stopIncarnation(reason: CloseReason): Promise<void>
   /**
    * Restarts this member with an empty log and under a new identity (incarnation). This is needed when entries that the
-   * member has acknowledged are lost or invalid, so that peers must no longer count on its log.
+   * member has acknowledged are lost or invalid. The new identity keeps peers from relying on those acknowledgements.
    *
-   * Pass false for `isSound` if the member's state has diverged from the majority's. The member then carries over only
-   * its committed log entries, and not its state.
+   * `isSound` says whether the member's old state can still be trusted. Pass false if that state has diverged from the
+   * majority's. The member then brings only its old committed log entries back into the group, and not its old state.
    */
   rejoin(reason: CloseReason, isSound: boolean): void
   /** Stops this member with `error`. The node's other groups continue. */

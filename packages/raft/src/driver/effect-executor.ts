@@ -46,8 +46,10 @@ export class EffectExecutor {
   }
 
   /**
-   * Executes one effect that the incarnation's Raft core has returned. `send` effects never arrive here, since `Runner`
-   * handles them. The cases are ordered by frequency.
+   * Executes one effect that the Raft core has returned. `incarnation` is this member's running Raft instance, to which
+   * that core belongs.
+   *
+   * `send` effects never arrive here, since `Runner` handles them. The `switch` lists the most frequent effects first.
    */
   execute(effect: Exclude<Effect, SendEffect>, incarnation: Incarnation): void {
     const context = this.#context

@@ -29,14 +29,15 @@ const helloShape = struct<{ incarnation: string }>({ incarnation: incarnationSha
  * Time between ticks of a quiescent (idle) group, in heartbeat intervals. `QUIESCENT_TICK_INTERVALS` applies while all
  * links to other members are healthy, and `IDLE_TICK_INTERVALS` otherwise.
  *
- * Both values are slightly below a whole number. A timer that fires slightly early then still counts as due, so the
- * tick does not slip to the next firing.
+ * The intended values are 16 and 1. The constants are slightly lower because the periodic timer that drives the ticks
+ * may fire slightly early. With a whole number, the tick would then not be due yet, and would have to wait until the
+ * timer fires again.
  */
 const QUIESCENT_TICK_INTERVALS = 15.9
 const IDLE_TICK_INTERVALS = 0.9
 /**
- * Number of heartbeat intervals within which a peer must have been heard from for the link to it (the bond) to count as
- * healthy. The value exceeds 2 because the response to a heartbeat may take two intervals to arrive.
+ * Longest silence of a peer for which the link (bond) to it still counts as healthy, in heartbeat intervals. The value
+ * exceeds 2 because the response to a heartbeat may take two intervals to arrive.
  */
 const ON_TIME_INTERVALS = 2.5
 /**
@@ -62,8 +63,8 @@ interface IncarnationContext extends DriverContext {
 }
 
 /**
- * Starts a new incarnation of this member, that is, an identity that lasts as long as the member's log survives. This
- * creates a Raft core and connects it to the other members. If `restored` is given, the core starts from that saved
+ * Starts a new incarnation of this member: creates a Raft core and connects it to the other members. An incarnation is
+ * an identity that lasts as long as the member's log survives. If `restored` is given, the core starts from that saved
  * state.
  */
 export function createIncarnation(context: IncarnationContext, id: string, restored: RestoredState | undefined): Incarnation {
@@ -210,7 +211,10 @@ class RunningIncarnation implements Incarnation {
     return this.#context.env.isBootstrapping() || this.membership.unbonded().some(isAwaited)
   }
 
-  /** Brings the core's time up to date. Call this before submitting an event that starts a timeout. */
+  /**
+   * Sends the Raft core a tick with the time that has passed since the last one. The core's clock advances only with
+   * ticks. Call this before submitting an event that starts a timeout, so that the timeout counts from now.
+   */
   #passNow(): void {
     this.#pass(this.#context.env.clock.monotonic(), this.#context.env.bonds.heard())
   }
@@ -227,18 +231,19 @@ class RunningIncarnation implements Incarnation {
    * Lets the Raft core bootstrap the group early. Normally a member first waits for `bootstrapDelay` after joining the
    * group, to find other members. It may skip that wait if both of these hold:
    * - The node is connected to every member that it knows of.
-   * - The node has been in the network for at least `bootstrapDelay`, even if it joined this group only later.
+   * - The node has been in the network long enough to have discovered the other members, even if it joined this group
+   *   only later.
    *
-   * If `minMembers` is above 1, the user has stated how many members start together. The second condition then requires
-   * only `GATHER_MS` in the network.
+   * "Long enough" is normally `bootstrapDelay`. It is only `GATHER_MS` if `minMembers` is above 1, because the user has
+   * then stated how many members start together.
    */
   #bootstrapEarly(now: number): void {
     const { lineage, options, bootstrap } = this.core.state
     if (lineage !== undefined || options.preference === 'observer' || now < this.#gatherUntil || this.#context.env.isBootstrapping()) return
     if (!this.membership.isBondedWithAll(options.minMembers > 1 ? GATHER_MS : options.timing.bootstrapDelay)) return
     // This node is now connected to all the members that it knows. But the Raft core's `isContactPending` flag may
-    // still say that the node is trying to reach one, which would block the bootstrap. Only a tick updates that flag,
-    // so tick now to clear it.
+    // still say that the node is trying to reach one of them, which would block the bootstrap. Only a tick of the core
+    // updates that flag, so run a tick now (`#passNow`) to clear it.
     if (bootstrap.isContactPending) this.#passNow()
     this.runner.submit({ type: 'all-met' })
   }
@@ -247,9 +252,9 @@ class RunningIncarnation implements Incarnation {
    * Checks repeatedly, for the next `left` ms, whether this member may bootstrap the group without waiting for the rest
    * of `bootstrapDelay`.
    *
-   * Polling starts whenever another member connects, because the group may now have `minMembers` members. Even then,
-   * this member must wait until `GATHER_MS` has passed since its first peer appeared. Polling for `GATHER_MS` is
-   * therefore long enough to see that wait end.
+   * An early bootstrap requires that the group has `minMembers` members, so polling starts whenever another member
+   * connects. It also requires that `GATHER_MS` has passed since this node found its first peer. That wait has already
+   * begun when a member connects, so polling for `GATHER_MS` is long enough to see it end.
    */
   #pollBootstrap(left: number): void {
     const { clock } = this.#context.env

@@ -7,8 +7,9 @@ import { COMMAND_HEADER_BYTES, MAX_COMMAND_BYTES, MAX_COMMANDS } from '../wire/e
 const NO_KEY = new Uint8Array()
 const LISTING_ITEMS = 'listing the items of a snapshot'
 /**
- * Default codec for replies and snapshots. Its `compatible` option makes members of all Mosaik versions produce the
- * same bytes. The option also makes values in old logs decode as they were originally written.
+ * Default codec for replies and snapshots. Its `compatible` option makes it encode and decode exactly as release 0.1.0
+ * did. Members of all Mosaik versions therefore produce the same bytes, and values in old logs still decode as they did
+ * when they were written.
  */
 const KEPT = cbor({ compatible: true })
 /**
@@ -59,8 +60,9 @@ export class MachineHost {
   readonly #machine: AnyMachine
   readonly #commands: Codec<unknown>
   /**
-   * Codec for a call that submits only one command. Unlike `#commands`, its `encode` may return a view of a buffer that
-   * the codec reuses. That is safe, because those bytes are copied before the codec runs again.
+   * Codec for a call that submits only one command. Its `encode` may return a view of a buffer that the next `encode`
+   * overwrites. That is safe for a single command, whose bytes are copied before the codec runs again. Calls with
+   * several commands use `#commands`, which copies each result.
    */
   readonly #singleCommand: Codec<unknown>
   readonly #queries: Codec<unknown>
@@ -121,8 +123,9 @@ export class MachineHost {
   }
 
   /**
-   * Like `apply`, but also records the command's stamp (its `session` and `number`), which merges use to identify the
-   * write.
+   * Like `apply`, but also gives the state machine the command's id: its client `session` and its `number` in that
+   * session. The machine records the id, so that a later merge of two lineages can identify the write. `coverage` is
+   * the set of writes that the state has seen.
    */
   applyStamped(payload: Uint8Array, context: ApplyContext, session: string, number: number, coverage: Coverage): unknown {
     try {
@@ -168,9 +171,9 @@ export class MachineHost {
   }
 
   /**
-   * Returns the current state, for the `superseded` event that tells the application that its lineage was absorbed by
-   * another. The result is the machine's `snapshot()` or, for a keyed machine, its `source()`. Throws
-   * `ERR_GROUP_FAILED`.
+   * Returns the state machine's current state: its `snapshot()` or, for a machine that stores its state as keyed items,
+   * its `source()`. The state is passed to the application in the `superseded` event, which reports that another
+   * lineage has absorbed this member's lineage. Throws `ERR_GROUP_FAILED`.
    */
   state(): unknown {
     const machine = this.#machine

@@ -18,8 +18,8 @@ interface Watched {
  * A cache of whether each watched process has exited. Many groups may watch the same process, and the cache lets them
  * share one system call per tick.
  *
- * The outer key is an object that all groups of the node share during one tick, so each tick starts with an empty
- * cache. The inner key is the id of the process.
+ * The outer key stands for one tick. It is an object that is new for each tick and is shared by all groups of the node,
+ * so each tick starts with an empty cache. The inner key is the id of the process.
  */
 const checks = new WeakMap<object, Map<string, boolean>>()
 

@@ -5,9 +5,10 @@ import type { Event } from '../logic/events.ts'
 import type { Proposal } from '../logic/messages.ts'
 
 /**
- * Maximum number of entries and bytes to propose in one step of the Raft core. Further proposals go into the next step.
- * A single proposal above the limits gets a step of its own. Both limits are far below what fits into one network frame
- * or one write to the log.
+ * Maximum number of entries and bytes that are proposed in one step, that is, in one event passed to the Raft core.
+ * Further proposals go into the next step. A single proposal that exceeds a limit gets a step of its own.
+ *
+ * Both limits are far below what fits into one network frame or one write to the log.
  */
 const MAX_STEP_ENTRIES = 4_096
 const MAX_STEP_BYTES = 1024 * 1024
@@ -22,17 +23,20 @@ const APPEND_MS = 4
  */
 const MAX_POSTPONED = 256
 /**
- * Number of entries from which applying them is expected to take long. Before a leader applies this many, it sends its
- * commit index to the followers, so that they can apply the entries at the same time.
+ * Minimum number of log entries for which applying them is expected to take long. Before a leader applies that many, it
+ * sends its commit index to the followers, so that they can apply the entries in parallel with it.
  *
- * Entries from calls made on the leader itself do not count towards this number. When such a call completes, the
- * application usually makes another one. The leader then sends an append, which carries the commit index anyway.
+ * Entries from calls made on the leader itself are not counted, because they need no such extra message. When such a
+ * call completes, the application usually makes another one. The append for that next call carries the commit index
+ * anyway.
  */
 const LONG_APPLY = 32
 /**
- * Number of event-loop iterations by which a leader delays a heartbeat that only announces a new commit index. The
- * application often makes another call in that time, and the resulting append replaces the heartbeat. The delay
- * restarts whenever calls are still waiting to be proposed.
+ * Number of event-loop iterations by which a leader delays a heartbeat that only announces a new commit index.
+ *
+ * The application often makes another call in that time. The resulting append carries the commit index too, so the
+ * heartbeat need not be sent at all. For the same reason, the delay restarts whenever calls are still waiting to be
+ * proposed.
  */
 const NOTIFY_ITERATIONS = 3
 
@@ -51,7 +55,7 @@ export interface SteppedCore {
 export interface OwnCalls {
   /** Number of calls whose outcome is not known yet. */
   readonly size: number
-  /** Whether calls are waiting for their turn to be proposed. */
+  /** Whether new calls are queued, and a task has been scheduled that will propose them. */
   readonly isFlushDue: boolean
 }
 
@@ -65,8 +69,8 @@ export interface RunnerInit {
   /** Executes any effect other than a send. */
   readonly perform: (effect: Exclude<Effect, SendEffect>) => void
   /**
-   * Called when the Raft core becomes active. It is not called again until `takeActivity` has reset the activity flag.
-   * Every event counts as activity, except a tick without effects.
+   * Called when the Raft core becomes active, that is, when it handles any event other than a tick that has no effects.
+   * It is called once, and then not again until `takeActivity` has been called.
    */
   readonly onActivity?: () => void
   /** Called when a step or an effect throws, which fails the group on this node. */
@@ -81,7 +85,10 @@ export interface RunnerInit {
 export class Runner {
   readonly #init: RunnerInit
   #events: Event[] = []
-  /** The events that are being processed now. An event is skipped if `withdraw` has discarded it meanwhile. */
+  /**
+   * The batch of events that the core is processing now. If `withdraw` discards one of them before its turn, that event
+   * is added to `#withdrawn` and skipped.
+   */
   #stepping: readonly Event[] = []
   readonly #withdrawn = new Set<Event>()
   #scheduled = false
@@ -90,8 +97,8 @@ export class Runner {
   #firstAppendAt: number | undefined
   #stopped = false
   /**
-   * Whether the member is closing. A closing member may be stopped after any event-loop iteration, so its events are
-   * never postponed to the next iteration.
+   * Whether the member is closing. Events may normally be postponed to the next event-loop iteration, but not while
+   * this is true. A closing member may be stopped before that iteration, and the postponed events would be lost.
    */
   #isClosing = false
   #hasActivity = true
@@ -190,12 +197,13 @@ export class Runner {
   }
 
   /**
-   * Processes the queued events. Pending messages should be sent before log entries are applied, so the work may take
-   * two calls:
+   * Processes the queued events. Outgoing messages should be sent before committed entries are applied to the state
+   * machine, so the work may be split over two calls:
    *
-   * 1. The first call stops at the first event that produces an `apply` effect. The pending messages are then sent.
-   * 2. The second call receives the effects that were left over in `deferred`. It executes them and processes the
-   *    remaining events, without stopping for `apply` effects again.
+   * 1. The first call stops at the first event that produces an `apply` effect (a request to apply entries). The
+   *    outgoing messages are then sent.
+   * 2. The second call gets, as `deferred`, the effects that the first call did not execute. It executes them, and
+   *    processes the remaining events without stopping for `apply` effects again.
    */
   #run(deferred?: readonly Effect[]): void {
     if (deferred === undefined) this.#firstAppendAt = undefined
@@ -299,9 +307,11 @@ function entriesToApply(effects: readonly Effect[]): number {
 }
 
 /**
- * Halves the number of messages when an application makes its calls one after another. If a heartbeat only announces a
- * new commit index, this class delays it by a few event-loop iterations. The application usually makes its next call
- * within that time. The append message for that call carries the commit index, so the heartbeat is no longer needed.
+ * Delays heartbeats that only announce a new commit index, because they often become unnecessary. This halves the
+ * number of messages when an application makes its calls one after another.
+ *
+ * Such a heartbeat waits for a few event-loop iterations, and the application usually makes its next call within that
+ * time. The append message for that call carries the commit index too, so the heartbeat is dropped.
  */
 export class CommitNotifier {
   readonly #clock: Clock

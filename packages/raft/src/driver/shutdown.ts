@@ -9,9 +9,9 @@ import type { LineageMigration } from './lineage/migration.ts'
 /** Default timeout of `close()`, ms. */
 const DEFAULT_TIMEOUT_MS = 5_000
 /**
- * Time at the end of the close timeout that is reserved for handing over leadership and state, in ms. A closing member
- * first waits for unfinished merges of lineages, but stops waiting when only this much time is left. If the timeout is
- * short, half of it is reserved instead.
+ * Time that a closing member reserves for handing over its leadership and state, in ms. Within its close timeout, the
+ * member first waits for unfinished merges of lineages. It stops waiting when only this much time is left, and starts
+ * the handover. At most half of the close timeout is reserved.
  */
 const HANDOVER_MS = 2_000
 

@@ -22,7 +22,10 @@ export class StoreLease {
   readonly #store: LogStore
   readonly #clock: Clock
   readonly #logger: Logger
-  /** Whether `open` succeeded. A store that refused to open may be in use by another group, and must not be closed. */
+  /**
+   * Whether `open` succeeded. Only then may this object close the store. If `open` failed, another group may be using
+   * the store, and closing it would disrupt that group.
+   */
   #isOpen = Promise.resolve(false)
 
   constructor({ store, clock, logger }: { readonly store: LogStore; readonly clock: Clock; readonly logger: Logger }) {

@@ -3,23 +3,24 @@ import type { Clock, PeerId } from '@mosaik/core'
 /** Number of beats between two runs of an idle (quiescent) callback. A beat is one firing of the shared timer. */
 const QUIESCENT_BEATS = 32
 /**
- * Number of timer firings for which a peer must be silent to count as late. The callback of an idle group normally
- * skips most firings. While any peer is late, every callback runs on every firing.
+ * Number of timer firings after which a silent peer counts as late. While any peer is late, every group's tick callback
+ * runs on every firing. That includes idle groups, which otherwise skip most firings.
  */
 const LATE_BEATS = 5
 /**
- * Number of active (not idle) callbacks from which ticks take a noticeable share of the node's time. The ticker then
- * passes `isCrowded` as true to each callback, which asks it to do less work.
+ * Minimum number of active (not idle) callbacks at which running them takes a noticeable share of the node's time. From
+ * this number on, the ticker passes `isCrowded: true` to each callback, to ask it to do less work.
  */
 const CROWDED = 32
 
 /**
- * A periodic callback. `now` is the monotonic time. `heard` maps each linked (bonded) peer to the ms since its last
- * contact; all callbacks share that map. `isCrowded` is true when many callbacks are active, and asks each to do less
- * work.
+ * A callback that a shared timer runs periodically. Its arguments are:
+ * - `now`: the monotonic time.
+ * - `heard`: for each connected peer, the ms since this node last heard from it. All callbacks get the same map.
+ * - `isCrowded`: true when many callbacks are active. Each callback should then do less work.
  *
- * A callback returns true when it is idle. It then runs only on every 32nd firing of the timer, and is called
- * quiescent. It returns to the full rate when `wake` is called or a peer has been silent for too long.
+ * A callback returns true to say that it is idle (quiescent). It then runs only on every 32nd firing of the timer. It
+ * runs at the full rate again when `wake` is called, or when a peer has been silent for too long.
  */
 export type TickCallback = (now: number, heard: ReadonlyMap<PeerId, number>, isCrowded: boolean) => boolean | void
 
@@ -47,7 +48,10 @@ interface Entry {
 
 interface Interval {
   readonly awake: Set<Entry>
-  /** The idle callbacks, spread over `QUIESCENT_BEATS` sets. Each firing of the timer runs the next set in turn. */
+  /**
+   * The callbacks of idle groups, which run less often than the others. They are spread over `QUIESCENT_BEATS` sets.
+   * Each firing of the timer runs only one set, and the sets take turns.
+   */
   readonly quiescent: readonly Set<Entry>[]
   beats: number
   cancel: () => void
@@ -115,9 +119,11 @@ export class Ticker {
     const isAnyLate = heard.values().some((ago) => ago >= LATE_BEATS * ms)
     const isCrowded = awake.size >= CROWDED
     for (const entry of awake) {
-      // Idle callbacks are spread over the `QUIESCENT_BEATS` sets in `quiescent`, and each firing of the timer runs one
-      // set. Choose the set that this callback joins if it becomes idle now. Never choose the current firing's set: the
-      // next loop runs that set, so the callback would run twice.
+      // Idle callbacks run only once in `QUIESCENT_BEATS` firings of the timer. They are spread over that many sets
+      // (`quiescent`), and each firing runs one set.
+      //
+      // Choose the set that this callback joins if it becomes idle now. Never choose the set of the current firing. The
+      // loop after this one runs that set, so the callback would run twice in this firing.
       const next = (beat + 1 + (this.#spread++ % (QUIESCENT_BEATS - 1))) % QUIESCENT_BEATS
       if (this.#call(entry, now, heard, isCrowded) && entry.set === awake) move(entry, quiescent[next])
     }

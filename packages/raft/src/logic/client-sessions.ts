@@ -86,8 +86,10 @@ export class ClientSessions {
   }
 
   /**
-   * Caches the outcome of a batch that has just been applied. Returns the name of the session that was evicted to stay
-   * within the limits, if any.
+   * Caches the outcome of a batch of commands that has just been applied, so that a retry of the batch gets the same
+   * result. `lowWater` says that the client no longer needs the outcomes of batches with lower numbers.
+   *
+   * If too many outcomes are now cached, one client session is evicted, and its name is returned.
    */
   settle(session: string, number: number, lowWater: number, outcome: BatchOutcome): string | undefined {
     const found = this.#sessions.get(session)
@@ -167,12 +169,13 @@ export class ClientSessions {
 }
 
 /**
- * Returns the name of the proxy session that stands in for a client's session.
+ * Returns the name of a client session's proxy: a second session that the group keeps in order to detect duplicates
+ * after a merge.
  *
- * After two lineages merge, members resubmit the command batches of the absorbed lineage. The proxy session records
- * which of the client's batches have been applied in this way, so that a second copy is recognized as a duplicate.
+ * After two lineages merge, members resubmit the command batches of the absorbed lineage. The proxy records which of
+ * the client's batches have been applied in this way. A second copy of such a batch is then recognized as a duplicate.
  *
- * The client's own session cannot hold this record, because it may have been evicted. Reopening an evicted session
+ * The client's own session cannot hold this record, because the group may have evicted it. Reopening an evicted session
  * would let its old commands be applied again.
  */
 function proxySessionOf(session: string): string {
@@ -201,7 +204,7 @@ const MAX_OPENINGS = 65_536
 export class SessionOpenings {
   readonly #indexes = new Map<string, Index>()
 
-  /** Creates the record from the `session-open` entries that are still in `log`. */
+  /** Finds the sessions that were already opened, by reading the `session-open` entries that are still in `log`. */
   constructor(log: Log) {
     for (let index = log.first; index <= log.lastIndex; index++) {
       const data = log.spanAt(index)?.data

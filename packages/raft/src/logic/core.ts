@@ -45,8 +45,9 @@ export interface Core {
 }
 
 /**
- * Creates a core from the state in its store (`restored`), or an empty one. The same options, seed and events produce
- * the same effects on every machine.
+ * Creates a Raft core. It starts from `restored`, the state read from the member's store, or empty if that is
+ * undefined. The core is deterministic: the same options, random seed and events produce the same effects on every
+ * machine.
  */
 export function createCore(options: CoreOptions, prng: Prng, restored?: RestoredState): Core {
   const state = initialState(options, prng)
@@ -148,7 +149,8 @@ function finishStep(s: State): void {
   if (s.mustReplicate) broadcastAppend(s)
   advanceTransfer(s)
   advanceDeparture(s)
-  // Each step issues at most one write to the store. That write covers the log up to its current end.
+  // If this step has issued a write to the store, remember which log entries will be stored once that write completes.
+  // A step issues at most one write, so the write covers the log up to its current end.
   const write = s.out.currentWrite
   if (write > s.lastWrite) {
     s.lastWrite = write

@@ -5,8 +5,8 @@ import { type DivergenceCheck, isVoterPeer, type State } from './state.ts'
 import type { Index } from './types.ts'
 
 /**
- * Detects diverged logs by comparing the leader's log hash at a committed index with this member's. If the hashes
- * differ, this member asks all voters for theirs (a divergence check).
+ * Checks whether this member's log has diverged from the leader's. `hash` is the leader's hash of its log up to the
+ * committed index `index`. If this member's own hash differs, it asks all voters for theirs (a divergence check).
  */
 export function compareHash(s: State, index: Index, hash: number | undefined): void {
   if (hash === undefined || index > s.commit) return
@@ -54,8 +54,9 @@ function concludeDivergenceCheck(s: State, { index, hashes }: DivergenceCheck, o
 }
 
 /**
- * Abandons a divergence check that has not finished within an election timeout. In such a check, this member asks the
- * voters for their log hashes, to find out whose log differs. The next heartbeat can then start a new check.
+ * Abandons a divergence check that has not finished within an election timeout, so that the next heartbeat can start a
+ * new one. In a divergence check, this member asks the voters for their log hashes, to find out whose log differs from
+ * the others.
  */
 export function expireDivergenceCheck(s: State): void {
   if (s.divergenceCheck !== undefined && s.now - s.divergenceCheck.at >= s.options.timing.electionTimeout) s.divergenceCheck = undefined

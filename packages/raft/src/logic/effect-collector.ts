@@ -37,8 +37,9 @@ export class EffectCollector {
   }
 
   /**
-   * Sequence number of the store write after which all changes made so far are stored. It is the next write if some
-   * changes are still unwritten, and otherwise the latest one.
+   * Sequence number of the store write that must complete before all changes made so far are stored. If some changes
+   * have not been put into a write yet, this is the number that the next write will get. Otherwise it is the number of
+   * the latest write.
    */
   get currentWrite(): number {
     return this.#isDirty ? this.#write + 1 : this.#write

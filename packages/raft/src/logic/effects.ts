@@ -35,12 +35,14 @@ export type Effect =
    */
   | { readonly type: 'need-snapshot'; readonly snapshot: SnapshotMeta }
   /**
-   * A majority of the voters agrees on this snapshot's root hash. Keep and serve it; older snapshots may be discarded.
+   * A majority of the voters has computed the same root hash for this snapshot. The driver must keep the snapshot and
+   * serve it to other members. It may discard older snapshots.
    */
   | { readonly type: 'snapshot-settled'; readonly snapshot: SnapshotMeta }
   /**
-   * The store may discard the log entries up to index `upTo`. Before that, it must save the snapshot that replaces
-   * them. That snapshot is the one from the last `snapshot-settled` effect: the latest on which a majority has agreed.
+   * Lets the store discard the log entries up to index `upTo`. The store must first save the snapshot that replaces
+   * those entries. That is the latest snapshot on which a majority has agreed, as announced by the last
+   * `snapshot-settled` effect.
    */
   | { readonly type: 'prune'; readonly upTo: Index }
   /** The read may now be served: the state machine has applied at least `index`. */

@@ -4,9 +4,10 @@ import { standingOf } from './state.ts'
 import type { State } from './state.ts'
 
 /**
- * Delay in ms between the campaigns of two successive voters in a fast election. Such an election starts when the
- * connection to the leader breaks, and the voters campaign one after another. The delay doubles with each further
- * attempt.
+ * Delay between the campaigns of two successive voters in a fast election, in ms.
+ *
+ * A fast election starts when the connection to the leader breaks. The voters do not wait for the normal election
+ * timeout, but campaign one after another, this far apart. The delay doubles with each further attempt.
  */
 const SLOT_MS = 8
 /**
@@ -24,9 +25,11 @@ export function resetElectionTimer(s: State): void {
 export function randomizeElectionTimeout(s: State): void {
   const { electionTimeout, electionJitter } = s.options.timing
   s.randomizedElectionTimeout = (electionTimeout + Math.floor(s.prng.float() * electionJitter)) * electionDelayFactor(s.options.preference)
-  // The lines below shorten the timeout for a fast election, in which the voters campaign one after another. A
-  // candidate never gets the short timeout. It needs the full one, because voters write their vote to disk before they
-  // respond.
+  // The lines below shorten the timeout for a fast election. Such an election starts when the connection to the leader
+  // breaks, and the voters then campaign one after another.
+  //
+  // A member that is already a candidate keeps the full timeout. It needs that time to collect votes, because voters
+  // write their vote to disk before they respond.
   if (s.fastElectionsLeft === 0 || s.role === 'candidate' || standingOf(s) !== 'voter') return
   const before = s.log.configuration.voters.filter(({ peerId }) => campaignsBefore(s, peerId)).length
   s.randomizedElectionTimeout = SLOT_MS * 2 ** (FAST_ELECTIONS - s.fastElectionsLeft--) * (before + s.prng.float() / 2)

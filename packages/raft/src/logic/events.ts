@@ -37,13 +37,13 @@ export type Event =
    */
   | { readonly type: 'bond-up'; readonly member: MemberId }
   /**
-   * The bond with a peer has ended. `broken` means that the connection dropped without a close message, as when the
-   * peer's process dies.
+   * The link (bond) to a peer has ended. `broken` means that the connection dropped without a close message, as when
+   * the peer's process dies.
    */
   | { readonly type: 'bond-down'; readonly peerId: PeerId; readonly broken?: boolean }
   /** The operating system reports that the process that ran `member` has ended. */
   | { readonly type: 'process-ended'; readonly member: MemberId }
-  /** A bonded peer has announced the protocol version that it speaks. */
+  /** A connected peer has announced the protocol version that it speaks, together with its status in the group. */
   | ({ readonly type: 'peer-version'; readonly peerId: PeerId } & PeerStatus)
   /**
    * The driver has finished the snapshot that a `take-snapshot` effect requested. `root` is its root hash, and `chunks`
@@ -60,8 +60,8 @@ export type Event =
    */
   | { readonly type: 'successor-failed' }
   /**
-   * The driver reports a change in this member's ability to carry its writes over to another lineage. A member can do
-   * so by merging its state, or by resubmitting the commands in its log.
+   * Reports a change in how this member could take its writes along if it had to move to another lineage. There are two
+   * ways: it can merge its state into that lineage, or resubmit the commands in its log.
    */
   | { readonly type: 'holdings'; readonly holdings: Holdings }
   /** An operator declares that the missing voters will not return, even those with a log on disk. */
@@ -72,8 +72,11 @@ export type Event =
   /** Transfer leadership to `to`, or by default to the best-suited voter. Any member may request this. */
   | { readonly type: 'transfer'; readonly to?: PeerId | undefined }
   /**
-   * Make this node more willing to lead, for example by turning an observer (which never votes or leads) into a normal
-   * member. A less willing `preference` is ignored, because it could leave the group with voters that never vote.
+   * Makes this node more willing to lead, for example by turning an observer (which never votes or leads) into a normal
+   * member.
+   *
+   * A `preference` that is less willing than the current one is ignored. Otherwise a voter could turn into an observer,
+   * and the group would count on a vote that never comes.
    */
   | { readonly type: 'preference'; readonly preference: Preference }
   /**

@@ -94,8 +94,8 @@ function haltOnConflict(s: State, index: Index): void {
 export function onHeartbeat(s: State, peer: Peer, m: HeartbeatRequest): void {
   s.isQuiescent = m.idle && s.heard !== undefined && m.commit === s.log.lastIndex && m.commit === s.commit
   if (m.answer) s.out.send(peer.id.peerId, { type: 'heartbeat-answer', round: m.round, idle: s.isQuiescent })
-  // Report the hash of this member's snapshot to the leader again, in case the first report was lost. Do this only on
-  // regular heartbeats, which `m.hash` identifies. Heartbeats without `m.hash` serve to confirm reads, and can arrive
+  // Report the hash of this member's snapshot to the leader again, in case the first report was lost. Do this only for
+  // a periodic heartbeat, which is the only kind that has `m.hash`. The other heartbeats confirm reads, and can arrive
   // too often to send a report for each.
   if (m.hash !== undefined && s.taken.length > 0) reportSnapshot(s)
   if (s.installing !== undefined) return
@@ -138,8 +138,9 @@ export function onSnapshotInstalled(s: State, snapshot: SnapshotMeta): void {
   const isAwaited = s.installing?.index === snapshot.index
   s.installing = undefined
   if (!isAwaited || snapshot.index <= s.commit) return
-  // Adopt the snapshot's lineage record only if it names this member's own lineage. A snapshot from before a fork names
-  // the parent lineage, and must not move the member back there.
+  // Update this member's description of its lineage from the snapshot, but only if both name the same lineage. They can
+  // differ after a fork, in which a new lineage continues an older one. A snapshot taken before the fork still names
+  // the older lineage, and must not move the member back to it.
   if (snapshot.lineage.id === s.lineage?.id) s.lineage = snapshot.lineage
   // Start the in-memory log afresh from the snapshot. Any entries that it still has conflict with the snapshot, and the
   // store has already discarded them.

@@ -45,9 +45,9 @@ export function advanceTransfer(s: State): void {
   if (s.leading === undefined || transfer === undefined) return
   if (s.now >= transfer.until || s.peers.get(transfer.to)?.isLeaving !== false) {
     s.leading.transfer = undefined
-    // A leader appends no entries during a transfer. If a majority agreed on a snapshot's root hash in that time, the
-    // leader has not yet appended the entry that records the hash. The transfer is now abandoned, so check whether such
-    // an entry is due.
+    // The transfer has just been abandoned, so the leader may append entries again. One entry may be overdue: a
+    // majority may have agreed on a snapshot's root hash during the transfer, when the leader could not append the
+    // entry that records that hash. Check for that now.
     return reportSnapshot(s)
   }
   if (transfer.sent || s.peers.get(transfer.to)?.progress?.match !== s.log.lastIndex) return
@@ -60,9 +60,11 @@ export function onTimeoutNow(s: State): void {
 }
 
 /**
- * Timing of a follower's request to take over as leader, in election timeouts. A follower makes that request when one
- * of its peers has had no leader for `BRIDGE_DELAY`. That peer probably cannot reach the current leader, but it can
- * reach this follower. The follower waits at least `BRIDGE_INTERVAL` between two such requests.
+ * Timing of a follower's request to take over as leader. Both values are in election timeouts.
+ *
+ * A follower makes that request when one of its peers has had no leader for `BRIDGE_DELAY`. That peer probably cannot
+ * reach the current leader. It can reach this follower, so it would have a leader again if this follower led. The
+ * follower waits at least `BRIDGE_INTERVAL` between two such requests.
  */
 const BRIDGE_DELAY = 16
 const BRIDGE_INTERVAL = 64

@@ -23,7 +23,10 @@ interface ConfigurationAt {
   readonly configuration: Configuration
 }
 
-/** The log's position and metadata at its last pruned entry. The retained entries follow this position. */
+/**
+ * The position of the log's last pruned entry, with the log's metadata as of that entry. The entries that the log still
+ * holds start right after this position.
+ */
 export interface LogBase {
   readonly index: Index
   readonly term: Term
@@ -96,8 +99,12 @@ export class Log {
   }
 
   /**
-   * The lineage's relations to other lineages: which ones it descends from, which ones it has absorbed in merges, and
-   * which one it has promised to absorb next. The value reflects the whole log, including uncommitted entries.
+   * The relations between this log's lineage and other lineages:
+   * - the lineages that it descends from;
+   * - the lineages that it has absorbed in merges;
+   * - the lineage that it has agreed to absorb in a merge that is not finished yet.
+   *
+   * The value reflects the whole log, including uncommitted entries.
    */
   get binding(): Binding {
     return this.#bindings.at(-1) as Binding
@@ -112,7 +119,10 @@ export class Log {
     return this.#terms.filter((each) => each.index <= index)
   }
 
-  /** Index of the `yield` entry that ends this lineage, if there is one. No later entry ever commits. */
+  /**
+   * Index of the log's `yield` entry, if it has one. Such an entry ends this lineage, so that another lineage can
+   * absorb it. No later entry ever commits.
+   */
   get yieldIndex(): Index | undefined {
     return this.#yieldIndex
   }

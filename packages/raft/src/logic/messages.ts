@@ -15,8 +15,9 @@ export interface Envelope {
   readonly lineage: LineageId | undefined
   readonly term: Term
   /**
-   * The sender's incarnation: an id that changes when the sender restarts without its log. The receiver drops the
-   * message if the id differs from the one with which the sender established their connection (bond).
+   * The sender's incarnation: an id that changes when the sender restarts without its log. The sender also states this
+   * id when it establishes its link (bond) to the receiver. The receiver drops a message whose id differs from that
+   * one.
    */
   readonly incarnation: string
 }
@@ -128,7 +129,7 @@ export interface HeartbeatRequest {
   readonly round: number
   /** Whether the follower should respond. False if the heartbeat only announces a new commit index. */
   readonly answer: boolean
-  /** The running hash of the leader's log at `commit`. */
+  /** A hash over all entries of the leader's log up to the index `commit`. */
   readonly hash: number | undefined
   /** False if the sender has stepped down, so that followers stop waiting for it. */
   readonly leading: boolean
@@ -205,8 +206,8 @@ export interface SnapshotOffer {
   readonly type: 'snapshot-offer'
   readonly snapshot: SnapshotMeta
   /**
-   * Whether the offer responds to a `fetch` request, with which a member asks a peer for log entries while there is no
-   * leader. The sender of such an offer need not be the leader.
+   * Whether this snapshot offer answers a `fetch` request. While there is no leader, a member can ask any peer for log
+   * entries with such a request. So if this is true, the sender need not be the leader.
    */
   readonly fetched?: boolean
 }
@@ -266,7 +267,10 @@ export interface BootstrapResponse {
   readonly committed: Cursor
 }
 
-/** Asks a peer for the log entries that the sender lacks, while their lineage has no leader. */
+/**
+ * Asks a peer for log entries that the sender lacks. Members use this request to catch up with each other while their
+ * lineage has no leader.
+ */
 export interface EntriesRequest {
   readonly type: 'fetch'
   /**
@@ -338,8 +342,9 @@ export interface MergeMessage {
    */
   readonly round: number
   /**
-   * The `round` value of the latest such message that the sender has received from the other lineage, or 0 if it has
-   * received none. Returning that random value proves that this message is recent.
+   * The other lineage's random nonce, sent back to it. It is the `round` value of the latest merge message that the
+   * sender has received from that lineage, or 0 if it has received none. The nonce changes often, so echoing it proves
+   * to the recipient that this message is recent.
    */
   readonly echo: number
   /** Number of times that the message has been relayed. */
@@ -356,11 +361,10 @@ export interface SightingMessage {
 }
 
 /**
- * Asks a peer in another lineage for a snapshot, which the sender needs in order to move to that lineage. That lineage
- * must have a leader. The peer responds with a `state-offer`.
- *
- * The message has a second use: a follower that has no snapshot sends it to its own leader, which then makes the group
- * take one.
+ * Asks a peer for a snapshot. The message has two uses:
+ * - A member that wants to move to another lineage sends it to a peer in that lineage. If that lineage has a leader,
+ *   the peer responds with a `state-offer`.
+ * - A follower that has no snapshot sends it to its own leader, which then makes the group take one.
  */
 export interface StateRequest {
   readonly type: 'state-request'

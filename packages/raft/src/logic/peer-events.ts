@@ -21,9 +21,9 @@ export function onBondUp(s: State, member: MemberId): void {
   const voter = voterOf(s.log.configuration, member.peerId)
   s.peers.set(member.peerId, new Peer(member, s.now, voter !== undefined))
   forgetAbsence(s, member)
-  // This member may be trying to recover the group from a lost majority, for which it needs its peers' consent. If it
-  // has already asked this peer, discard the request so that it is made again. The request or its response may have
-  // been lost when the previous connection to the peer broke.
+  // This member may be trying to recover the group from a lost majority, for which it needs its peers' consent. This
+  // peer has just connected. If it was asked for consent earlier, the request or the response may have been lost with
+  // the previous connection. So discard the pending request, which makes this member ask again.
   if (s.recovery.ask?.asked.includes(member.peerId) === true) s.recovery.ask = undefined
   if (voter !== undefined && voter.incarnation !== member.incarnation) noteAbsences(s)
   sendHello(s, member.peerId)
@@ -50,9 +50,10 @@ export function onBondDown(s: State, peerId: PeerId, isBroken: boolean): void {
 /**
  * Handles a member that has announced that it is leaving (`hasLeft`), or whose process has ended.
  *
- * If the member is a voter with an in-memory log, it is marked as gone for good, because its log is lost. A voter with
- * a log on disk is not marked, because it may restart as the same member. If the others continued without that voter,
- * the group could split into two histories.
+ * If the member is a voter with an in-memory log, it is marked as gone for good, because its log is lost.
+ *
+ * A voter with a log on disk is not marked, because it may restart as the same member. Marking it would let the others
+ * continue without it, and the group could split into two histories when it returns.
  */
 export function onPeerGone(s: State, member: MemberId, hasLeft: boolean): void {
   if (sameMember(s.peers.get(member.peerId)?.id, member)) onBondDown(s, member.peerId, true)
@@ -66,9 +67,9 @@ export function onPeerGone(s: State, member: MemberId, hasLeft: boolean): void {
 export function onHello(s: State, peer: Peer, m: Envelope & HelloMessage): void {
   peer.introduction = m
   peer.leaderlessSince = m.led || m.lineage === undefined || m.lineage !== s.lineage?.id ? undefined : (peer.leaderlessSince ?? s.now)
-  // `m.led` is false if the peer has no leader. The group then cannot stay quiescent (idle, without heartbeats). If
-  // this member is the leader, it resumes heartbeats. If the peer was this member's leader, this member stops following
-  // it.
+  // A peer that has no leader (`m.led` is false) wakes up a quiescent group, which is idle and sends no heartbeats:
+  // - If this member is the leader, it resumes its heartbeats.
+  // - If that peer was this member's leader, it evidently no longer leads, so this member stops following it.
   if (s.isQuiescent && !m.led) {
     if (s.leading !== undefined) unquiesce(s)
     else if (s.leader === peer.id.peerId) becomeFollower(s, s.term, undefined)

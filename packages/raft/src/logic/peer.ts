@@ -7,8 +7,8 @@ import type { LineageId, MemberId, Term } from './types.ts'
 export interface PeerStatus {
   readonly version: number
   /**
-   * Whether the member's state records which command made each write (its stamps). Merging states requires this.
-   * Default false.
+   * Whether the member's state records, for each write, the id of the command that made it. These ids are called
+   * stamps. The states of two lineages cannot be merged without them. Default false.
    */
   readonly hasStamps?: boolean
   /** The member's `quorum` option. Default 1. */
@@ -33,9 +33,10 @@ export class Peer {
   /** When the bond was established. */
   readonly since: number
   /**
-   * Whether the peer's node was already listed as a voter when the current link to it was established. A listing under
-   * the identity that the node had before a restart counts too. Such a peer may become a voter at once, whereas a new
-   * peer must first wait for `newcomerDelay`.
+   * Whether the peer is a returning voter: its node was already listed as a voter when the current link to it was
+   * established. This also holds if the node has restarted, and was listed under its previous member identity.
+   *
+   * A returning peer may become a voter at once. Any other peer must first wait for `newcomerDelay`.
    */
   readonly isReturning: boolean
   /** When the peer last sent a message as a member of this lineage. */
@@ -67,7 +68,10 @@ export class Peer {
   leaderlessSince: number | undefined
   /** The protocol version that the peer has announced, or 1 if it has announced none. */
   version = 1
-  /** Whether the peer has announced that its state has stamps, the per-write metadata that merging states requires. */
+  /**
+   * Whether the peer has announced that its state records stamps: for each stored value, the id of the write that
+   * stored it. Stamps are needed to merge the states of two lineages.
+   */
   hasStamps = false
   /** When this leader last offered a snapshot to the peer. */
   offeredAt: number = -Infinity
@@ -110,8 +114,8 @@ export interface Absence {
   /** The time of the latest contact between the absent voter and any member of the group. */
   since: number
   /**
-   * Whether any member saw the voter disconnect. If none did, nobody knows when the last contact with the voter was.
-   * `since` then holds the time at which this member noticed that the voter was missing (`notedAt`).
+   * Whether any member saw the voter disconnect. If false, the time of the last contact with the voter is unknown, and
+   * `since` is set to `notedAt` as a substitute.
    */
   isWitnessed: boolean
   /** Whether there is proof that the absent voter will never return as the same incarnation, that is, with its log. */

@@ -64,8 +64,11 @@ export class InFlight {
   }
 
   /**
-   * Stops counting the appends that end at or before `index` as in flight. The send window grows for each one that was
-   * acknowledged quickly, and shrinks for each slow one.
+   * Handles the follower's acknowledgement of all entries up to `index`. The appends that end at or before that index
+   * are no longer in flight.
+   *
+   * This also adapts the send window, the number of bytes that may be in flight. The window grows for each append that
+   * was acknowledged quickly, and shrinks for each slow one.
    */
   acknowledge(index: Index, now: number): void {
     while (this.#count > 0 && (this.#lasts[this.#start] as number) <= index) {
@@ -140,9 +143,11 @@ export class Progress {
   #sentAt = -Infinity
   #matchedAt = -Infinity
   /**
-   * The append whose acknowledgement will next prove that the follower is caught up. It is the oldest unacknowledged
-   * append that reached the leader's commit index at the time of sending. `last` is the append's last index. `at` is
-   * its send time, which becomes `currentAt` when the follower acknowledges it.
+   * The append whose acknowledgement will next prove that the follower has caught up. It is the oldest unacknowledged
+   * append that included all entries that were committed when it was sent.
+   *
+   * `last` is the append's last index, and `at` is its send time. When the follower acknowledges it, `at` is copied to
+   * `currentAt`, the latest time at which the follower is known to have been caught up.
    */
   #current: { readonly last: Index; readonly at: number } | undefined
   readonly #window: WindowLimits
@@ -184,7 +189,10 @@ export class Progress {
     return this.state === 'replicate' && this.#inFlight.count >= EAGER_FRAMES
   }
 
-  /** Whether entries have been both sent and acknowledged after `time`. */
+  /**
+   * Whether the leader has sent entries to this follower after `time`, and the follower has also acknowledged new
+   * entries after `time`. False unless the state is `replicate`.
+   */
   hasReplicatedAfter(time: number): boolean {
     return this.state === 'replicate' && this.#sentAt > time && this.#matchedAt > time
   }
@@ -203,8 +211,9 @@ export class Progress {
   }
 
   /**
-   * Records that the append just sent, which ends at index `last`, includes all committed entries. When the follower
-   * acknowledges it, the leader will know that the follower was caught up at time `now`.
+   * Records that the append just sent reaches the leader's commit index, so it brings the follower fully up to date.
+   * `last` is the append's last index. Once the follower acknowledges it, the follower counts as having been caught up
+   * at the send time `now`.
    */
   sentCurrent(last: Index, now: number): void {
     this.#current ??= { last, at: now }
@@ -241,9 +250,12 @@ export class Progress {
   }
 
   /**
-   * Allows one more append to a follower that responds to heartbeats but acknowledges no new entries. The earlier
-   * appends may have been lost, and the leader would otherwise keep waiting for their acknowledgement. In the `probe`
-   * state, these retries back off exponentially.
+   * Lets the leader send one more append to a follower that responds to heartbeats but acknowledges no new entries. The
+   * earlier appends may have been lost. Without this method, the leader would keep waiting for their acknowledgement,
+   * and send nothing more.
+   *
+   * In the `probe` state, in which the leader is still looking for the point where the two logs match, the delay
+   * between these retries doubles each time, up to a limit.
    */
   resume(now: number): void {
     if (this.state === 'replicate') {

@@ -21,8 +21,9 @@ function rejectionReason(s: State): RefusalReason | undefined {
 /** Whether the uncommitted part of the log would stay below its limits if it grew by `entries` and `bytes`. */
 function hasRoom({ log, commit, stored, options }: State, entries: number, bytes: number): boolean {
   const { uncommittedEntries, uncommittedBytes } = options.limits
-  // Committed entries also count towards the limits until the leader has written them to its own disk. A majority of
-  // followers is enough to commit an entry, so a leader with a slow disk could otherwise queue writes without limit.
+  // Count an entry towards the limits until it is both committed and on the leader's own disk. The followers alone can
+  // form a majority and commit entries. If only uncommitted entries counted, a leader with a slow disk could therefore
+  // queue disk writes without limit.
   const settled = Math.min(commit, stored)
   return log.lastIndex + entries - settled < uncommittedEntries && log.bytesBetween(settled, log.lastIndex) + bytes < uncommittedBytes
 }
@@ -68,10 +69,10 @@ function admit(s: State, { data, again }: Proposal): Index | RefusalReason {
  * Whether the leader must refuse a proposal for now, because it belongs to a merge and has come too early.
  *
  * A merge brings in the writes of another lineage (history of the group). They arrive as two kinds of proposal:
- * - A part of that lineage's state (`piece`). It must wait until every voter records which write stored each value,
- *   because merging states needs that information.
- * - A command that is resubmitted from that lineage. It must wait while the leader expects to receive that lineage's
- *   whole state.
+ * - A part of that lineage's state (`piece`). To merge states, a member must know which write stored each of its
+ *   values. The proposal is too early until every voter keeps that information.
+ * - A single batch of commands that is resubmitted from that lineage. It is too early while the leader is still waiting
+ *   for that lineage's whole state, which must be applied first.
  */
 function isPremature(s: State, data: Proposal['data']): boolean {
   if (data.kind === 'piece') return !everyVoterHasStamps(s)
@@ -120,11 +121,11 @@ export function onForward(s: State, peer: Peer, proposals: readonly Proposal[]):
 }
 
 /**
- * Refuses proposals that a member forwarded to the leader in an older term. Appending them now could apply them twice.
- * For example, the member may meanwhile have committed the same proposals through another leader, and then left the
- * group.
+ * Refuses proposals that a member forwarded to the leader in an older term, because appending them now could apply them
+ * twice. For example, the member may meanwhile have committed the same proposals through another leader, and then left
+ * the group.
  *
- * If the member is still waiting for the refused proposals, it sends them again in order.
+ * A member that still needs the refused proposals sends them again, in order.
  */
 export function refuseStale(s: State, peer: Peer, proposals: readonly Proposal[]): void {
   for (const { data } of proposals) refuseSession(s.leading, data.session)
@@ -138,16 +139,20 @@ export function onForwardResponse(s: State, m: ForwardResponse): void {
 }
 
 /**
- * Keeps a client session's proposals in order when one of them is lost on its way to the leader. After a loss, this
- * class drops the session's later proposals, so that they cannot overtake the lost one. It lets them pass again once
- * the client starts to resend. The client sets the `again` flag on the first proposal that it resends.
+ * Keeps a client session's proposals in order when one of them is lost on its way to the leader:
+ * 1. After the loss, this class drops the session's later proposals, so that they cannot overtake the lost one.
+ * 2. The client resends its proposals, and sets the `again` flag on the first of them.
+ * 3. When this class sees that flag, it lets the session's proposals pass again.
  *
- * The leader blocks a session in the same way after it has refused one of the session's proposals.
+ * The leader drops a session's later proposals in the same way after it has refused one.
  */
 export class LostProposals {
   readonly #sessions = new Set<string>()
 
-  /** Returns the proposals that may be sent. It drops those that would overtake a lost proposal of the same session. */
+  /**
+   * Returns those of the proposals that may be sent. A proposal is left out if an earlier one of the same client
+   * session was lost and has not been resent. Otherwise the later proposal would reach the leader first.
+   */
   pass(proposals: readonly Proposal[]): readonly Proposal[] {
     if (this.#sessions.size === 0) return proposals
     return proposals.filter(({ data: { session }, again }) => {

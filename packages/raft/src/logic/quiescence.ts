@@ -17,8 +17,11 @@ export function isFullyReplicated(s: State): boolean {
   const { leading, log, commit, reads } = s
   if (leading === undefined || commit !== log.lastIndex || leading.transfer !== undefined || s.closing !== undefined) return false
   if (reads.round !== undefined || s.absences.size > 0 || s.writes.length > 0 || s.heard === undefined) return false
-  // Do not let the group become quiescent (idle, without heartbeats) during a merge. A quiescent group gets few timer
-  // ticks, and its clock advances only with ticks, so the merge's timeouts would fire late.
+  // Do not let the group become quiescent (idle, without heartbeats) during a merge. A merge is under way if this
+  // lineage has promised to absorb another (`bound`), or still waits for an absorbed lineage's state.
+  //
+  // A quiescent group gets few timer ticks, and its clock advances only with ticks, so the merge's timeouts would fire
+  // late.
   if (s.now < s.merge.expectsStateUntil || log.binding.bound !== undefined) return false
   for (const peer of s.peers.values()) {
     const { progress, isLeaving } = peer
@@ -29,9 +32,11 @@ export function isFullyReplicated(s: State): boolean {
 }
 
 /**
- * Whether a new peer is still waiting for `newcomerDelay` to pass before it becomes a voter. Meanwhile the group must
- * not become quiescent (idle, without heartbeats). A quiescent group gets few timer ticks, so its clock runs slowly and
- * the peer would wait too long.
+ * Whether a new peer is still waiting for `newcomerDelay` to pass before it becomes a voter.
+ *
+ * The group must not become quiescent (idle, without heartbeats) during that wait. The delay is measured on the Raft
+ * core's clock, which falls behind in a quiescent group because it gets few timer ticks. The peer would then wait too
+ * long.
  */
 function awaitsVote(s: State, peer: Peer): boolean {
   if (peer.introduction?.preference === 'observer' || isVoterPeer(s, peer)) return false
@@ -81,11 +86,13 @@ export function noteBondActivity(s: State, heard: ReadonlyMap<PeerId, number> | 
   if (s.leading !== undefined) {
     for (const peer of s.peers.values()) peer.lastContactAt = Math.max(peer.lastContactAt, s.now - (heard.get(peer.id.peerId) ?? Infinity))
   } else if (s.leader !== undefined) {
-    // Set the time of the last contact with the leader from how long the link to the leader has been silent. The Raft
-    // core cannot measure this itself: its clock advances only on ticks, and an idle group gets few of them.
+    // In an idle group, the leader sends no Raft heartbeats, so activity on the link to the leader counts as contact.
+    // Set `lastContactAt` from how long that link has been silent (`silence`). The Raft core cannot measure this
+    // itself: its clock advances only on ticks, and an idle group gets few of them.
     //
-    // A long silence may only mean that this process was stalled. So cap the silence at half an election timeout, or at
-    // the time that the core has itself counted since the last contact, whichever is longer.
+    // A long silence may only mean that this process was stalled. So cap it at the longer of two times:
+    // - the time since the last contact, by the core's own clock;
+    // - half an election timeout.
     const silence = heard.get(s.leader) ?? Infinity
     const counted = Math.max(s.now - s.lastContactAt, s.options.timing.electionTimeout / 2)
     s.lastContactAt = s.now - Math.min(silence, counted)

@@ -40,8 +40,9 @@ export function requeueReads(s: State): void {
 }
 
 /**
- * Drops the read requests of a peer whose bond (its connection to this member) has ended. A restarted peer reuses its
- * request numbers, so it could mistake a late response for the answer to a new read.
+ * Drops a peer's read requests when the link (bond) to that peer has ended, so that they are never answered. The peer
+ * may have restarted, in which case it reuses its request numbers. It could then mistake the answer to an old request
+ * for the answer to a new one.
  */
 export function forgetReadsOf({ reads }: State, peerId: PeerId): void {
   const isOfOther = (read: RemoteRead): boolean => read.peerId !== peerId

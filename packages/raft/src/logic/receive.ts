@@ -28,7 +28,7 @@ import { onTimeoutNow, transferLeadership } from './leader-transfer.ts'
  */
 const MAX_TERM_LEAP = 2 ** 24
 
-/** Handles a message from a bonded peer: checks its lineage, then its term, then dispatches it by type. */
+/** Handles a message from a connected peer: checks the message's lineage, then its term, then dispatches it by type. */
 export function receive(s: State, from: Peer['id']['peerId'], m: Message): void {
   const peer = s.peers.get(from)
   if (peer === undefined || peer.id.incarnation !== m.incarnation) return void s.ignored++
@@ -46,8 +46,8 @@ export function receive(s: State, from: Peer['id']['peerId'], m: Message): void 
 }
 
 /**
- * Handles the message types that are accepted from any lineage, or from a member without one. Returns whether it
- * handled the message.
+ * Handles the message types that are accepted whatever the sender's lineage is, even if the sender has no lineage yet.
+ * Returns false for any other type of message.
  */
 function receiveAnyLineage(s: State, peer: Peer, m: Message): boolean {
   // oxlint-disable-next-line typescript/switch-exhaustiveness-check -- handle has the others, all of them
@@ -116,8 +116,10 @@ function acceptTerm(s: State, peer: Peer, m: Message): boolean {
 }
 
 /**
- * Reacts to a message with a lower term, and returns whether to drop it. A deposed leader is told the current term, old
- * responses are ignored, and old proposals are refused.
+ * Reacts to a message whose term is lower than this member's, and returns whether to drop the message.
+ * - If it comes from a deposed leader, this member replies, so that the sender learns the current term.
+ * - If it is a response to an old request, it is ignored.
+ * - If it carries proposals, they are refused.
  */
 function isStale(s: State, peer: Peer, m: Message): boolean {
   switch (m.type) {
@@ -159,7 +161,10 @@ function isStale(s: State, peer: Peer, m: Message): boolean {
   }
 }
 
-/** Whether the peer is the current leader. If not, its message is counted as ignored. */
+/**
+ * Whether the peer is the current leader. If it is not, the caller ignores the peer's message, and this function counts
+ * the message for the metric `raft.ignored`.
+ */
 function isFromLeader(s: State, peer: Peer): boolean {
   if (peer.id.peerId === s.leader) return true
   s.ignored++

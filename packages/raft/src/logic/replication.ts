@@ -81,9 +81,9 @@ export function onAppendResponse(s: State, peer: Peer, m: AppendResponse): void 
   if (m.hint === undefined) {
     if (m.index > s.log.lastIndex) return
     if (progress.matched(m.index, s.now)) advanceCommit(s)
-    // Resume sending entries to a follower that was waiting for a snapshot, once the leader's log has the entries that
-    // it needs next. The follower may have installed an older snapshot than the one last offered. It then need not
-    // fetch the newer one too.
+    // The follower may be waiting for a snapshot that it no longer needs, because it has installed an older one than
+    // the leader last offered. If the leader's log still has the entries that the follower needs next, go back to
+    // sending entries.
     if (progress.state === 'snapshot' && progress.match + 1 >= s.log.first) progress.restart()
     s.mustReplicate = true
     return

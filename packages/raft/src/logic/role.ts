@@ -20,9 +20,9 @@ export function setLeader(s: State, leader: PeerId | undefined): void {
   if ((leader === undefined) !== (s.leader === undefined)) s.mustSendHello = true
   s.leader = leader
   if (leader !== undefined) s.fastElectionsLeft = 0
-  // A member without a leader may be fetching log entries from other members, in order to recover. Cancel that fetch
-  // once there is a leader. The leader may extend this member's log beyond the entries being fetched, and a late
-  // response to the fetch would then truncate committed entries.
+  // Cancel any fetch of log entries once there is a leader. A member without a leader fetches entries from other
+  // members, in order to recover from a lost majority. The new leader may append and commit entries beyond those being
+  // fetched. If a late response to the fetch were still accepted, it would truncate those committed entries.
   if (leader !== undefined) s.recovery.fetching = undefined
   // Leave the idle mode (quiescence) when the leader is lost. In that mode, a member checks its timers only rarely. All
   // voters would then notice their election timeouts at the same moment, despite the randomization, and would compete

@@ -3,8 +3,11 @@ import type { Lineage, LineageFacts } from './lineage/lineage.ts'
 import type { Cursor, Index, LineageId, Term } from './types.ts'
 
 /**
- * A merge record in a snapshot's metadata. `other` is a lineage that the snapshot's lineage has absorbed or is about to
- * absorb. The record keeps the format of protocol version 1. See `lineage/binding.ts`.
+ * A record of one merge, stored in a snapshot's metadata. `other` is a lineage that the snapshot's lineage has absorbed
+ * or is about to absorb.
+ *
+ * The record keeps the format of protocol version 1. `meetsOf` in `lineage/binding.ts` shows how the fields of `facts`
+ * are used now.
  */
 export interface Meet {
   readonly other: LineageId
@@ -27,12 +30,15 @@ export interface SnapshotMeta {
   /** Index of the entry that set `configuration`. */
   readonly configurationIndex: Index
   /**
-   * The merges of this lineage, as of `index`. The list has the lineages that it has already absorbed, and the one that
-   * it has promised to absorb next, if any.
+   * The other lineages that this lineage has absorbed in merges, up to the snapshot's `index`. If it has promised to
+   * absorb another one next, that one is listed too.
    */
   readonly meets: readonly Meet[]
   /** The ancestors of `lineage`, oldest first. Sent only to members of protocol version 2 and later. */
   readonly ancestors?: readonly Lineage[]
-  /** The first entry of each term, oldest first. Sent only to members of protocol version 2 and later. */
+  /**
+   * The position of the first log entry of each term, oldest first. The field is left out when this metadata is sent to
+   * a member with a protocol version below 2.
+   */
   readonly terms?: readonly Cursor[]
 }

@@ -18,21 +18,24 @@ import { MERGE_VERSION } from './versions.ts'
  */
 const MAX_TAKEN = 4
 /**
- * Factor that lengthens the interval between snapshots while the last snapshot is unconfirmed. A snapshot is confirmed
- * when the members have hashed it and its root hash is committed in the log. That can be slow, because a large state
- * takes time to hash.
+ * Factor by which the interval between snapshots is multiplied while the last snapshot is still unconfirmed. A snapshot
+ * is confirmed once the members have hashed it and its root hash is committed in the log. Hashing a large state takes
+ * time, so the longer interval keeps unconfirmed snapshots from piling up.
  */
 const PENDING_FACTOR = 8
 /**
- * Makes snapshots of larger states less frequent. The interval between snapshots is multiplied by
- * `1 + chunks / CHEAP_CHUNKS`, where `chunks` is the size of the last snapshot. Taking snapshots thus stays a fixed
- * share of the total work.
+ * State size, in chunks, at which the interval between snapshots doubles. The interval is multiplied by
+ * `1 + chunks / CHEAP_CHUNKS`, where `chunks` is the size of the last snapshot.
+ *
+ * A snapshot of a larger state costs more. Taking it less often keeps snapshots at a fixed share of the total work.
  */
 const CHEAP_CHUNKS = 64
 /**
- * Maximum hashing work for snapshots: this many chunks of the state for every `snapshotEntries` log entries. For
- * example, with a state of 12 chunks, it takes 3 × `snapshotEntries` entries to trigger the next snapshot. With the
- * default settings, a member thus hashes on average at most one item of the state per log entry.
+ * Limit on the work of hashing snapshots. A member hashes on average at most this many chunks of the state for every
+ * `snapshotEntries` log entries.
+ *
+ * A larger state therefore gets a snapshot less often. For example, a state of 12 chunks gets one at most every 3 ×
+ * `snapshotEntries` entries. With the default settings, the limit amounts to one item of the state per log entry.
  */
 const CHUNKS_PER_INTERVAL = 4
 /**
@@ -75,8 +78,9 @@ export function takeSnapshot(s: State, mark: Index): void {
 /**
  * Returns the metadata for a snapshot at `index`.
  *
- * Its `lineage` field names the lineage in which the entry at `index` was written. That may be an ancestor of the
- * current lineage. `bindingOf` relies on this when it rebuilds the log's ancestry from a snapshot's metadata.
+ * The metadata's `lineage` field names the lineage in which the entry at `index` was written. That is not always the
+ * current lineage, because a lineage can inherit entries from an earlier one (its ancestor). `bindingOf` needs the
+ * entry's own lineage to work out, from the metadata alone, which lineages the log descends from.
  */
 function metaOf({ lineage, log }: State, index: Index, root: string): SnapshotMeta {
   const binding = log.bindingAt(index)
@@ -199,7 +203,8 @@ export function pruneLog(s: State): void {
  * Returns the index of the oldest snapshot that a follower is fetching, or `Infinity` if there is none. The leader
  * keeps the log entries after this index, because the follower will need them once it has the snapshot.
  *
- * A snapshot is ignored if those entries exceed `FETCHER_FACTOR` times the normal limits on the retained log.
+ * A follower that is too far behind is left out, so that the log stays bounded. It is too far behind if the entries
+ * after its snapshot exceed `FETCHER_FACTOR` times the normal limit, `tailEntries` or `tailBytes`.
  */
 function neededByFetchers({ peers, log, commit, options }: State): Index {
   const { tailEntries, tailBytes } = options.limits

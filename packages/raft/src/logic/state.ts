@@ -44,8 +44,8 @@ export interface Leadership {
    */
   offeredAt?: number
   /**
-   * Whether this leader has appended the log entry that makes members start to record stamps. A stamp identifies the
-   * command that made a write. States cannot be merged without stamps.
+   * Whether this leader has appended the log entry that tells all members to start recording stamps. A stamp is the id
+   * of the command that wrote an entry of the state. The states of two lineages can be merged only if they have stamps.
    */
   hasBegunStamps?: boolean
 }
@@ -92,7 +92,7 @@ export interface State {
   readonly writes: PendingWrite[]
   /** Whether a stalled write has been reported. */
   isStoreStalled: boolean
-  /** Number of the latest write that was issued. */
+  /** Sequence number of the latest write that the Raft core has asked the store to perform. */
   lastWrite: number
   commit: Index
   /** Highest log index that has been passed to the state machine. */
@@ -113,7 +113,10 @@ export interface State {
   snapshot: SnapshotMeta | undefined
   /** Snapshots that this member has taken, but whose root hash has not been committed to the log yet. Oldest first. */
   readonly taken: SnapshotMeta[]
-  /** The latest committed snapshot root hash (`root`), with the log index of its snapshot (`mark`). */
+  /**
+   * The latest snapshot hash that the group has agreed on, by committing it to the log. `root` is that hash, and `mark`
+   * is the log index at which the snapshot was taken.
+   */
   rooted: { readonly mark: Index; readonly root: string } | undefined
   installing: SnapshotMeta | undefined
   lastMark: Index
@@ -153,7 +156,10 @@ export interface State {
   isQuiescent: boolean
   /** Whether the content of this member's `hello` message has changed and must be sent again. */
   mustSendHello: boolean
-  /** Whether this step has produced entries or a commit index that followers must receive. */
+  /**
+   * Whether the Raft core, while handling the current event, has appended entries or advanced the commit index. The
+   * followers must then be told.
+   */
   mustReplicate: boolean
 }
 
@@ -194,7 +200,10 @@ export interface Vacancy {
    * Number of voters that the group should have once its removed voters are replaced. It is odd, and at least three.
    */
   readonly places: number
-  /** Number of voters that should keep their log on disk. It is the number that did so before voters were removed. */
+  /**
+   * Number of voters that should keep their log on disk once the removed voters have been replaced. It equals the
+   * number of such voters before the removal.
+   */
   readonly disks: number
   /**
    * Time left until the group stops trying to replace the removed voters, in ms. It counts down in real time. It does

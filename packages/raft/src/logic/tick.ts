@@ -25,8 +25,9 @@ import { hasQuorumOf, isVoterPeer, type Leadership, type State } from './state.t
 const MAX_INTERVALS = 4
 
 /**
- * Advances the clock and runs all timers. The clock advances by at most one heartbeat interval, so that a pause of this
- * process does not make its peers look dead.
+ * Advances the Raft core's clock by `elapsed`, and runs all timers. The advance is capped at one heartbeat interval.
+ * Otherwise, after this process has been paused, its peers would seem to have been silent for the whole pause and would
+ * look dead.
  */
 export function onTick(s: State, elapsed: number, heard: ReadonlyMap<PeerId, number> | undefined): void {
   s.now += Math.min(elapsed, s.options.timing.heartbeatInterval)

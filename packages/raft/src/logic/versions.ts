@@ -37,8 +37,9 @@ export function everyVoterKnows(s: State, version: number): boolean {
 /**
  * Whether every connected voter supports protocol `version`. Unlike `everyVoterKnows`, this ignores absent voters.
  *
- * Use it only after a merge of lineages, for a version that the merge required. Every voter supported that version
- * before the merge. An absent voter cannot have been downgraded since, because older software could not open its store.
+ * Use it only after a merge of lineages, and only for a version that the merge required. Ignoring absent voters is safe
+ * in that case. They all supported the version when the merge happened. None can have been downgraded since, because
+ * older software could not open its log store.
  */
 export function noVoterLacks(s: State, version: number): boolean {
   return s.log.configuration.voters.every((voter) => {

@@ -6,13 +6,15 @@ const MIN_INSERTIONS = 1_024
 const INSERTIONS_PER_ENTRY = 4
 
 /**
- * A Map for short-lived entries, which reduces garbage-collection work by periodically copying itself to a new Map.
- * Callers must not insert while they iterate.
+ * A Map for short-lived entries that causes less garbage-collection work than an ordinary Map. Callers must not insert
+ * while they iterate.
  *
- * An ordinary long-lived Map causes this work as follows. Its hash table ends up in V8's old generation. Whenever the
- * Map rebuilds the table, V8 allocates the new one there too. Each discarded table still refers to its entries, and
- * keeps them alive until the next full collection. A newly created Map starts in the young generation, which avoids
- * this.
+ * An ordinary long-lived Map keeps deleted entries in memory for too long:
+ * 1. Its hash table ends up in V8's old generation, which is rarely collected.
+ * 2. Whenever the Map rebuilds the table, V8 allocates the new table there too.
+ * 3. Each discarded table still refers to its entries, and keeps them alive until the next full collection.
+ *
+ * This class avoids that by periodically copying its entries to a new Map, which starts in the young generation.
  */
 export class YoungMap<K, V> {
   #map: Map<K, V>

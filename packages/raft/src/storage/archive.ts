@@ -18,8 +18,10 @@ const MAX_HANDED_OVER = 3
 const MAX_NOT_HANDED_OVER = 16
 
 /**
- * Returns the list of ended lineages with `next` appended. The result may still list lineages whose archives are now
- * too old to keep. They must stay listed, because `archiveEnded` reads this list to find the archives to delete.
+ * Returns the list of ended lineages with `next` appended.
+ *
+ * The result may include lineages whose archived logs are now too old to keep. That is intended: `archiveEnded` reads
+ * this list to find the archives that it must delete.
  */
 export function withEnded(ended: readonly ArchivedLineage[], next: ArchivedLineage): readonly ArchivedLineage[] {
   return [...ended, next].slice(-MAX_NOT_HANDED_OVER - 1)
@@ -30,15 +32,14 @@ export function retainedLineages(ended: readonly ArchivedLineage[]): readonly Ar
 }
 
 /**
- * Finishes the switch from one lineage to the next on disk. The method also completes a switch that a crash has
- * interrupted.
+ * Finishes the switch from one lineage to the next on disk. It also completes a switch that a crash has interrupted.
  *
  * The switch takes effect as soon as the new lineage's first segment file is durable. All earlier segment files belong
- * to the lineage that has ended. This function then:
+ * to the lineage that has ended. This function performs the remaining steps:
  *
- * 1. Passes the new lineage's start record to `accept`, which may throw to abort before any file is changed.
- * 2. Moves the ended lineage's remaining files into its archive directory.
- * 3. Deletes the archives that are too old to keep.
+ * 1. It passes the first record of the new segment to `accept`, which may throw to abort before any file is changed.
+ * 2. It moves the ended lineage's remaining files into that lineage's archive directory.
+ * 3. It deletes the archives that are too old to keep.
  */
 export async function archiveEnded(disk: Disk, directory: string, accept: (start: SegmentStart) => void): Promise<void> {
   const names = await disk.list(directory)
@@ -117,9 +118,10 @@ export function endedLog(disk: Disk, root: string, ended: ArchivedLineage, hande
 const HEAD_BYTES = 512
 
 /**
- * Returns the start record of a log segment that may begin a new lineage. A start record holds the state of the store
- * at the beginning of its segment. A segment can begin a lineage only if its first frame contains that record and
- * nothing else. For any other segment, the result is undefined.
+ * Reads the start record of a log segment, which holds the state of the store at the beginning of that segment.
+ *
+ * The record is returned only if the segment could be the first of a new lineage. That requires the segment's first
+ * frame to contain the start record and nothing else. For any other segment, the result is undefined.
  *
  * Throws if the segment has a newer format than this version can read.
  */

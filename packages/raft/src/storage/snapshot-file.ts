@@ -14,7 +14,7 @@ export interface SnapshotFile {
   readonly mark: SnapshotMark
   /**
    * The snapshot's files, in the order of their chunks: first the annex, if there is one, and then the main file. The
-   * annex is an extra file for chunks that older releases cannot read.
+   * annex is a separate file for the chunks that older releases of Mosaik cannot read.
    */
   readonly parts: readonly ChunkFile[]
 }
@@ -107,8 +107,8 @@ export function countChunks({ offsets }: ChunkFile): number {
 interface ReadPart extends ChunkFile {
   readonly head: Described
   /**
-   * In an annex (a snapshot's extra chunk file), this is the checksum of the matching main snapshot file. Undefined in
-   * a main file.
+   * The checksum of the main snapshot file to which this file belongs. Set only if this file is an annex, a second file
+   * with extra data for the snapshot. Undefined in a main file.
    */
   readonly belongsTo: number | undefined
 }
@@ -178,8 +178,8 @@ export const TEMPORARY = '.tmp'
 const WRITE_BYTES = 2 ** 20
 
 /**
- * A verified file of snapshot chunks: either the main file or its annex (extra chunk file). It consists of a header
- * record, the chunk records, and an end record that holds the number of chunks.
+ * One verified file of a snapshot. A snapshot has a main file, and may have an annex: a second file with further
+ * chunks. Both consist of a header record, the chunk records, and an end record that holds the number of chunks.
  */
 export interface ChunkFile {
   readonly path: string

@@ -111,17 +111,18 @@ export interface Opened {
   /**
    * The incomplete write that `open` removed from the end of the log, if any.
    *
-   * A crash can leave bytes of the last write missing in three places: at the end of a disk sector, at the end of the
-   * write, or at the end of the file. `open` treats such damage as an interrupted write. Removing an interrupted write
-   * is safe, because it was never acknowledged. However, the same damage could also come from a disk that lost the
-   * bytes of an acknowledged write.
+   * `open` assumes that a crash interrupted the last write if bytes are missing at the end of a disk sector, of the
+   * write, or of the file. Removing an interrupted write is safe, because it was never acknowledged.
+   *
+   * That assumption can be wrong. A faulty disk that loses bytes of an acknowledged write can leave the same damage,
+   * and `open` then removes that write too.
    */
   readonly cut: CutTail | undefined
 }
 
 export interface CutTail {
   readonly file: string
-  /** File offset at which the unreadable bytes began. */
+  /** File offset at which the unreadable bytes began, before the store cut them off the end of the file. */
   readonly offset: number
   readonly bytes: number
 }
@@ -142,8 +143,10 @@ export interface CutTail {
  */
 export interface LogStore extends AsyncDisposable {
   /**
-   * True if the store outlives the process: an acknowledged write is still there after a crash and another `open`. If
-   * false, a group saves snapshots without their chunks, because these would never be read.
+   * True if the store outlives the process: an acknowledged write is still there after a crash and another `open`.
+   *
+   * If false, a group saves only a snapshot's metadata in this store, and not its chunks of data. Nothing would ever
+   * read those chunks back.
    */
   readonly durable: boolean
   /**
@@ -206,15 +209,19 @@ export interface LogStore extends AsyncDisposable {
    * Ends the store's current lineage and starts the next one from `snapshot`, in one atomic step. The old lineage is
    * archived in the returned directory, and the new log continues directly after `snapshot.at`.
    *
-   * After a crash, the next `open` finds one of two states. Either the old lineage is unchanged, or the new one
-   * (`snapshot` and `next.hardState`) is current and the old one is intact in the archive.
+   * After a crash, the next `open` finds one of two states:
+   * - The old lineage is still current, and unchanged.
+   * - The new lineage is current, with `snapshot` and `next.hardState`. The old one is intact in the archive.
    *
-   * The store normally keeps the last three ended lineages. It keeps up to sixteen while their commands may still have
-   * to be resubmitted, that is, until `EndedLog.handedOver` is called for them.
+   * The store normally keeps the last three archived lineages. It keeps older ones too, up to sixteen in total, while
+   * their commands may still have to be resubmitted to the current lineage. A call of `EndedLog.handedOver` marks that
+   * work as done.
    *
    * The old lineage accepts writes until the store has read all of `snapshot.chunks`. From then until the promise
-   * resolves, writes are rejected with `ERR_SUPERSEDED`. This method rejects with `ERR_ALREADY_EXISTS` while a snapshot
-   * is being saved. If iterating `snapshot.chunks` throws, the method rejects with that error and changes nothing.
+   * resolves, writes are rejected with `ERR_SUPERSEDED`.
+   *
+   * This method rejects with `ERR_ALREADY_EXISTS` while a snapshot is being saved. If iterating `snapshot.chunks`
+   * throws, the method rejects with that error and changes nothing.
    *
    * Optional: a store without this method, such as one in memory, does not keep ended lineages.
    */

@@ -42,7 +42,10 @@ export function stateMachineSuite<M extends SimMachine>(
   })
 }
 
-/** Runs one case, for a test runner without `describe` and `it`. Throws if the machine breaks the rule. */
+/**
+ * Runs one test case directly, for use with a test runner that has no `describe` and `it`. Throws if the state machine
+ * fails the case.
+ */
 export function runStateMachineCase<M extends SimMachine>(
   testCase: StateMachineCase,
   builder: () => StateMachineBuilder<M>,

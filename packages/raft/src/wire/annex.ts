@@ -10,11 +10,11 @@ import { count, flag, listOf, malformed, optional, toCanonical, struct, type Sha
 // the same root hash.
 
 /**
- * Numbers of the sections in a snapshot's annex: the extra data that is saved with a snapshot and is needed to merge
- * lineages. They start at 2, because the lower numbers belong to the sections of the state itself.
+ * Section numbers of a snapshot's annex. The annex is extra data that is saved with a snapshot, and is needed to merge
+ * lineages. The numbers start at 2, because the lower ones belong to the sections of the state itself.
  *
- * `CONTRIBUTION` holds the states that this member had in other lineages and that are not merged yet. That section is
- * stored locally, but never sent to peers.
+ * The section `CONTRIBUTION` holds the states that this member brought from other lineages, and that still have to be
+ * merged into the current one. It is stored locally, but never sent to peers.
  */
 const [COVERAGE, STAMPS, STAGED, CONTRIBUTION] = [2, 3, 4, 5]
 const RANGES_PER_RECORD = 1_024
@@ -52,8 +52,8 @@ export interface Contribution extends Records {
   /** Names of the lineages that have ended and whose writes are included in this state. */
   readonly lineages: readonly string[]
   /**
-   * Id of the last log entry that changed this state, in the lineage that the state comes from. Absent if this state
-   * combines the writes of several former lineages.
+   * Id of the last log entry that changed this state. That entry belongs to the former lineage from which the member
+   * brought the state. Absent if the state combines the writes of several former lineages.
    */
   readonly lastWrite?: BatchName
 }
@@ -127,8 +127,8 @@ function coverageRecord(ranges: readonly StampRange[], number: number): Uint8Arr
 }
 
 /**
- * Returns a snapshot's merge metadata (its annex) as a list of sections that a `Chunker` can split. The first two
- * sections are left empty, because their positions are reserved for the snapshot's state.
+ * Returns a snapshot's annex (the extra data that merges of lineages need) as a list of sections, ready to be split
+ * into chunks. Sections 0 and 1 are left empty, because those numbers are reserved for the snapshot's state.
  */
 export function annexSections(annex: AnnexView | undefined, contributions: readonly Contribution[] = []): readonly SnapshotSource[] {
   const own = contributions.length === 0 ? EMPTY : contributionSource(contributions)
@@ -155,8 +155,11 @@ function numbered(length: number, valueAt: (number: number) => Uint8Array): Snap
  * Returns the snapshot section that stores contributions. A contribution is a state that this member had in a former
  * lineage, and that has not been merged into the current lineage yet.
  *
- * Each contribution is stored as several items, whose keys begin with its position in `contributions`. The item count,
- * `count`, is left as NaN. It is not needed, because the section is always read in order from the start.
+ * Each contribution is stored as several items. The key of each item begins with the contribution's position in
+ * `contributions`.
+ *
+ * The section's item count (`count`) is NaN. No reader needs it, because this section is always read in order from the
+ * start.
  */
 function contributionSource(contributions: readonly Contribution[]): SnapshotSource {
   return {

@@ -24,7 +24,8 @@ export type Allocate = (size: number) => Buffer
 
 /** Writes a frame field by field. If `size` is large enough, the frame needs only one allocation. */
 export class FieldWriter {
-  // The buffer is uninitialised, and a small one comes from Node's shared pool. `done` exposes only the written part.
+  // The buffer that the frame is written into. Its unwritten part may hold old data, because it is not zeroed and may
+  // come from Node's shared pool. That is safe, because `done` returns only the written part.
   #memory: Buffer
   #end = 0
 

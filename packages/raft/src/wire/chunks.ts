@@ -13,16 +13,17 @@ const MAX_RECORD_BYTES = 2 ** 32 - 1
 /** Flag in a chunk's first byte: the chunk holds part of an item that is too large for one chunk. */
 const PIECE = 0x80
 /**
- * Size limit in bytes for using the fast path, in which the snapshot source encodes a chunk's items itself
- * (`packItems`). The limit applies to the first item of the chunk. With the fast path, that item gets encoded three
- * times, which is too costly for a larger item.
+ * Maximum size of a chunk's first item, in bytes, up to which the chunk is encoded on the fast path. On that path, the
+ * snapshot source writes all items of the chunk in one call (`packItems`).
+ *
+ * The fast path has a drawback: it encodes the chunk's first item three times. For a larger item, that is too costly.
  */
 const MAX_PACKED_BYTES = 2_048
 
 /** The position in the state at which a chunk starts. It is enough to recreate the chunk. */
 export interface ChunkStart {
   readonly section: number
-  /** A copy of the first item's key, or undefined for the start of the section. */
+  /** A copy of the key of the chunk's first item. Undefined if the chunk starts at the beginning of its section. */
   readonly key: Uint8Array | undefined
   /**
    * Offset in bytes at which the chunk starts within its first item. It is 0 unless that item is split and began in an
@@ -42,8 +43,11 @@ const BEGINNING: ChunkStart = { section: 0, key: undefined, offset: 0 }
 let packing: Buffer | undefined
 
 /**
- * Splits a state into chunks, section by section. The chunk boundaries depend only on the items and `maxItems`. They
- * are therefore the same on every member, even if chunking is resumed from the start of a later chunk.
+ * Splits a snapshot's state into chunks. The state consists of numbered sections, each a list of key-value items, and
+ * the sections are split one after another.
+ *
+ * The chunk boundaries depend only on the items and `maxItems`, so they are the same on every member. They also stay
+ * the same if chunking starts at a later chunk instead of the first.
  *
  * A chunk is a header (the section number, u8) followed by items: key length u32, value length u32, key, value. An item
  * that is too large for one chunk is split over several chunks, whose headers have the highest bit set.
@@ -161,7 +165,7 @@ export class Chunker {
 
 /** Reassembles the items of a state from its chunks, which must be passed in order. */
 export class Unchunker {
-  /** The start position of each chunk read so far. */
+  /** For each chunk read so far, the place in the state at which that chunk starts. */
   readonly starts: ChunkStart[] = []
   /** The oversized item that is being reassembled. */
   #record: Uint8Array | undefined

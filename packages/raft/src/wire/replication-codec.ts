@@ -38,8 +38,9 @@ const HEADER_BYTES = 1 + ID_BYTES + INCARNATION_BYTES + 8
 const PROPOSAL_HEADER_BYTES = 8 + 1 + 4
 
 /**
- * The layout of the entries in an append. Consecutive commands are decoded into one object (a run) only if they have
- * the same term.
+ * Describes how the entries of an append message are laid out in its frame. The decoder packs consecutive commands into
+ * one object, called a run. `continues` tells whether an entry may join the current run: it must have the same term as
+ * the run's first entry.
  */
 const ENTRIES: ListLayout = {
   prefixBytes: ENTRY_HEADER_BYTES,
@@ -62,9 +63,10 @@ const senders = new DecodeCache((from): Sender => {
   return { lineage: id === NO_LINEAGE ? undefined : id, incarnation: Buffer.from(from.bytes(INCARNATION_BYTES)).toString('hex') }
 })
 /**
- * Cache of the encoded header fields that identify a frame's sender: its lineage id and its incarnation id. A member
- * gets a new incarnation id whenever it starts a new log. The cache serves the members in this process, is keyed by
- * incarnation id, and is cleared when it is full.
+ * Cache of the encoded header fields that identify a frame's sender: its lineage id and its incarnation id. (A member
+ * gets a new incarnation id whenever it starts a new log.)
+ *
+ * The key is the incarnation id. All members in this process share the cache, which is cleared when it is full.
  */
 const encodedSenders = new Map<string, { readonly lineage: Sender['lineage']; readonly bytes: Uint8Array }>()
 const MAX_ENCODED_SENDERS = 4_096

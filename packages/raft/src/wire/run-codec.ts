@@ -12,8 +12,9 @@ import {
 } from './entry-codec.ts'
 
 /**
- * Maximum size in bytes of an entry in a run (consecutive commands stored as one object). A larger entry gains nothing
- * from being in a run, and needs its own check against the size limits.
+ * Maximum size in bytes of a log entry that may be part of a run. A run stores consecutive commands in one object, to
+ * save allocations. A larger entry is decoded on its own, because the saving would be negligible and the entry must be
+ * checked against the size limits.
  */
 const MAX_ENTRY_BYTES = 64 * 1024
 /** In an entry with a single command, the number of bytes between the session name and the command. */
@@ -29,7 +30,10 @@ const MAX_SLAB_BYTES = 32 * 1024
 
 /** Describes the prefix that precedes each entry in a frame. */
 export interface ListLayout {
-  /** Size of the prefix in bytes. Its last four bytes are the entry's length. */
+  /**
+   * Size in bytes of the prefix that precedes each entry in a frame. The last four bytes of the prefix hold the entry's
+   * length.
+   */
   readonly prefixBytes: number
   /**
    * Checks whether an entry's prefix lets the entry extend a run. A run is a series of consecutive commands of one
@@ -43,11 +47,12 @@ export interface ListLayout {
 }
 
 /**
- * Decodes a run: consecutive commands of one client session, returned as one object. The run starts with the entry
- * `first`. Returns `first` itself if no command of its session follows directly in the frame.
+ * Decodes a run: consecutive log entries of one client session, each with a single command, returned as one object. The
+ * run starts with `first`, an entry that the caller has already decoded from `frame`. If the next entry in the frame
+ * does not continue the run, `first` itself is returned.
  *
- * `end` is the offset at which `first` ends, and `more` is the maximum number of entries to add. A malformed entry
- * merely ends the run; the caller rejects that entry when it decodes it.
+ * `end` is the offset at which `first` ends, and `more` is the maximum number of entries to add after it. A malformed
+ * entry does not make this function throw. It ends the run, and the caller gets the error when it decodes that entry.
  */
 export function viewRun(first: EntryData, frame: DataView, end: number, more: number, layout: ListLayout): EntryData | RunData {
   if (first.kind !== 'commands' || first.payloads.length !== 1 || first.caller !== undefined) return first
@@ -120,9 +125,11 @@ export class SealedCommands {
 }
 
 /**
- * Encodes this member's batches of commands back to back into buffers, in the layout of an append message. The leader
- * can then copy many consecutive commands into a frame at once. Batches share a buffer only if they are adjacent in the
- * log. The buffers grow with the load.
+ * Encodes this member's batches of commands as log entries, in a way that makes them cheap to send.
+ *
+ * Consecutive batches are written back to back into one buffer, in the layout that they will have in an append message.
+ * The leader can then copy many of them into a frame at once. Only batches that are adjacent in the log share a buffer.
+ * New buffers get larger as the load grows.
  */
 export class CommandSealer {
   #bytes = new Uint8Array(0)
@@ -163,8 +170,8 @@ export class CommandSealer {
 
   #reserve(length: number): number {
     if (this.#used + length > this.#bytes.length) {
-      // The new buffer need not be zeroed. The caller fills the reserved space, except for a gap before each entry. The
-      // entry's header is written into that gap when the entry is sent.
+      // The new buffer need not be zeroed, because every byte is written before it is sent. The caller writes the
+      // entries, and leaves a gap before each one. That gap is filled with the entry's header when the entry is sent.
       const { buffer } = Buffer.allocUnsafeSlow(Math.min(MAX_SLAB_BYTES, 2 * Math.max(length, this.#bytes.length)))
       this.#bytes = new Uint8Array(buffer)
       this.#memory = new DataView(buffer)
@@ -176,8 +183,8 @@ export class CommandSealer {
 }
 
 /**
- * Converts encoded batches of one client session into entry data, in order. Adjacent single-command batches are
- * combined into one object (a run).
+ * Converts encoded batches of commands, all from one client session, into the data of log entries. The order is kept.
+ * Adjacent batches that hold one command each are combined into a single object, called a run.
  */
 export function gatherRuns(batches: readonly SealedCommands[]): (CommandsData | RunData)[] {
   const gathered: (CommandsData | RunData)[] = []

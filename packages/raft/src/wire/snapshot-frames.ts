@@ -4,8 +4,12 @@ import { SNAPSHOT_CHUNK_BYTES } from './chunks.ts'
 import { allocateSingleUse } from './frame-pool.ts'
 import { count, malformed } from './shape.ts'
 
-// Snapshot transfer uses the frame kinds 10 to 12 (`ask`, `part`, `gone`), which follow those of the Raft core (1 to
-// 9). Kinds 13 to 15 are the same three frames for a snapshot's annex: the extra data that is needed to merge lineages.
+// Snapshot transfer uses the frame kinds 10 to 12. The Raft core uses 1 to 9.
+// - `ask` (10) requests one part of a snapshot.
+// - `part` (11) carries that part.
+// - `gone` (12) says that the part is not available.
+//
+// Kinds 13 to 15 are the same three frames for a snapshot's annex: the extra data that is needed to merge lineages.
 const ASK = 10
 const TYPES = ['ask', 'part', 'gone'] as const
 const ANNEX_ASK = ASK + TYPES.length

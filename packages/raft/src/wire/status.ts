@@ -9,7 +9,10 @@ export const GROUP_VERSION = 3
 const HAS_STAMPS = 1
 const HANDS_OVER = 2
 
-/** The status that a member announces in the heartbeats of each bond. */
+/**
+ * The status that a member announces to each connected member of its group. It is carried by the heartbeats on the link
+ * (bond) between their nodes.
+ */
 export interface AnnouncedStatus extends Required<PeerStatus> {
   /** Id of the member's process, if its operating system provides one. */
   readonly process: Uint8Array | undefined
@@ -24,8 +27,9 @@ export interface AnnouncedStatus extends Required<PeerStatus> {
 }
 
 /**
- * Encodes the version, flags, quorum and length of the process id (one byte each), then the process id. Later versions
- * may append fields.
+ * Encodes the status that a member announces in its heartbeats. The first four bytes are the protocol version, the
+ * flags, the `quorum` option, and the length of the process id. The process id follows. Later versions may append
+ * fields.
  */
 export function encodeStatus({
   hasStamps,

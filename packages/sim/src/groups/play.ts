@@ -10,9 +10,9 @@ import { Nemesis, type StaleLeader } from './world/nemesis.ts'
 
 /**
  * Time allowed for the members to reconnect after the faults end, in ms. It must cover two delays:
- * - A lost link between two nodes is redialled at most 15 s (10 s × 1.5) after the last attempt.
- * - All groups of two nodes share that link. If the peer has refused one of the groups, this node tries that group
- *   again only when a catalog entry changes.
+ * - The wait until a node redials a lost link to a peer. That happens at most 15 s (10 s × 1.5) after the last attempt.
+ * - The wait until a node retries a group that the peer has refused. All groups of two nodes share one link, and the
+ *   peer can refuse a single group on it. The node retries that group only when a catalog entry changes.
  */
 const BONDS_MS = 30_000
 const ELECTION_MS = 400

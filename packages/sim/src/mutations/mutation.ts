@@ -12,7 +12,10 @@ export interface SourceEdit {
 /** A deliberate bug. */
 export interface Fault extends SourceEdit {
   readonly name: string
-  /** Further edits that disable any second safeguard that would otherwise hide the bug. */
+  /**
+   * Further edits that are applied together with the bug. They disable other safeguards in the code, which would
+   * otherwise compensate for the bug and hide it.
+   */
   readonly also?: readonly SourceEdit[]
   /** The first invariant or liveness goal that fails when `seed` is simulated with this bug. */
   readonly invariant: string

@@ -13,8 +13,8 @@ const REPLAY: SourceEdit = {
 /**
  * A source edit that makes the check "does the state already include this command?" always return false.
  *
- * A merge of two lineages (histories of the group) uses that check to choose which commands to resubmit. Without it,
- * the merge can only go by ancestry: which earlier lineages each of the two descends from.
+ * When two lineages (histories of the group) merge, members use that check to choose which commands to resubmit.
+ * Without the check, they can choose only by ancestry, that is, by which earlier lineages the two descend from.
  */
 const NO_COVERAGE: SourceEdit = {
   file: 'raft/src/driver/lineage/state-merger.ts',

@@ -13,8 +13,9 @@ const fault = workerData as Fault | undefined
 const edits = fault === undefined ? [] : editsOf(fault)
 const unapplied = new Set(edits)
 
-// Cache compiled code, because every mutation loads all sources again, which takes longer than its simulation. This is
-// safe, because Node validates cached code against the mutated source.
+// Cache compiled code. Each mutation (a deliberately injected bug) is tested in a worker that loads all sources again,
+// and without the cache that takes longer than the simulation itself. The cache cannot hide a mutation, because Node
+// uses cached code only if it matches the loaded source.
 enableCompileCache(fileURLToPath(new URL('../../../../node_modules/.cache/mutations', import.meta.url)))
 if (fault !== undefined) {
   const editsByUrl = Map.groupBy(edits, (edit) => urlOf(edit).href)

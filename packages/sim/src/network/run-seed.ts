@@ -20,8 +20,8 @@ import { type NetworkInvariant, elapseNetwork, NetworkSim } from './world/networ
 
 const TICK_MS = 500
 /**
- * Time allowed for reconnecting and syncing after the faults end, in ms. It comes on top of the time that old or
- * misdated entries take to expire.
+ * Time allowed for nodes to reconnect and sync their catalogs after the faults end, in ms. The simulation also waits
+ * for catalog entries to expire that are old or wrongly dated. That wait is added to this time.
  */
 const SETTLE_MS = 60_000
 /**

@@ -14,7 +14,10 @@ export type ProcessRole = 'writer' | 'reader' | 'client'
 export interface ClusterMachine {
   readonly name: string
   readonly role: ProcessRole
-  /** The simulator's records of the data on the machine's disk, one per collection. Undefined without a disk. */
+  /**
+   * The simulator's record of which insertions and removals this machine's disk holds, one record per collection.
+   * Undefined if the machine has no disk.
+   */
   readonly disk: readonly DataCopy[] | undefined
   /** The clock that times the disk's operations. Default: the clock of its process. */
   readonly diskClock?: Clock
@@ -33,8 +36,8 @@ export interface Process {
 }
 
 /**
- * Time for which a writer must have been online before the simulator expects it to be a voter, in ms. This applies only
- * if the group needs another voter.
+ * Time after which the simulator expects an online writer to have become a voter, in ms. It expects that only if the
+ * group needs another voter.
  */
 const PROMOTED_MS = 12_000
 /**
@@ -264,9 +267,10 @@ export class OperationsCluster {
   }
 
   /**
-   * Called when a process closes. Sometimes the group can then continue only by starting a new lineage. The
-   * availability check normally reports a new lineage as a failure, so this method tells it to allow one. It does not
-   * do so if another writer can take over and the remaining voters can commit.
+   * Tells the availability check to allow a new lineage, if the close of this process may force the group to start one.
+   * The check would otherwise report a new lineage as a failure.
+   *
+   * No new lineage is allowed if another writer can take over and the remaining voters can still commit.
    *
    * `i` is the number of the collection. `returns` is true if the process's disk will be opened again.
    */

@@ -13,8 +13,8 @@ import type { OperationsRun } from './run.ts'
  */
 const SETTLE_MS = 120_000
 /**
- * How long the operator waits for a new process to come online during a fault, in ms. It also waits this long for a
- * stuck group before it calls `recover()`.
+ * Time in ms that the simulated operator waits in two situations: for a new process to come online during a fault, and
+ * for a stuck group to resume before the operator calls `recover()`.
  */
 const SHORT_TIMEOUT_MS = 6_000
 const MAX_STALL_MS = 2_500
@@ -215,8 +215,8 @@ export class Operator {
     if (recover) this.recover()
     await run.until(() => cluster.writers.every(isOnline), end - run.now, 250)
     this.#load.holdsOnce = false
-    // Write on each side of the partition, enough that its log has to prune entries. Do this in two rounds: the second
-    // one starts after the deployment has finished.
+    // Write enough on each side of the partition that the side prunes its log. The writes come in two rounds. If a
+    // deployment runs during the partition (`deployed`), the second round waits until it has finished.
     for (const wait of [deployed, undefined]) {
       for (let n = 0; n < 4; n++) {
         this.#load.write(this.#draw.int(0, 8 * sides))
@@ -314,7 +314,10 @@ export class Operator {
     }
   }
 
-  /** Returns how many more writers may be started before `quorum` stops being a majority of all writers. */
+  /**
+   * Returns how many more writers may be started. The `quorum` option (the number of members that must confirm a write)
+   * has to remain a majority of all writers. For example, a `quorum` of 3 allows at most 5 writers.
+   */
   #room(): number {
     return 2 * (this.#run.plan.system.quorum ?? Infinity) - 1 - this.#cluster.writerCount
   }

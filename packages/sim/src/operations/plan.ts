@@ -7,8 +7,9 @@ export type OperationsKind = (typeof OPERATIONS_KINDS)[number]
 export type Ending = 'close' | 'kill'
 
 /**
- * A simulated deployment, such as a rolling update or a restart. The simulation checks that it neither splits the group
- * into two lineages nor stalls it. `gapMs` is how long a new process is online before the deployment's next step.
+ * A simulated deployment, such as a rolling update or a restart. The simulation checks that a deployment never stalls
+ * the group, or splits it into two lineages. `gapMs` is how long a new process is online before the deployment's next
+ * step.
  */
 export type Deployment =
   | { readonly type: 'rolling'; readonly ending: Ending; readonly surge: boolean; readonly gapMs: number }
@@ -28,8 +29,11 @@ export type Operation =
       readonly type: 'partition'
       readonly sides: number
       /**
-       * Whether an operator calls `recover()` on each side of the partition. That starts separate lineages sooner than
-       * the recovery timeout would, and does so even in groups that store their log on disk.
+       * Whether an operator calls `recover()` on each side of the partition. The call makes a side that has no leader
+       * continue on its own, in a new lineage (a separate history of the group).
+       *
+       * Without the call, a side does that only after the recovery timeout. If the group stores its log on disk, it
+       * never does.
        */
       readonly recover: boolean
       readonly ms: number
@@ -55,8 +59,8 @@ export interface SystemPlan {
    */
   readonly quorum: number | undefined
   /**
-   * The group's `retention` option, which limits how much of the log is kept. If undefined, the default limit applies,
-   * and the initial writes (`preload`) are large enough to exceed it.
+   * The group's `retention` option, which limits how much of the log is kept. Undefined selects the default limit. In
+   * that case, the simulation starts with enough writes (`preload`) to exceed that limit.
    */
   readonly retention: { readonly entries: number; readonly bytes: number; readonly resubmitBytes: number } | undefined
   readonly preload: { readonly writes: number; readonly valueBytes: number }

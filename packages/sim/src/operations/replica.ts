@@ -101,8 +101,8 @@ export class ObservedReplica {
       const isAborted = limits.signal?.aborted === true && error === limits.signal.reason
       if (!isUnsent && !isAborted && !UNKNOWN_OUTCOMES.some((code) => MosaikError.is(error, code))) this.#onError(error)
       if (!this.#isKilled) this.#end(call, isUnsent ? 'unsent' : 'unknown')
-      // A call that was aborted, or had an unusually short timeout, may still take effect after it has returned. Record
-      // it as lasting at least the normal timeout.
+      // If a call was aborted or had an unusually short timeout, it may still take effect after it has failed. So move
+      // its recorded end time, as if the call had lasted at least the normal timeout (`REPLICA_CALL_MS`).
       if (isAborted || (given === limits && limits.timeout < REPLICA_CALL_MS))
         call.endedAt = Math.max(call.endedAt, call.at + REPLICA_CALL_MS)
       return false
@@ -110,9 +110,11 @@ export class ObservedReplica {
   }
 
   /**
-   * Runs the checks on a live replica. The checks assume that the replica has processed every change that its
-   * collection handle has reported. That holds because this method is called from a timer, after those changes have
-   * been delivered.
+   * Checks the invariants of this replica while it is running.
+   *
+   * The checks compare against this object's own record of the collection, which is updated from the handle's
+   * `changes()`. That record must be up to date. It is, because this method is called from a timer, which fires after
+   * all pending changes have been delivered.
    */
   observe(): void {
     const { handle, oracle } = this
@@ -129,8 +131,8 @@ export class ObservedReplica {
   }
 
   /**
-   * Returns the handle's entries as a string. Also checks that replaying the events of `changes()` results in the same
-   * entries.
+   * Returns the entries of this replica's collection as a string. Also checks that replaying the collection's
+   * `changes()` events results in the same entries.
    */
   shown(): string {
     const text = (content: Content): string => {
@@ -193,7 +195,8 @@ export class ObservedReplica {
   }
 
   #replace(version: Version, snapshot: unknown, displaced: Displaced): void {
-    // A priority queue reports each side of a conflict as an array whose last item is the value.
+    // Extract the value from the winner or the loser of a merge conflict. A priority queue reports each of them as an
+    // array, whose last item is the value.
     const valueOf = (side: unknown): number => valueNumberOf(Array.isArray(side) ? side.at(-1) : side)
     const pairs = displaced.map(({ kept, value: loser }) =>
       kept === undefined ? ([valueOf(loser)] as const) : ([valueOf(loser), valueOf(kept)] as const),

@@ -120,7 +120,10 @@ async function hangingDisk(stage: ScenarioContext): Promise<void> {
   run.world.resume(drive)
 }
 
-/** Scenario: transferring the state over a low-bandwidth link takes longer than the bond's heartbeat timeout. */
+/**
+ * Scenario: a new reader receives a large state over a slow link, which takes longer than the heartbeat timeout. Its
+ * connection to the group (its bond) must survive the transfer.
+ */
 async function narrowLink(stage: ScenarioContext): Promise<void> {
   const { run } = stage
   const [, reader] = await joinLargeState(stage, 'reader', run.draw.int(30_000, 50_000))
@@ -189,8 +192,10 @@ async function sleepThroughTwoLineages(stage: ScenarioContext): Promise<void> {
 
 /**
  * Scenario: short-lived processes (jobs) write to the group one after another, while one reader stays up. Each job must
- * be able to write within the default timeout. A new job need not wait for the earlier jobs to return, because the
- * reader knows that they have left for good.
+ * be able to write within the default timeout.
+ *
+ * A new job would be too slow if it waited for the earlier jobs, the group's former voters, to return. It can skip that
+ * wait, because the reader knows that they have left for good.
  */
 async function jobsBesideReader(stage: ScenarioContext): Promise<void> {
   await start(stage, 'reader')
@@ -198,18 +203,22 @@ async function jobsBesideReader(stage: ScenarioContext): Promise<void> {
 }
 
 /**
- * Scenario: a lineage (one history of a group) gets more ancestors than it can record. Short-lived writing jobs run one
- * after another. Each job starts a new lineage that continues the previous one, and so adds an ancestor. Two readers
- * stay up throughout, and are the only members with the whole log.
+ * Scenario: a lineage (one history of a group) gets more ancestors than fit into its list of ancestors.
+ *
+ * Short-lived jobs write to the group, one after another. Each job starts a new lineage that continues the previous
+ * one, and so adds an ancestor. Two readers stay up throughout, and are the only members with the whole log.
  */
 async function longAncestry(stage: ScenarioContext): Promise<void> {
   const { cluster, operator } = stage
   await start(stage, 'reader')
   await start(stage, 'reader')
   await runJobs(stage, 18, LONG_TIMEOUT_MS)
-  // Add two writers. The first is the only voter, and the second is still a learner. The partition below separates
-  // them, so the second writer cannot reach any voter and starts a child lineage. The first stays in its lineage. The
-  // two sides then have different lists of ancestors.
+  // Add two writers. The first becomes the only voter, while the second is still a learner. `fork` below then puts them
+  // on different sides of a partition:
+  // - The first writer stays in its lineage.
+  // - The second cannot reach any voter, so it starts a child lineage (a new one that continues the old log).
+  //
+  // The lineages on the two sides then have different lists of ancestors.
   for (let n = 0; n < 2; n++) {
     await start(stage)
     await operator.settle()
@@ -279,7 +288,10 @@ async function closeDuringMerge(stage: ScenarioContext): Promise<void> {
   await cluster.end(merging(), 'close', false)
 }
 
-/** Starts a writer with a state of 2 MB, and a second process behind a link of this many bytes a second. */
+/**
+ * Starts a writer and fills its collection with 2 MB of data. Then starts a second process with the given `role`, and
+ * limits the link between the two to `bandwidth` bytes per second. Returns both processes.
+ */
 async function joinLargeState(stage: ScenarioContext, role: ProcessRole, bandwidth: number): Promise<[Process, Process]> {
   const { run, operator } = stage
   const first = await start(stage)

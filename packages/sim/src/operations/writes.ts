@@ -8,15 +8,15 @@ export interface DrawnWrite {
   readonly method: string
   readonly args: readonly unknown[]
   /**
-   * The values that the write stores if it succeeds. No other call stores them, unless a Set's element is inserted
-   * again.
+   * The values that the write stores if it succeeds. Each value is unique to this call, with one exception: a later
+   * call may insert the same element into a Set again.
    */
   readonly values: readonly number[]
 }
 
 /**
- * Keys that all writers use, so that writes made in different lineages conflict when those are merged. The remaining
- * keys are positive: the generator takes them from the values that it has written.
+ * Keys that all writers use. Writers in different lineages thus write to the same keys, which causes conflicts when the
+ * lineages merge. These keys are negative, while all other keys are positive numbers taken from the generated values.
  */
 const SHARED_KEYS = [-1, -2, -3, -4]
 

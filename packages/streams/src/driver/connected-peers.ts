@@ -126,8 +126,8 @@ export class ConnectedPeers {
 }
 
 /**
- * Exposes a condition on the connected peers as a `Watch<boolean>`. The condition is evaluated on each read, and
- * changes are observed only while a caller is waiting.
+ * Exposes a condition on the connected peers as a `Watch<boolean>`. It caches nothing: each read of `value` evaluates
+ * the condition again. It listens for changes of the peers only while a caller waits in `changed` or `until`.
  */
 class ConditionWatch implements Watch<boolean> {
   readonly #source: Watch<number>

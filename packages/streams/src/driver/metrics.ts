@@ -97,8 +97,9 @@ export class StreamMetrics {
 }
 
 /**
- * Batches updates of the item and byte counters, because one update costs as much as handling an item. The counters are
- * updated once per event-loop iteration, and whenever the metrics are read.
+ * Counts a stream's items and bytes, and adds them to the metrics in batches. Updating the metrics for each item would
+ * cost as much as handling the item itself. The metrics are updated once per event-loop iteration, and whenever they
+ * are read.
  */
 export class BatchedCounter {
   readonly #node: Pick<Endpoint, 'clock' | 'metrics'>

@@ -11,8 +11,8 @@ import type { StreamMetrics } from './metrics.ts'
 const MAX_NAMES = 64
 
 /**
- * The ticket refusals already reported for one peer. They are forgotten when the content of the peer's catalog entry
- * changes.
+ * The refusals of one peer's tickets (credentials) that have already been logged and counted. They are remembered to
+ * avoid reporting them twice, and forgotten when the content of the peer's catalog entry changes.
  */
 interface Reported {
   readonly entry: PeerEntry

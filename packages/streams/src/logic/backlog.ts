@@ -22,9 +22,10 @@ export class Backlog {
   /**
    * If `keeps` is true, sent items are retained until the consumer acknowledges them.
    *
-   * Normally the backlog may copy items into its own buffers, to store them compactly. `getsAll` turns that off. Set it
-   * if the producer has already packed the items into shared buffers, and this subscription has no filter and so
-   * receives all of them.
+   * Normally the backlog may copy items into its own buffers, to store them compactly. `getsAll` turns that copying
+   * off. Pass true if both of these hold, because the items are then compact already:
+   * - The producer has packed the items into shared buffers.
+   * - This subscription has no filter, so it receives every item in those buffers.
    */
   constructor(keeps: boolean, getsAll: boolean = false) {
     this.#slabs = getsAll ? undefined : createSlabAllocator()

@@ -36,8 +36,8 @@ export class CreditWindow {
   }
 
   /**
-   * Whether the producer has enough credit that no new grant is needed yet. Enough means more than three quarters of
-   * `whole`, the maximum credit.
+   * Whether the producer still has enough credit (items and bytes that it may send), so that the consumer node need not
+   * grant more yet. Enough means more than three quarters of `whole`, the maximum credit.
    */
   isAmple(whole: Capacity): boolean {
     return this.#items * 4 > whole.items * 3 && this.#bytes * 4 > whole.bytes * 3

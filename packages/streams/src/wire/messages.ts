@@ -174,8 +174,8 @@ export function encodeNotice(dropped: number): Uint8Array {
  * Decodes a notice, and returns the number of dropped items. A notice is the control message in which a producer
  * reports that it has dropped items. Throws `ERR_PROTOCOL` if the notice is malformed.
  *
- * The number 0 has a special meaning: the notice then delivers one item whose payload is empty. Such an item cannot be
- * sent as an empty message, because an empty message announces a control message.
+ * A notice with the number 0 reports no loss. Instead, it stands for one item whose payload is empty. The producer
+ * cannot send such an item as an empty message, because an empty message means "the next message is a control message".
  */
 export function decodeNotice(bytes: Uint8Array): number {
   if (bytes.length !== NOTICE_BYTES)

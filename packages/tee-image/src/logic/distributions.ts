@@ -1,7 +1,7 @@
 import type { MachineProfile } from '../profile.ts'
 import { alpineKeys, debianKeys, ubuntuKeys } from './signing-keys.ts'
 
-/** The default ingredients of an image that is based on one distribution. */
+/** The default repositories, keys and packages for building a guest image from one Linux distribution. */
 export interface Distribution {
   /**
    * Repositories as in the distribution's own configuration: `URL suite component…` for Debian and Ubuntu, `URL` for

@@ -18,8 +18,8 @@ export interface Listed {
 }
 
 /**
- * Matches the names of kernel packages. Most dependencies of a kernel package are left out of the image. They are tools
- * for installing the kernel on a disk, which an initrd does not need.
+ * Matches the names of kernel packages. Most dependencies of such a package are left out of the image, because they are
+ * tools for installing the kernel on a disk. The image is an initrd, and does not need them.
  */
 const KERNEL = /^linux-/
 const KERNEL_PART = /^linux-(?:image|modules)/

@@ -29,8 +29,8 @@ interface Entry {
 /** Maximum number of entries in the store. Beyond that, the oldest are removed. */
 const MAX_ENTRIES = 1024
 /**
- * Maximum number of concurrent background fetches. A fetch beyond this limit is skipped, and a later call of `find`
- * starts it.
+ * Maximum number of concurrent background fetches. At the limit, a new fetch is not queued but skipped. A later call of
+ * `find` for the same collateral tries again.
  */
 const MAX_FETCHING = 4
 /** Minimum time between two refreshes of an entry. */
@@ -154,9 +154,9 @@ class Store implements CollateralStore {
   }
 
   /**
-   * Fetches collateral from the sources, in order. A caching service may return expired or old collateral, so a
-   * response alone does not end the search. It ends when a source returns valid collateral that expires later than the
-   * stored one.
+   * Fetches collateral (the vendor's certificates and lists) by trying the sources in order. The search ends at the
+   * first source that returns valid collateral which expires later than the stored one. Any other response is not
+   * enough, because a source may be a caching service that returns old or expired collateral.
    */
   async #fetchFromSources(key: string, evidence: Evidence): Promise<Entry> {
     this.#scope.signal.throwIfAborted()

@@ -32,15 +32,18 @@ export interface IssuedTicket {
 }
 
 /**
- * Initial and maximum delay between attempts to renew a ticket, as fractions of the ticket's lifetime. At least eight
- * attempts fit into the second half of the lifetime.
+ * Initial and maximum delay between attempts to renew a ticket, as fractions of the ticket's lifetime. Renewal starts
+ * halfway through the lifetime, so at least eight attempts fit in before the ticket expires.
  */
 const FIRST_RETRY = 1 / 256
 const LONGEST_RETRY = 1 / 16
 /**
- * Maximum delays before retrying a failed fetch of collateral (the vendor's certificates and revocation lists), in ms.
- * The first constant applies to the first retry, and the second to all later ones. The delays must stay short, because
- * peers may refuse this node's attestation ticket as long as the ticket has no collateral.
+ * Upper limits on the delay before retrying a failed fetch of collateral (the vendor's certificates and revocation
+ * lists), in ms. `FIRST_FETCH_RETRY_MS` limits the delay before the first retry. Later delays grow, up to
+ * `LONGEST_FETCH_RETRY_MS`.
+ *
+ * The delays must stay short, because peers may refuse this node's attestation ticket as long as the ticket has no
+ * collateral.
  */
 const FIRST_FETCH_RETRY_MS = 10_000
 const LONGEST_FETCH_RETRY_MS = 300_000

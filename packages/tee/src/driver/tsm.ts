@@ -27,8 +27,9 @@ const DIRECTORY = '/sys/kernel/config/tsm/report'
 const REPORT_DATA_BYTES = 64
 const PLATFORMS: Readonly<Record<string, Platform>> = { tdx_guest: 'tdx', sev_guest: 'snp', arm_cca_guest: 'cca' }
 /**
- * Size above which a TDX or SNP report may be CBOR-encoded, in bytes. Such reports are not supported. A larger report
- * is taken to be CBOR if its first byte has the high bit set, as the first byte of a CBOR list or map does.
+ * Size threshold for recognizing a CBOR-encoded TDX or SNP report, which is not supported, in bytes. A report counts as
+ * CBOR if it is larger than this and its first byte has the high bit set. Every CBOR list or map starts with such a
+ * byte.
  */
 const MAX_RAW_BYTES = 8 * 1024
 const REASONS: Readonly<Record<string, string>> = {

@@ -132,8 +132,9 @@ export function guestLevel(
 }
 
 /**
- * Returns the patch status of a guest whose platform was updated after the guest was launched. If the platform is now
- * up to date, the status says that relaunching the guest is enough.
+ * Returns a guest's patch status, taking into account that its platform may have been updated since the guest was
+ * launched. If the platform was out of date at launch but is up to date today, the result advises relaunching the
+ * guest. Otherwise the result is the status at launch.
  */
 export function relaunched(atLaunch: PublishedStatus, today: PublishedStatus): TcbStatus {
   const wasOld = atLaunch === 'OutOfDate' || atLaunch === 'OutOfDateConfigurationNeeded'

@@ -53,7 +53,10 @@ export function checkChain(certificates: readonly Certificate[], names: ChainNam
   return chain
 }
 
-/** Follows the issuers' names from the leaf to the first certificate that a root has signed. */
+/**
+ * Returns the certificate chain from the leaf to one of `roots`, or undefined if there is none. Starting at the leaf,
+ * it finds each certificate's issuer by name. It stops at the first certificate that one of `roots` has signed.
+ */
 function pathToRoot(certificates: readonly Certificate[], roots: readonly Certificate[]): readonly Certificate[] | undefined {
   const path: Certificate[] = []
   let next = certificates.find((one) => !certificates.some((other) => other !== one && isNamedIssuer(one, other)))

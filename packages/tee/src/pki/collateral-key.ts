@@ -44,8 +44,8 @@ export function tdxMachineType(report: Uint8Array): TdxMachineType {
 }
 
 /**
- * Reads the chip and its firmware versions from a report. Refuses a report that does not identify its chip
- * (`malformed`, `unsupported`).
+ * Reads the chip's identity and firmware versions from an SEV-SNP attestation report. Throws a refusal with the reason
+ * `malformed` or `unsupported` if the report does not identify its chip.
  */
 export function snpChipType(report: Uint8Array): SnpChipType {
   const { product, signer, chipId, tcb } = readSnpReport(report)

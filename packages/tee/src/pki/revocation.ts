@@ -40,7 +40,10 @@ export function readRevocationList(der: Uint8Array): RevocationList {
   }
 }
 
-/** Refuses a list that this authority has not signed (`bad-crl`), or that is not valid now (`stale-collateral`). */
+/**
+ * Checks a revocation list. Refuses it with `bad-crl` if `issuer` has not signed it, and with `stale-collateral` if it
+ * is not valid at `now`.
+ */
 export function checkRevocationList(list: RevocationList, issuer: Certificate, now: number, refuse: Refuse): void {
   if (compareBytes(list.issuer, issuer.subject) !== 0) refuse('bad-crl', `the revocation list was not issued by ${issuer.name}`)
   if (!isSignedOnce(list, issuer.key, () => isSignature(list.signature, list.signed, issuer.key)))

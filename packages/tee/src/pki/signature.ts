@@ -8,8 +8,11 @@ const signers = new WeakMap<object, KeyObject>()
 const P256_KEY = Buffer.from('3059301306072a8648ce3d020106082a8648ce3d03010703420004', 'hex')
 
 /**
- * Returns whether `key` has signed the object `signed`. The callback `check` does the verification, and a success is
- * cached. Use it for objects that are parsed once and verified often: certificates, revocation lists and signed JSON.
+ * Returns whether `key` has signed the object `signed`, and caches a positive result. The callback `check` does the
+ * actual verification, and is skipped if the result is cached.
+ *
+ * Use this function for objects that are parsed once and verified often: certificates, revocation lists and signed
+ * JSON.
  */
 export function isSignedOnce(signed: object, key: KeyObject, check: () => boolean): boolean {
   if (signers.get(signed) === key) return true

@@ -31,8 +31,8 @@ export interface MockTeeOptions {
   /** Registers of the guest. Default: zeros. */
   readonly measurements?: Partial<TdxMeasurements> | Partial<SnpMeasurements>
   /**
-   * The `vendor` property of another mock of the same platform, so that both mocks share one root certificate. Default:
-   * a new vendor.
+   * The simulated hardware vendor, which owns the root certificate. To make two mocks of the same platform share one
+   * root, pass the other mock's `vendor` property. Default: a new vendor.
    */
   readonly vendor?: Uint8Array
   /**
@@ -74,10 +74,11 @@ export function createMockTee(options: MockTeeOptions = {}): MockTee {
     vendor: machine.vendor,
     revoke: () => {
       machine.revoke()
-      // Date the new revocation list later than the lists in existing tickets, because verifiers use the newest list.
-      // `issued` starts a day before `now`, and each revocation moves it halfway towards `now`. The step must be large,
-      // because a mock that is created later has a later `now`, and so starts with a later date. The new list must
-      // supersede that mock's list too.
+      // Verifiers use the newest revocation list that they have seen, so date the new list later than those in existing
+      // tickets. The date `issued` starts a day before `now`, and each revocation moves it halfway towards `now`.
+      //
+      // A tiny step would not be enough. A mock that was created after this one has a later `now`, so its list starts
+      // with a later date. The new list must be newer than that list too.
       issued = Math.round((issued + now) / 2)
       collateral = undefined
     },

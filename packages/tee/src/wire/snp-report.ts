@@ -13,7 +13,10 @@ export interface SnpReport {
   readonly signer: 'vcek' | 'vlek'
   /** The processor generation. Undefined for version 2 reports, which do not contain it. */
   readonly product: SnpProduct | undefined
-  /** The security versions packed into 8 bytes, in a layout that depends on the processor generation. */
+  /**
+   * The security version numbers (patch levels) of the platform's firmware components, packed into 8 bytes. The layout
+   * depends on the processor generation.
+   */
   readonly packedTcb: Uint8Array
   readonly packedCommittedTcb: Uint8Array
   readonly tcb: SnpTcb

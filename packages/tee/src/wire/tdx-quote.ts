@@ -15,7 +15,8 @@ export interface TdxQuote {
   readonly key: Uint8Array
   readonly enclave: EnclaveReport
   /**
-   * Signature of `enclave`, the report about the Intel enclave that signs quotes. It is made with the machine's key.
+   * Signature of the field `enclave`, made with the machine's key. That field is a report about Intel's quoting
+   * enclave, which signs quotes.
    */
   readonly enclaveSignature: Uint8Array
   readonly authData: Uint8Array

@@ -77,8 +77,9 @@ export async function restoreCollections(
 }
 
 /**
- * Finds the running collection to restore into. A collection with exactly the saved definition is preferred. Failing
- * that, the name, version and kind must match exactly one collection.
+ * Finds the running collection into which a saved one is restored. The first choice is the collection with exactly the
+ * saved definition. If there is none, a collection with the same name, version and kind is used, provided that the
+ * match is unambiguous.
  */
 function targetOf(saved: SavedCollection, all: readonly SavedCollection[], { collections }: Overview): CollectionState {
   const isNamesake = ({ id, kind }: Pick<CollectionState, 'id' | 'kind'>): boolean => id === saved.id && kind === saved.kind
@@ -101,8 +102,8 @@ function targetOf(saved: SavedCollection, all: readonly SavedCollection[], { col
 }
 
 /**
- * Compares the backup with a copy of the running collection. Rejects if the collection's contents cannot be replaced.
- * Also rejects if replacing them needs `--replace` and that flag is missing.
+ * Compares the backup with the current contents of the running collection. Rejects if those contents cannot be
+ * replaced. Also rejects if the restore would change a non-empty collection and the user has not passed `--replace`.
  */
 async function compare(
   client: NetworkClient,
@@ -126,8 +127,8 @@ async function compare(
 }
 
 /**
- * Restores one collection. It compares the collection with the backup again, because the initial check of all
- * collections may be minutes old.
+ * Restores one collection from the backup. The restore as a whole begins by comparing all collections with the backup,
+ * but that may have been minutes ago. So this function first compares its collection again.
  */
 async function restoreOne(
   client: NetworkClient,
@@ -155,12 +156,12 @@ async function restoreOne(
 }
 
 /**
- * Returns whether the application's replicas rejected some of the restored entries. The caller has read a copy of one
- * of those replicas, and found that the copy differs from the backup.
+ * Returns whether the application's replicas have rejected some of the restored entries. Call it when a copy that was
+ * read from one of those replicas differs from the backup.
  *
- * To find the cause, this function looks at this node's own replica, at the same version as the copy. This replica has
- * no codecs, and so accepts every write. If it equals the backup, the log holds the right writes, and the application's
- * replicas must have rejected some of them.
+ * To find the cause, this function compares the backup with this node's own replica, at the same version as the copy.
+ * Unlike the application's replicas, this node's replica has no codecs, and so accepts every write. If it equals the
+ * backup, the log holds the right writes, and the application's replicas must have rejected some of them.
  */
 async function isRefused(
   handle: Collection<unknown>,

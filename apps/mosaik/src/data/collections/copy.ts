@@ -18,8 +18,8 @@ export interface CopyOptions {
   /** The secrets to try in turn, if the collection is defined with a secret. */
   readonly secrets: readonly string[]
   /**
-   * Whether to accept a copy that may be out of date. If no majority of the replicas confirms a version, the copy then
-   * comes from the most advanced replica.
+   * Whether to accept a copy that may be out of date. This matters when no majority of the replicas can confirm the
+   * collection's current version. If true, the copy is then taken from the most advanced replica.
    */
   readonly stale: boolean
   readonly signal: AbortSignal
@@ -29,8 +29,8 @@ export interface CopyOptions {
 /** The contents of a collection at one version. */
 export interface CollectionCopy extends GroupStateCopy {
   /**
-   * Name of the replica that the copy came from. Set only if the copy may be stale, because no majority has confirmed
-   * the copied version.
+   * Name of the replica that the copy came from. It is set only if no majority has confirmed the copied version, which
+   * means that the copy may be stale.
    */
   readonly staleFrom?: string
   /** The secret that opened the collection, if it has one. */

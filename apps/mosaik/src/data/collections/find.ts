@@ -43,8 +43,9 @@ export function findCollection(wanted: CollectionQuery, collections: readonly Co
 /**
  * Builds a collection's definition from what the nodes report about it.
  *
- * If `name` is undefined, the collection's id is passed in place of the name, and is then used as the id unchanged.
- * That id was already derived from the version, so the `version` option is left out.
+ * A collection's id is normally derived from its name and version. If `name` is undefined, this function passes the id
+ * itself as the name, and the define function uses it unchanged. The `version` option is then left out, because the id
+ * already reflects the version.
  */
 export function definitionFor(
   { id, kind, definition }: CollectionState,

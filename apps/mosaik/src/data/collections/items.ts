@@ -29,7 +29,10 @@ export function* unpack(items: PackedItems): Generator<StoredItem, undefined> {
   }
 }
 
-/** Encodes entries as packed items. The entries of a vec must already be in order; other kinds are sorted by key. */
+/**
+ * Encodes a collection's entries into one byte array, sorted by key. A vec's entries are keyed by their position in
+ * `entries`, so they must already be in order.
+ */
 export function pack(kind: CollectionKindName, entries: Iterable<CollectionEntry>): PackedItems {
   const items = Array.from(entries, (entry, index) => itemOf(kind, entry, index)).sort(([a], [b]) => Buffer.compare(a, b))
   const bytes = Buffer.alloc(items.reduce((sum, [key, value]) => sum + LENGTHS + key.length + value.length, 0))

@@ -38,9 +38,9 @@ export interface KindAdapter<Handle> {
   /** Deletes the entries that the command-line arguments (`words`) identify, and returns how many existed. */
   delete(handle: Handle, words: readonly string[]): Promise<number>
   /**
-   * Adds the entries in one write. If there is only one entry, the same limits on size and nesting depth apply as for
-   * `set`. Several entries are sent as a list of tuples, which takes up two levels of nesting. Their own depth limit is
-   * therefore two lower.
+   * Adds the entries in one write. A single entry has the same limits on size and nesting depth as in `set`. Several
+   * entries are sent as a list of tuples, which uses up two levels of nesting. In that case, each entry may be nested
+   * two levels less deep.
    */
   add(handle: Handle, entries: readonly CollectionEntry[]): Written
 }
@@ -158,8 +158,9 @@ interface Keyed {
 }
 
 /**
- * Converts a command-line argument to a key of the collection. Returns an existing key if one matches, and otherwise a
- * new key of the same type as the existing keys.
+ * Converts a command-line argument to a key of the collection. An argument such as `7` is ambiguous: it could mean the
+ * number or the text. If the collection has a matching key, that key is returned. Otherwise the type is guessed from
+ * the existing keys.
  */
 function keyIn(handle: Keyed, word: string): unknown {
   const value = valueOf(word)

@@ -65,7 +65,8 @@ export async function replaceEntries(
     if (first !== undefined) await (handle as VecWriter<unknown>).truncate(decodeItem(kind, first)['index'] as number)
     return write()
   }
-  // For a queue with a capacity, remove old entries before writing new ones. A full queue evicts its lowest entry,
+  // Normally write the new entries first, and then remove the old ones. For a queue with a capacity, use the opposite
+  // order to make room first. Otherwise a write could overfill the queue. The queue would then evict its lowest entry,
   // which could be one that must stay.
   const isBounded = kind === 'priority-queue' && (handle as PriorityQueueReader<number, unknown, unknown>).capacity !== undefined
   for (const step of isBounded ? [remove, write] : [write, remove]) await step()

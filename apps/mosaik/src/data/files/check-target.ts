@@ -10,9 +10,11 @@ import { LineError } from './line-error.ts'
 const SAMPLE = 100
 
 /**
- * Catches wrongly guessed types in an import, since CSV does not say whether 7 is a number or text. It compares the
- * file with a sample of the collection's existing entries. Throws `ERR_BAD_LINE` if a field has one type throughout the
- * sample and another in the file.
+ * Checks that an import has guessed the types of a CSV file's cells correctly. CSV does not say whether `7` is a number
+ * or text, so the guess can be wrong.
+ *
+ * The check compares the file with a sample of the collection's existing entries. Throws `ERR_BAD_LINE` if a field has
+ * the same type in all sampled entries, but a different type in the file.
  */
 export function checkTypes(
   { file, entries, lines, types }: ReadEntries,

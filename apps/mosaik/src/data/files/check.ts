@@ -93,9 +93,11 @@ export function quotedValue(value: unknown): string {
 
 function sizeOf(place: FilePosition, entry: CollectionEntry, fields: readonly string[], method: string): number {
   const command = [method, ...fields.map((field) => entry[field])] as CanonicalValue
-  // Compute two encoded sizes of the entry: `shared` if it is sent in a batch with others, and `alone` if it is sent as
-  // a write of its own. In a batch, the entry is nested in four arrays (`command` and three more). On its own, it is
-  // nested in two. Each array adds one byte, so the sizes differ by 2.
+  // Compute two encoded sizes of the entry:
+  // - `shared`, if it is sent in a batch with other entries. `command` is then wrapped in three arrays.
+  // - `alone`, if it is sent as a write of its own. `command` is then wrapped in one array.
+  //
+  // Each array adds one byte, so the sizes differ by 2.
   const shared = encodedLength([[[command]]])
   const alone = shared === undefined ? encodedLength([command]) : shared - 2
   if (alone === undefined) throw new LineError(place, whyNotStorable(entry, fields))

@@ -74,10 +74,14 @@ export function cellValue(row: TableRow, column: CsvColumn, type: ColumnType): u
 function isNumber(text: string, { isKey, isExport }: CsvColumn): boolean {
   if (!NUMBER.test(text) || !isExact(text)) return false
   const number = Number(text)
-  // An integer beyond 2^53 is probably an id, so keep it as text, even if a double could hold it exactly.
+  // An integer beyond 2^53 is probably an id, so treat it as text, even if a double could hold it exactly.
   //
-  // The exception is a 16-digit value outside the key column of a file that `mosaik` has exported. Release 0.1 wrote
-  // 16-digit ids in quotes, so a 16-digit value without quotes must be a number.
+  // It is treated as a number only if all of these hold:
+  // - The file was exported by `mosaik`.
+  // - The column is not the key column.
+  // - The integer has 16 digits.
+  //
+  // Exports of release 0.1 put 16-digit ids in quotes. So in an export, 16 digits without quotes must be a number.
   if (/^-?\d+$/.test(text) && !Number.isSafeInteger(number)) return isExport && !isKey && Math.abs(number) < 1e16
   return !isKey || text === String(number) || text === number.toExponential()
 }

@@ -16,8 +16,11 @@ export function* exportLines(entries: readonly CollectionEntry[], fields: readon
       yield `${safeJson(JSON.stringify(Object.fromEntries(fields.map((field) => [field, toJson(entry[field])]))))}\n`
     return
   }
-  // Find the columns that contain literals such as 7 or true. Text in those columns must be written as JSON strings.
-  // Otherwise an import would treat the whole column as text, including the literals.
+  // Find the columns that contain a number, a boolean or null. In such a column, text must be written as a JSON string,
+  // with quotes.
+  //
+  // An import that finds plain text in a column reads the whole column as text. The number 7 would then come back as
+  // the string "7".
   const hasLiterals = fields.map((field) => entries.some((entry) => isLiteral(entry[field])))
   yield `${fields.join(',')}\n`
   for (const entry of entries) yield `${fields.map((field, i) => quoted(cellText(entry[field], hasLiterals[i] === true))).join(',')}\n`

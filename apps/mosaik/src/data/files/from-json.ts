@@ -6,8 +6,8 @@ import { type EntryShape, findName, isWrapped, type LocatedEntry } from './shape
 type Fields = Readonly<Record<string, unknown>>
 
 /**
- * Converts each JSON value of a file to a collection entry. The values are interpreted together, like the rows of a
- * table, so that all entries get the same shape. Throws a `LineError`.
+ * Converts each JSON value of a file to a collection entry. The meaning of the fields is decided once for the whole
+ * file, as for the columns of a table, so that all entries get the same shape. Throws a `LineError`.
  */
 export function* fromRecords(records: readonly FileRecord[], shape: EntryShape): Generator<LocatedEntry> {
   for (const { text, line } of records) checkJson(text, line)

@@ -22,9 +22,11 @@ export function checkHeader(names: readonly string[]): void {
 }
 
 /**
- * Converts the rows of a CSV table to collection entries, and returns them as the iterable `found`. The header alone
- * determines the entries' shape, and each column has one type. Both this function and iterating over `found` can throw
- * a `LineError`.
+ * Converts the rows of a CSV table to collection entries. Returns the entries as the iterable `found`, and the type of
+ * each column as `types`.
+ *
+ * The header alone determines which columns form which part of an entry, such as its key. All cells of a column are
+ * read as the same type. Both this function and iterating over `found` can throw a `LineError`.
  */
 export function fromTable(
   table: CsvTable,

@@ -74,7 +74,7 @@ async function contentsOf(file: string, { fields, key }: EntryShape, { kind, sig
     maxBytes: MAX_BYTES,
     keepArrays: kind === 'cell' || kind === 'once',
     signal,
-    // Cells are read by position, so that columns without a name are included.
+    // Identify each column by its position instead of its name, so that columns without a name are read too.
     columns: (cells) => {
       contents.names = cells.map((cell) => cell.trim())
       checkHeader(contents.names)

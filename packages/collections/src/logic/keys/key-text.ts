@@ -56,8 +56,9 @@ export function bytesOfKeyText(text: string): Uint8Array {
 }
 
 /**
- * Like `bytesOfKeyText`, but writes the bytes into `target` and returns the end offset. Bytes that do not fit are
- * dropped; the returned offset then lies beyond the end of `target`.
+ * Converts a key from its in-memory string form to the bytes that represent it in a snapshot, and writes them into
+ * `target` at `offset`. Returns the offset after the key. If the key does not fit, the excess bytes are dropped, and
+ * the returned offset is greater than `target.length`.
  */
 export function writeKeyText(text: string, target: Uint8Array, offset: number): number {
   const skipped = isPlain(text) ? 0 : MARK.length
@@ -88,8 +89,9 @@ export function keyTextAt(bytes: Buffer, start: number, end: number): string {
  * Returns the encoded form under which to look up a caller's key in `keys`, the set of stored keys. Returns undefined
  * for a value that cannot be a key.
  *
- * A write passes its key through the schema, which may change the key. So if `keys` does not contain the key exactly as
- * given, this function encodes the schema's output instead.
+ * A key may be stored in a different form than the caller gives, because a write stores the schema's output. For
+ * example, a schema that trims strings stores `' a'` as `'a'`. So if `keys` lacks the key exactly as given, this
+ * function encodes the schema's output instead.
  */
 export function findKeyText<K>({ dataOf, schema }: Element<K>, key: K, keys: { has(text: string): boolean }): string | undefined {
   const text = tryKeyText(key, dataOf)

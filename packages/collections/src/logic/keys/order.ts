@@ -66,9 +66,11 @@ export function afterPriority(value: unknown): string {
 }
 
 /**
- * Encodes a bigint so that the strings sort numerically. The first byte holds the sign and length, and the rest hold
- * the magnitude. For a negative number, the magnitude is `-1 - value`, and its bytes are inverted so that a larger
- * magnitude sorts first.
+ * Encodes a bigint as a string, so that the strings sort in the numerical order of their values.
+ *
+ * The first byte holds the sign and the number of bytes that follow. For a value of 0 or more, those bytes are the
+ * value itself. For a negative value, they are `-1 - value` with all bits inverted. The inversion makes -3 sort before
+ * -2.
  */
 function bigintText(value: bigint): string {
   const isNegative = value < 0n

@@ -13,8 +13,9 @@ export interface EntryStamp extends WriteId {
   /** For a Vec, the element's position among the values added by the same command. Always 0 in other collections. */
   readonly offset: number
   /**
-   * True if the write was unconditional (it did not depend on the previous value). This matters when both lineages have
-   * written the same key: the incoming entry replaces the local one only if its write was unconditional.
+   * True if the write was unconditional, meaning that it did not depend on the previous value. A merge uses this flag
+   * when both lineages have written the same key. The other lineage's entry replaces this lineage's entry only if the
+   * other lineage's write was unconditional.
    */
   readonly isPlain: boolean
 }
@@ -28,7 +29,10 @@ export type PackedStamp = number
 /** The stamps (ids of the writes that stored the entries) of one tree leaf, in the order of its entries. */
 export interface StampColumns {
   readonly stamps: readonly PackedStamp[]
-  /** For each element, the id of the write that last swapped it. Undefined if no element of the leaf was swapped. */
+  /**
+   * For each element of this tree leaf, the id of the last write that swapped the element's position in its Vec.
+   * Undefined if no element of the leaf was swapped.
+   */
   readonly swaps?: readonly PackedStamp[] | undefined
 }
 
@@ -41,8 +45,8 @@ export const NO_STAMP: PackedStamp = 0
 export const CONTENT_SESSION = '='
 
 /**
- * Number of bits that two fields of a packed stamp have between them. A stamp identifies the write that stored an
- * element, and a packed stamp encodes it as one number. The two fields are:
+ * Number of bits that two fields of a packed stamp have in total. A stamp identifies the write that stored an element,
+ * and a packed stamp encodes it as one number. These two fields share the bits:
  * - the low bits of the write's sequence number;
  * - the element's position among the values of that write.
  */
@@ -57,15 +61,18 @@ export const MAX_OFFSET: number = 2 ** LOW_BITS - 1
  */
 const SPARE_BLOCKS = 1_024
 /**
- * Lets large collections compact their `StampTable` less often. Compaction removes unused `Block`s from the table, but
- * has to scan all entries of the collection to find them. So the table may hold one extra unused block for every 256
- * entries before it needs compaction.
+ * Number of collection entries for which a `StampTable` may hold one more unused `Block` before it must be compacted.
+ * Compaction removes the unused blocks, but has to scan all entries of the collection to find them. This allowance
+ * makes large collections, whose scans are slow, compact less often.
  */
 const ENTRIES_PER_SPARE_BLOCK = 256
 
 /**
- * A range of consecutive sequence numbers of one client session. Blocks let a stamp (a write's id: its session and
- * sequence number) fit into one number. That number holds only the block's id and the low bits of the sequence number.
+ * A range of consecutive sequence numbers of one client session.
+ *
+ * Blocks make write ids compact. A write's id (its stamp) consists of a session name and a sequence number, and has to
+ * be packed into a single JavaScript number. The block stores the session name and the start of the range. The packed
+ * number then needs only the block's id and the low bits of the sequence number.
  */
 interface Block {
   readonly id: number
@@ -82,11 +89,12 @@ export function packContent(number: number): PackedStamp {
 
 /**
  * Packs stamps into JavaScript numbers, so that each takes only 8 bytes. A stamp identifies the write that stored a
- * collection entry. Equal stamps are packed into equal numbers.
+ * collection entry, by the write's client session and sequence number. Equal stamps are packed into equal numbers.
  *
- * A stamp is normally packed as:
- * - 24 bits for the id of a `Block` (a range of sequence numbers of one client session);
- * - 28 bits shared by the low part of the write's sequence number and the entry's position within the write;
+ * The table divides each session's sequence numbers into ranges (`Block`), and gives each range an id. A packed stamp
+ * normally consists of:
+ * - 24 bits for the id of the range;
+ * - 28 bits shared by the low part of the sequence number and the entry's position within the write;
  * - one bit for `isPlain`, which is set if the write did not depend on the previous value.
  *
  * If it is unknown which write stored an entry, its stamp is a hash of its content instead. Such a stamp is packed as a
@@ -98,11 +106,11 @@ export class StampTable {
   readonly #blocks: (Block | undefined)[] = [NO_BLOCK]
   readonly #byName = new Map<string, Block>()
   /**
-   * For each client session, the `Block` that `pack` used last. A block is a range of the session's sequence numbers.
-   * Caching it saves `pack` a lookup.
+   * For each client session, the `Block` (a range of the session's sequence numbers) that the method `pack` used last.
+   * The next write of a session usually falls into the same block, so this cache saves `pack` a lookup.
    */
   readonly #recent = new Map<string, Block>()
-  /** The id at which the search for a free block id starts. All lower ids are in use. */
+  /** The lowest block id that may be free. The search for a free id starts here, because all lower ids are in use. */
   #nextId = 1
   #maxBlocks = SPARE_BLOCKS
 
@@ -131,9 +139,11 @@ export class StampTable {
   }
 
   /**
-   * Returns a new table that keeps only the blocks that are still in use. A block describes a range of one client
-   * session's sequence numbers. Each packed stamp (the id of a write) refers to one block. A block is in use if a stamp
-   * in `leaves` refers to it, so those stamps remain valid in the new table.
+   * Returns a new table without the blocks that are no longer in use.
+   *
+   * A block describes a range of one client session's sequence numbers. The collection stores each write's id (stamp)
+   * as one number, which refers to a block. A block is in use if any stamp in `leaves` refers to it. Kept blocks keep
+   * their ids, so the stamps in `leaves` remain valid in the new table.
    */
   compact(leaves: Iterable<StampColumns>): StampTable {
     const isUsed = new Uint8Array(this.#blocks.length)

@@ -5,43 +5,47 @@ import { NO_STAMP, type PackedStamp, type StampColumns, StampTable } from './sta
 /**
  * Maximum number of content stamps that one command records when it removes entries. Further ones are skipped.
  *
- * A content stamp is a hash that identifies an entry when the write that stored it is unknown. When such an entry is
- * removed, its stamp is added to the `Coverage`: the set of writes that this state has seen.
+ * An entry is normally identified by the id of the write that stored it. If that write is unknown, a hash of the entry
+ * (a content stamp) serves as the id. When a command removes an entry, it adds the entry's id to the set of writes that
+ * this state has seen (`Coverage`).
  *
- * That set holds at most 65 536 ranges of ids, and each content stamp takes up a whole range. It therefore could not
- * keep more stamps than this.
+ * That set stores ids as ranges, and holds at most 65 536 ranges. Hashes are not consecutive, so each needs a range of
+ * its own. The set could therefore not keep more content stamps than this.
  */
 const MAX_CONTENT_STAMPS = 65_536
 
 /**
- * Records the metadata that a later merge of two states needs, while a command is being applied:
+ * Records which commands have written and removed a collection's entries. A later merge of two states needs that
+ * information. While a command is applied, this class records two things:
  *
  * - Each entry that the command writes gets a *stamp*, the id of that write.
- * - The stamp of each entry that the command removes is added to the *coverage*, the set of writes that this state has
- *   seen. A merge can then tell that the entry was removed here, and is not new.
+ * - For each entry that the command removes, the entry's stamp is added to the set of writes that this state has seen
+ *   (the *coverage*). If the other state in a merge still has that entry, the merge can tell that it was removed here,
+ *   and is not new.
  *
  * Call `begin` before each command and `end` after it. Entries that are written at any other time get `NO_STAMP`.
  */
 export class Stamper {
   /**
-   * The table that converts between a stamp (the id of the write that stored an entry) and the single number in which
-   * the current state stores that stamp.
+   * The table that packs a stamp into a single number, and unpacks it again. A stamp is the id of the write that stored
+   * an entry. The collection's current state holds its stamps in this packed form.
    */
   table: StampTable = new StampTable()
   /**
-   * The set of writes that the collection's state has seen. The field is set only while a command is applied, so that
-   * the command can be added to the set. It is undefined if that command has no write id or was refused, since such a
-   * command must not be recorded.
+   * The set of writes that the collection's state has seen. The field holds the set only while a command is being
+   * applied, so that the command can be added to it.
+   *
+   * A command that has no write id, or that was refused, must not be added. For such a command, the field is undefined.
    */
   #coverage: Coverage | undefined
   #session = ''
   #number = 0
   /**
-   * The id of the write that was last added to `#coverage`, the set of writes that this state has seen. This field
-   * holds the write's client session, and `#coveredNumber` holds its number. They are kept to avoid adding the same
-   * write twice in a row.
+   * The client session of the write that was last added to `#coverage`, the set of writes that this state has seen.
+   * `#coveredNumber` holds that write's sequence number. The two fields avoid adding the same write twice in a row.
    *
-   * Each command resets this field to undefined. It stays undefined until that command's own id has been added.
+   * This field is reset to undefined at the start of each command, and stays undefined until that command has been
+   * added to the set.
    */
   #coveredSession: string | undefined
   #coveredNumber = 0
@@ -61,12 +65,12 @@ export class Stamper {
   }
 
   /**
-   * Marks the current command as refused, and returns false. A refused command is not added to the set of writes that
-   * this state has seen.
+   * Marks the current command as refused, and returns false. The collection keeps a set of the writes that it has seen,
+   * and a refused command is left out of that set.
    *
-   * This matters because another lineage may have accepted the same write. A merge treats an entry as removed if this
-   * state has seen its write but does not have the entry. Recording the refused write would therefore make a merge drop
-   * the other lineage's entry.
+   * This matters when two lineages merge, because the other lineage may have accepted the same write and stored an
+   * entry. If the write were in the set, the merge would find a write that was seen here but has no entry here. It
+   * would conclude that the entry had been removed, and wrongly drop it.
    */
   refuse(): false {
     this.#coverage = undefined

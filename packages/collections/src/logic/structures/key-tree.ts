@@ -65,10 +65,11 @@ function firstText(from: Uint8Array | undefined): string | undefined {
 }
 
 /**
- * Returns a receiver that builds a new tree from snapshot items. On commit, it passes the tree to `replace`.
+ * Returns a receiver that builds a new tree from the items of a snapshot. When the receiver's `commit` is called, it
+ * passes the finished tree to `replace`.
  *
  * The callback `put` adds one item to the tree, and throws if the item is malformed. The receiver skips such an item,
- * since a write with the same content would have been refused too. `replace` gets the number of skipped items as
+ * just as the collection would refuse a write with that content. `replace` gets the number of skipped items as
  * `dropped`.
  */
 export function treeReceiver<V>(

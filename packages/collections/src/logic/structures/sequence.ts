@@ -257,8 +257,11 @@ function inGroups<S extends Slots<S>>(slots: S): S[] {
 }
 
 /**
- * Splits a node's elements or children in two if there are too many. `grownAt` is the position of the one just added.
- * If that is at either end, only the added one is split off, so that repeated appends leave full nodes.
+ * Splits a tree node's elements or children (`slots`) into two lists if there are too many. `grownAt` is the position
+ * of the item that was just added.
+ *
+ * The split is normally in the middle. If the new item is the first or the last, it is split off alone instead.
+ * Repeated appends then leave full nodes behind, rather than half-empty ones.
  */
 function split<S extends Slots<S>>(slots: S, grownAt: number): S[] {
   if (slots.length <= WIDTH) return [slots]

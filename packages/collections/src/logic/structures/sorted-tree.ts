@@ -82,7 +82,7 @@ export class SortedTree<V> {
     let root = this.#editable(this.#root)
     this.#take(root, key)
     while (root.children?.length === 1) root = root.children[0] as TreeNode<V>
-    this.#root = root.keys.length === 0 ? new TreeNode(this.#owner, [], []) : root // use a new node if the tree is now empty, because the old root still caches the common prefix length of its former keys
+    this.#root = root.keys.length === 0 ? new TreeNode(this.#owner, [], []) : root // If the tree is now empty, give it a new root. The old root still caches the length of the prefix that its former keys shared.
     this.#size--
     return previous
   }
@@ -143,8 +143,10 @@ export class SortedTree<V> {
   }
 
   /**
-   * Stores an entry in the subtree of `node`, which must not be shared with another tree. The first `common` characters
-   * of `key` are known to match all keys in that subtree. Returns the new right sibling if `node` was split.
+   * Stores an entry in the subtree of `node`. Returns the new right sibling if `node` was split.
+   *
+   * `node` is modified in place, so it must not be shared with another tree. `common` is the number of leading
+   * characters that `key` is known to share with all keys in the subtree.
    */
   #put(node: TreeNode<V>, key: string, value: V, stamp: PackedStamp | undefined, common: number = 0): TreeNode<V> | undefined {
     node.widen(key, common)

@@ -10,9 +10,11 @@ const HEAD_LENGTH = 4
 const SIGN = 0x8000_0000
 
 /**
- * A node of a `SortedTree`. Comparing strings would dominate a search, because they are scattered in memory. The node
- * therefore also stores an integer for each key, its *head*. The head packs the four characters that follow the common
- * prefix of all keys in this subtree.
+ * A node of a `SortedTree`.
+ *
+ * Comparing key strings is slow, because they are scattered in memory. To speed up searches, the node also stores an
+ * integer for each key, called its *head*. The head packs the four characters that follow the prefix shared by all keys
+ * in this subtree. For example, if all keys start with `user:`, the head of `user:alice` holds `alic`.
  *
  * In a branch, `keys[i]` is an upper bound of the keys in child `i`, and is below all keys in child `i + 1`.
  */
@@ -158,7 +160,7 @@ export class TreeNode<V> {
     right.heads = heads.splice(middle)
     right.skip = this.skip
     right.stamps = this.stamps.slice(middle)
-    this.stamps = this.stamps.slice(0, middle) // copying frees the array's spare capacity
+    this.stamps = this.stamps.slice(0, middle) // Use `slice` instead of `splice`, because the copy does not keep the old array's spare capacity.
     this.#narrow()
     right.#narrow()
     return right
@@ -166,11 +168,12 @@ export class TreeNode<V> {
 
   /**
    * Returns the position at which to split this node. Among the positions near the middle, it picks the one whose two
-   * neighbouring keys share the shortest prefix. In a priority queue, that position lies between two priorities.
+   * neighbouring keys share the shortest prefix. For example, it splits `aa1 aa2 bb1 bb2` between `aa2` and `bb1`. In a
+   * priority queue, such a position lies between two priorities.
    *
-   * This choice speeds up searches. For each key, a node caches the few characters that follow the prefix common to all
-   * its keys (`heads`). After such a split, each half has a long common prefix, so the cached characters are enough to
-   * tell its keys apart.
+   * The keys within each half then share a long prefix, which speeds up searches. A search compares only the few
+   * characters that follow a node's shared prefix, cached in `heads`. The longer that prefix is, the more often those
+   * characters are enough to tell the keys apart.
    */
   #splitPoint(): number {
     const { heads } = this
@@ -231,9 +234,10 @@ export class TreeNode<V> {
   /**
    * Speeds up searches after this node has been split.
    *
-   * Comparisons skip the prefix that all of the node's keys share. After a split the node has fewer keys, and they may
-   * share a longer prefix. Using the longer prefix has a cost: `heads`, the integers by which the keys are compared,
-   * must be recomputed. So the prefix is updated only if it grows by at least two characters.
+   * A search skips the prefix that all of the node's keys share. It compares `heads` instead, which holds the next
+   * characters of each key as an integer. After a split the node has fewer keys, so they may share a longer prefix.
+   * Skipping that longer prefix requires recomputing `heads`, so it is done only if the prefix grows by at least two
+   * characters.
    */
   #narrow(): void {
     const common = this.#common()
@@ -259,9 +263,11 @@ export class TreeNode<V> {
  * Returns a separator between two sibling nodes: a string that is at least every key in `left`, and below every key in
  * `right`.
  *
- * The last key of `left` would do, but for leaves a higher separator is better. Between `a17` and `b01`, for example,
- * it is `a\xff`. A future key `a18` then goes to `left`. In `right`, it would shorten the prefix that all keys there
- * share, and which comparisons can skip.
+ * The last key of `left` would do, but for leaves a higher separator is better. For example, suppose that `left` ends
+ * with `a17` and `right` starts with `b01`:
+ * - With the separator `a17`, a future key `a18` would go to `right`. The keys there would then no longer share the
+ *   prefix `b`, which comparisons can skip.
+ * - With the separator `a\xff`, which this function returns, `a18` goes to `left`.
  */
 function separatorOf<V>(left: TreeNode<V>, right: TreeNode<V>): string {
   const last = left.keys.at(-1) as string

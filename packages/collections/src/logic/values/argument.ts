@@ -16,8 +16,8 @@ export interface Argument<T> {
   accept(value: unknown, args?: readonly unknown[], command?: readonly CanonicalValue[]): CanonicalValue
   receive(data: CanonicalValue): T
   /**
-   * Checks each value in the argument against the schema, and reports those that do not fit. Undefined without a
-   * schema.
+   * A function that checks each value in the argument against the collection's schema, and calls `report` for those
+   * that do not fit. Undefined if the collection has no schema.
    */
   readonly inspect: ((value: T, report: ReportMisfit) => void) | undefined
   /** Returns a copy of the argument that is safe to hand to readers. */

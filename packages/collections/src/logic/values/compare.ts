@@ -1,7 +1,8 @@
 import { canonical } from '@mosaik/core'
 import type { CanonicalValue } from '@mosaik/core'
 
-// Helpers that compare stored data, field by field, with a schema's output or with a copy that a caller passes back.
+// Helpers that compare a collection's stored data with another value, field by field. The other value is either the
+// result of parsing that data with a schema, or a value that a caller has read and passes back.
 
 type Fields = Record<string, unknown>
 
@@ -110,9 +111,11 @@ export function hasBytes(value: unknown, test: (bytes: unknown) => boolean = () 
 }
 
 /**
- * Whether decoded data contains a Date or a byte array. Such values change their type when the data is converted to
- * JSON and back; a Date, for example, becomes a string. `isCopyOf` still treats that JSON copy as equal to the
- * original, but the collection's schema may reject the copy.
+ * Whether decoded data contains a Date or a byte array.
+ *
+ * This matters because an application may read such data, convert it to JSON and back, and pass it in again. The
+ * conversion changes the type of these values; a Date, for example, becomes a string. `isCopyOf` still treats the
+ * result as equal to the original, but the collection's schema may reject it.
  */
 export function hasDatesOrBytes(data: unknown): boolean {
   if (typeof data !== 'object' || data === null) return false

@@ -40,9 +40,13 @@ export interface Element<T> {
 }
 
 /**
- * Creates the `Element` that converts a collection's keys, values or priorities to and from their stored form. `datum`
- * must be a schema, a codec or undefined; anything else throws `ERR_INVALID_OPTION`. Set `isIdentity` for keys and
- * priorities, because their stored form identifies or orders the entries.
+ * Creates an `Element`: the object that converts a collection's keys, values or priorities to and from their stored
+ * form.
+ *
+ * `datum` describes their type. It must be a schema, a codec or undefined; anything else throws `ERR_INVALID_OPTION`.
+ *
+ * Pass true for `isIdentity` for keys and priorities, whose stored form identifies or orders the entries. The `Element`
+ * then stores exactly the schema's output, and adds no defaults on a read.
  */
 export function elementOf<T>(datum: Datum<T> | undefined, part: Part = 'value', isIdentity: boolean = false): Element<T> {
   if (datum === undefined) return unchecked as Element<T>

@@ -3,9 +3,13 @@ import { keyText, tryKeyText } from '../keys/key-text.ts'
 import { type Argument, one, optionalOne } from './argument.ts'
 import type { Element } from './element.ts'
 
-// Converters for write arguments that refer to existing keys or values. Before sending a command, the writer translates
-// such an argument into the form in which it is stored, and the members compare that data exactly. The write therefore
-// stays atomic, and members need not have the writer's schema or software version.
+// Converters for write arguments that refer to an existing key or value, such as the expected value of a
+// compare-and-exchange.
+//
+// The stored form of a value may differ from what the caller passes, for example because a schema has added defaults.
+// So the writing node converts such an argument to the stored form before it sends the command. Each member then only
+// has to compare data exactly when it applies the command. The write stays atomic, and members need not have the
+// writer's schema or software version.
 
 /** Returns the current keys of a replica. */
 type Keys = () => { has(text: string): boolean }
@@ -40,11 +44,11 @@ export function keyToFind<K>(element: Element<K>, keys: Keys): Element<K> {
 }
 
 /**
- * Returns a converter for a key or priority that a write only compares and never stores, such as a bound of
- * `removeRange`.
+ * Returns a converter from the caller's value to its stored form, for a key or priority that a write only compares and
+ * never stores. An example is a bound of `removeRange`.
  *
- * Unlike `element`, it can accept a value that the schema rejects. This is needed because the collection may already
- * hold such a value, and the caller may have read it from there.
+ * Unlike the normal converter (`element`), it can accept a value that the schema rejects. The collection may already
+ * hold such a value, so the caller may have read it from there and be passing it back.
  */
 export function comparand<T>(element: Element<T>): Element<T> {
   const { schema } = element
@@ -58,8 +62,8 @@ export function comparand<T>(element: Element<T>): Element<T> {
 /**
  * Returns the converter that turns the key argument of `compareExchange` into its stored form.
  *
- * Normally the key only selects an existing entry. But if the caller passes no expected value and the key is not stored
- * yet, the write may insert the key. In that case the key must pass the schema.
+ * Normally the key only selects an existing entry, so it need not pass the schema. But the write may also insert the
+ * key, if the caller passes no expected value and the key is not stored yet. In that case the key must pass the schema.
  */
 export function keyToExchange<K>(element: Element<K>, keys: Keys): Argument<K> {
   const found = one('key', keyToFind(element, keys))
@@ -68,11 +72,11 @@ export function keyToExchange<K>(element: Element<K>, keys: Keys): Argument<K> {
 }
 
 /**
- * Returns the converter for the `expected` argument of a compare-and-exchange. The callback `current` must return the
- * value that this replica holds now.
+ * Returns the converter that turns the `expected` argument of a compare-and-exchange into its stored form.
  *
- * In a collection with keys, `current` must know which key is being written. It therefore receives a function, `text`,
- * which returns that key in encoded form.
+ * The callback `current` must return the value that this replica holds now, which the exchange would replace. In a
+ * collection with keys, that value depends on the key being written. `current` gets that key, in encoded form, by
+ * calling its argument `text`.
  */
 export function expectedValue<T>(element: Element<T>, current: (text: () => string) => T | undefined): Argument<T> {
   const { schema } = element

@@ -12,17 +12,19 @@ import { completed, hasBytes, hasDatesOrBytes, isCopyOf, isSameData, unconverted
 export class Schema {
   readonly #schema: StandardSchemaV1
   /**
-   * The value that readers see for each stored object, cached so that every read returns the same content. The schema
-   * may fill in a default that differs each time, such as a random id. Without the cache, a value that a caller has
-   * read would never match again, and no `compareExchange` would succeed.
+   * For each stored object, the value that readers see after the schema has been applied.
+   *
+   * It is cached so that every read returns the same content. The schema may fill in a default that differs each time,
+   * such as a random id. Without the cache, a value that a caller has read would never equal a later read, so no
+   * `compareExchange` that expects it would succeed.
    */
   readonly #views = new WeakMap<object, unknown>()
   /**
-   * Whether this member has stored a value that the schema itself rejects. A write stores the schema's output, and some
-   * schemas do not accept their own output as input.
+   * Whether this member has stored a value that the schema itself rejects. That can happen because a write stores the
+   * schema's output, and some schemas do not accept their own output as input.
    *
-   * Normally, stored data that the schema rejects is reported as a schema mismatch. Once this flag is set, such data is
-   * no longer reported, since this member may have written it.
+   * While this flag is false, stored data that the schema rejects is reported as a schema mismatch. Once it is true,
+   * such reports stop: the rejected data may come from this very schema, and not from a member with a different one.
    */
   #storesRejected = false
   #hasRejectedStored = false
@@ -57,7 +59,7 @@ export class Schema {
   /** Returns the reason why stored data does not fit the schema, or undefined if it fits. */
   misfit(data: unknown): string | undefined {
     try {
-      validateDecoded(this.#schema, copyOf(data)) // a schema may write defaults into its input
+      validateDecoded(this.#schema, copyOf(data)) // validate a copy, because a schema may write defaults into its input
       return undefined
     } catch (cause) {
       this.#hasRejectedStored = true
@@ -78,9 +80,9 @@ export class Schema {
   /**
    * Returns the data to store for a value, which is normally the schema's output. Throws `ERR_INVALID_DATUM`.
    *
-   * The exception is a field whose type the schema converts, for example from a string to a number. The schema would
-   * reject the converted field if it saw the stored value again. So such a field is stored as the caller gave it. The
-   * schema can then still check the stored value later, and add defaults to it.
+   * A field whose type the schema converts is stored as the caller gave it. For example, if the schema turns the string
+   * `'5'` into the number 5, the string is stored. The reason is that stored data goes through the schema again later,
+   * to be checked and to get defaults. The schema expects a string, so it would then reject the number.
    */
   store(value: unknown): unknown {
     return this.#stored(value, this.#output(value))
@@ -100,14 +102,19 @@ export class Schema {
   }
 
   /**
-   * Returns a stored key as readers see it. The only possible change is that bytes become Buffers. The schema's
-   * defaults are not applied, because adding a field would produce a different key.
+   * Returns a stored key as readers see it. The only possible change is that byte arrays become `Buffer`s, if the
+   * schema produces `Buffer`s.
+   *
+   * The schema's defaults are not applied, because adding a field would produce a different key.
    */
   keyView(data: unknown): unknown {
     return hasBytes(data) && hasBytes(this.parse(copyOf(data)), Buffer.isBuffer) ? withBuffers(data) : data
   }
 
-  /** Whether the caller's value `given` equals the stored `data`, either as stored or as a read returns it. */
+  /**
+   * Whether the caller's value `given` equals the stored value `data`. The schema may transform a stored value when it
+   * is read, so `given` may equal either the stored form or the transformed one.
+   */
   matches(data: unknown, given: unknown): boolean {
     const view = this.view(data)
     return isCopyOf(view, given) || (view !== data && isCopyOf(data, given))
@@ -128,27 +135,29 @@ export class Schema {
   }
 
   /**
-   * Prepares the expected value of a compare-and-exchange. Converts `given`, the value that the caller expects, to the
-   * stored form, which members compare with the value that they hold. `current` is the value on this replica.
+   * Converts the value that the caller of a compare-and-exchange expects (`given`) to the form in which values are
+   * stored. Each member then compares the result with the value that it holds. `current` is the value on this replica.
    *
-   * Throws `ERR_INVALID_DATUM` if `given` can never match, so that the caller does not retry forever. That is the case
-   * if `given` does not fit the schema and no read could have returned it.
+   * Throws `ERR_INVALID_DATUM` if `given` does not fit the schema and no read could have returned it. Such a value can
+   * never match, so without the error the caller might retry forever.
    */
   expected(given: unknown, current: unknown): unknown {
     if (current !== undefined && this.matches(current, given)) return current
     const output = this.#mayRejectReads ? this.parse(given) : this.#output(given)
-    // Use `given` unchanged as the expected value in two cases:
-    // - The schema rejects it. It may still come from an outdated read, so the comparison should fail rather than
-    //   throw.
-    // - The schema changes a value again on every parse, for example by doubling it. The transformed value could then
-    //   match the stored one by accident.
+    // Use the caller's value `given` as the expected value, rather than the schema's output, in two cases:
+    // - The schema rejects `given`. The caller may have got it from an outdated read, so the comparison should fail
+    //   rather than throw.
+    // - The schema changes a value on every parse, for example by doubling it. The output could then match the stored
+    //   value by accident: a caller that expects 2 would match a stored 4.
     if (output === undefined || !this.isSettled(output)) return given
     return current !== undefined && this.matches(current, output) ? current : this.#stored(given, output)
   }
 
   /**
-   * Whether the schema leaves one of its own outputs alone when it parses that output again. Also true if the schema
-   * rejects the output. False for a schema that doubles numbers, for example: it turns its output 2 into 4.
+   * Whether `output`, a value that the schema has produced, stays the same when the schema parses it again. For
+   * example, the result is false for a schema that doubles numbers, because it turns its own output 2 into 4.
+   *
+   * The result is also true if the schema rejects `output`.
    */
   isSettled(output: unknown): boolean {
     const again = this.parse(output)

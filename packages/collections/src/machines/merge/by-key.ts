@@ -84,8 +84,8 @@ function isSameWrite(a: WriteId, b: WriteId): boolean {
  * Merges the entries of two copies of a collection. "Ours" is the copy in the lineage that continues, and "theirs"
  * comes from the lineage that is absorbed.
  *
- * The new state starts as a draft that equals our copy. The merge then walks both copies in key order, and edits the
- * draft for each key whose merged entry differs from our entry.
+ * The new state starts as an editable draft of our copy. The merge then walks both copies in key order, and decides for
+ * each key which entry to keep, if any. It edits the draft only where that result differs from our entry.
  */
 class KeyedMerge<V> {
   readonly #kind: KeyedKind<V>

@@ -9,8 +9,8 @@ import type { CollectionCommand, MachineObserver, CollectionReply } from '../typ
 
 const STEP_ENTRIES = 2_000
 /**
- * The cost of one tree edit during a merge, relative to comparing one entry. An edit takes about as long as comparing
- * this many entries.
+ * The weight of one tree edit when a merge measures its work, in entry comparisons. One edit takes about as long as
+ * comparing this many entries.
  */
 const ENTRIES_PER_EDIT = 4
 const STEP_BYTES = 256 * 1024
@@ -24,11 +24,11 @@ export interface Mergeable<V> {
   /** Returns, for each given entry, whether the current state holds the same value from the same write. */
   holds(entries: readonly RecordEntry[], table: StampTable): readonly boolean[]
   /**
-   * Prepares the merge of another lineage's entries (`records`) into this collection. The work is split into steps, and
-   * the generator yields between them.
+   * Prepares the merge of another lineage's entries (`records`) into this collection. The generator does the work in
+   * steps, and yields between them.
    *
-   * Committing the prepared merge replaces the collection's entries and nothing else. The caller, `mergingOf`, updates
-   * the rest of the state machine and notifies its observer.
+   * Calling `commit` on the result replaces only the collection's entries. The caller, `mergingOf`, then updates the
+   * rest of the state machine and notifies the machine's observer.
    */
   merge(records: Iterable<Uint8Array>, merge: MergeContext): Steps<PreparedMerge>
 }
@@ -128,9 +128,9 @@ export class MergeContext {
   /**
    * Makes sure that an entry that this merge discards does not come back in a later merge.
    *
-   * The merged state records that it has seen the write that stored the entry. If another lineage still has the entry,
-   * a later merge finds that write in the record. It concludes that the entry was removed here, and does not add it as
-   * new.
+   * The method takes the id of the write that stored the entry, and adds it to the set of writes that the merged state
+   * has seen. Suppose that a third lineage still has the entry, and merges with this one later. That merge sees that
+   * this state knows the write but lacks the entry. It concludes that the entry was removed, and does not add it again.
    */
   drop({ session, number }: WriteId): void {
     this.#coverages.merged.add(session, number)

@@ -127,9 +127,11 @@ class VecMerge<T> {
    */
   readonly #placed = new SequenceBuilder<T>()
   /**
-   * The places in the local Vec at which the other lineage's elements (`#placed`) are inserted, in ascending order. At
-   * each place, the next `length` elements of `#placed` are inserted. The elements that remain after the last place are
-   * appended to the Vec.
+   * The places in the local Vec at which the merge inserts the other lineage's elements (`#placed`), in ascending
+   * order.
+   *
+   * For example, `{ before: 5, length: 2 }` inserts the next two elements of `#placed` before the local element at
+   * index 5. Any elements of `#placed` that are left after the last place are appended to the Vec.
    */
   readonly #runs: Run[] = []
   #inRuns = 0

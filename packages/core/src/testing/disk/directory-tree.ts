@@ -147,9 +147,10 @@ export class DirectoryTree {
   }
 
   /**
-   * Makes a directory's first `count` unsynced operations durable. One of them may be a file's move to or from another
-   * directory. The move must then be durable in that directory too, so that directory's operations are committed as
-   * well, up to and including the move.
+   * Makes a directory's first `count` unsynced operations durable.
+   *
+   * An operation may be one half of a file's move between two directories. Both halves must become durable together. So
+   * the other directory's operations are made durable too, up to and including its half of the move (`twin`).
    */
   #commit(names: Directory, count: number): void {
     for (const { changes, twin } of names.unsynced.splice(0, count)) {

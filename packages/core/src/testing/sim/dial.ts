@@ -38,12 +38,14 @@ export const DIAL_MS = 5000
 const HANDSHAKE_BYTES = 1200
 
 /**
- * One attempt to dial one address. The handshake takes two round trips. The dialer sends `hello`, and the acceptor
- * replies with its id in `answer`. The dialer then names its network in `proof`, and the acceptor replies with
- * `welcome`.
+ * One attempt to dial one address. The handshake takes two round trips:
+ * 1. The dialer sends `hello`.
+ * 2. The acceptor replies with `answer`, which holds its peer id.
+ * 3. The dialer sends `proof`, which names its network.
+ * 4. The acceptor replies with `welcome`.
  *
  * The handshake restarts every second, in case a packet was lost. If two nodes dial each other simultaneously, the dial
- * by the smaller peer id wins.
+ * from the node with the smaller peer id wins.
  */
 export class DialAttempt {
   readonly #medium: Medium

@@ -328,7 +328,7 @@ class AddressBook {
    */
   readonly #peers = new Map<PeerId, readonly string[]>()
 
-  /** Adds addresses in front of those already known. */
+  /** Adds addresses for a peer. They are listed before the addresses that are already known for it. */
   learn(peer: PeerId, addresses: readonly string[]): void {
     const known = this.#peers.get(peer)
     this.#peers.delete(peer)

@@ -19,7 +19,7 @@ const MAX_SERVERS = 64
 const MAX_FOUND = 1024
 const MESSAGE_BYTES = 512
 
-/** The part of a simulated endpoint that rendezvous uses. */
+/** The part of a simulated endpoint that the search for peers (rendezvous) uses. */
 export interface RendezvousPeer {
   readonly id: PeerId
   readonly networkId: NetworkId
@@ -197,7 +197,8 @@ class DhtMembership implements RendezvousSession {
   }
 
   /**
-   * Simulates a query of the public DHT, as `#ask` does for other DHT servers. Does nothing while this node is offline.
+   * Simulates a query of the public DHT: runs `visit` on that DHT after a delay, and passes the result to `onAnswer`.
+   * Returns the number of queries started, which is 1, or 0 while this node is offline.
    */
   #askPublic<T>(visit: (server: DhtServer) => T, onAnswer: (result: T) => void): number {
     if (!this.#me.online.value) return 0

@@ -5,7 +5,7 @@ import type { ByteSink, ByteStream } from '../../net/endpoint.ts'
 import { webFaces, type WebFaces } from '../../net/web-streams.ts'
 import type { SimHost } from './host.ts'
 
-/** Keeps packets in order: those that share this object arrive in the order in which they were sent. */
+/** An object that several packets share so that they arrive in the order in which they were sent. */
 export interface PacketOrder {
   /** Arrival time of the latest packet, in microseconds. */
   last: number
@@ -40,7 +40,7 @@ export class SimStream implements ByteStream {
   readonly peerId: PeerId
   readonly protocol: string
   readonly direction: 'inbound' | 'outbound'
-  /** Keeps the packets that this end sends in order. */
+  /** The object that the simulated network uses to deliver this end's packets in the order in which they were sent. */
   readonly order: PacketOrder = { last: 0 }
   readonly id: number
   readonly #connection: StreamConnection

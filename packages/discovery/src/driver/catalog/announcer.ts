@@ -131,8 +131,9 @@ export class Announcer {
     const before = this.#known
     this.#known = neighbours
     this.#node.metrics.neighbours.set(neighbours.size)
-    // While this node had no neighbours, its announcements reached nobody. Repeating the last one would not help,
-    // because gossip drops duplicates. So announce a new version of this node's catalog entry.
+    // Announce this node again if it has just gained its first gossip neighbour, because its earlier announcements
+    // reached nobody. Gossip would drop a repeat of the last announcement as a duplicate, so announce a new version of
+    // this node's catalog entry.
     if (before.size === 0 && neighbours.size > 0) {
       this.#announcedDetails = undefined
       this.#renew()
@@ -165,9 +166,9 @@ export class Announcer {
     const now = endpoint.clock.now()
     const slot = nextRenewalSlot(updatedAt, interval, purgeAfter, livePeers, this.#position)
     // Compute the time until this node must renew its catalog entry.
-    // - In a large network, the node renews at an assigned time, `slot`.
-    // - In a small network, `slot` is undefined, and the node checks only once per `interval`. It subtracts one
-    //   interval from the due time, so that it renews at the last check before the entry is due.
+    // - In a large network, each node has an assigned renewal time, `slot`.
+    // - In a small network, `slot` is undefined. This method then runs only once per `interval`, so its next run could
+    //   be too late. The node therefore renews as soon as the entry is due within one `interval`.
     const wait = (slot ?? updatedAt + renewAfter(interval, purgeAfter, livePeers) - interval) - now
     // Renew the entry if it is due. Also renew it if its timestamp is in the future, which means that the clock was set
     // back.

@@ -133,7 +133,7 @@ export class CatalogState {
    * catalog snapshot.
    */
   commit(change: StoreChange | undefined): void {
-    if (change === undefined) return this.#armPurge() // an unknown peer's departure emits no event, but still needs an expiry timer
+    if (change === undefined) return this.#armPurge() // No visible change, so there is no event. The store may still have recorded the departure of an unknown peer, and that record needs an expiry timer.
     const peerId = change.type === 'departed' ? change.peerId : change.entry.peerId
     if (change.type === 'departed') {
       this.rtts.forget(peerId)
@@ -157,7 +157,9 @@ export class CatalogState {
     return change !== undefined
   }
 
-  /** Makes the next catalog snapshot read this peer's entry again. */
+  /**
+   * Marks a peer's entry as changed, so that the next published snapshot of the catalog reads it from the store again.
+   */
   touch(peerId: PeerId): void {
     this.#changed.add(peerId)
     this.#schedule()

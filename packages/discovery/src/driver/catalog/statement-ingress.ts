@@ -26,8 +26,10 @@ export type IngressOutcome = 'taken' | 'same' | 'older' | 'unfetched' | 'refused
 export interface IngressResult {
   readonly outcome: IngressOutcome
   /**
-   * The signed part of the received catalog entry or departure notice, or undefined if it could not be decoded. Its
-   * signature has been verified if `outcome` is `taken` or `unfetched`.
+   * The signed part of the received catalog entry or departure notice, or undefined if it could not be decoded.
+   *
+   * Its signature has been verified if `outcome` is `taken` (stored) or `unfetched` (accepted, but the entry's content
+   * has yet to be fetched).
    */
   readonly head: Head | undefined
 }
@@ -91,13 +93,15 @@ export class StatementIngress {
   }
 
   /**
-   * Tries again to replace a conflicting catalog entry: one that another process has signed with this node's key. Peers
-   * keep the entry with the later date, so this node dates its own entry after the conflicting one.
+   * Tries again to make peers use this node's own catalog entry, after another process has signed an entry with this
+   * node's key. Peers keep whichever entry has the later date. So this node gives its own entry a later date than the
+   * other process's entry has.
    */
   reclaim(): void {
     const { clock } = this.#endpoint
-    // `#contested` is the date of the other process's entry. Give up replacing that entry if its date is too far in the
-    // future. This node's entry would need an even later date, which peers would refuse.
+    // `#contested` is the date of the entry that another process has signed with this node's key. Give up replacing
+    // that entry if its date is too far in the future. This node's entry would need an even later date, which peers
+    // would refuse.
     if (isFuture({ updatedAt: this.#contested ?? 0 }, clock.now(), this.#rules)) this.#contested = undefined
     if (this.#contested === undefined || clock.monotonic() - this.#reclaimedAt < RECLAIM_MS) return
     this.#reclaimedAt = clock.monotonic()
@@ -156,9 +160,11 @@ export class StatementIngress {
     }
     const change = this.#state.store.put({ head, details })
     if (change === false) return this.#refuse('full')
-    // Pass the peer's addresses to the endpoint. Skip this if the entry was only renewed, since the endpoint already
-    // has them. An entry from a restarted peer never counts as a renewal, because the endpoint may have forgotten the
-    // peer's addresses by then.
+    // Tell the endpoint the peer's addresses. Skip this for a renewal, in which only the entry's date has changed,
+    // because the endpoint already has the addresses.
+    //
+    // If the peer has restarted (`startedAt` differs), pass the addresses even if they are unchanged. The endpoint may
+    // have forgotten them while the peer was down.
     const isRenewal = details === known && head.startedAt === before?.head.startedAt
     if (details !== undefined && !isRenewal && details.addresses.length > 0) this.#endpoint.learn(head.peerId, details.addresses)
     this.#state.commit(change)
@@ -167,8 +173,11 @@ export class StatementIngress {
   }
 
   /**
-   * Handles a received entry or departure that is about this node itself. It is never stored. If it is newer than this
-   * node's current entry, the node announces a still newer entry.
+   * Handles a catalog entry or departure notice that a peer has sent about this node itself. The received version is
+   * never stored.
+   *
+   * It can be newer than this node's current entry, if the clock was set back or another node uses the same key. This
+   * node then announces an even newer entry to replace it.
    */
   #own(head: Head): IngressOutcome {
     const own = this.#state.statement().head
@@ -211,9 +220,11 @@ export class StatementIngress {
   }
 
   /**
-   * Whether a received entry has the same signature as the stored entry of that peer. If so, the signature need not be
-   * verified again. A copy of a known entry with a different signature must be verified before it is forwarded to other
-   * nodes.
+   * Whether a received catalog entry has the same signature as the entry that this node has stored for that peer. If
+   * so, the signature need not be verified again.
+   *
+   * It is not enough that the entry itself is already known. A copy of it could carry a different signature, and must
+   * then be verified before it is forwarded to other nodes.
    */
   #hasKnownSignature({ peerId, signature }: Head): boolean {
     const known = this.#state.store.get(peerId)?.statement.head.signature

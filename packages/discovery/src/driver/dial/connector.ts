@@ -199,7 +199,10 @@ export class Connector {
     this.#book.neighbourAdded(peer)
   }
 
-  /** Records that a peer has entered the catalog. */
+  /**
+   * Records that a new peer has entered the catalog. The arrival times show when many peers are joining at once, and
+   * this node dials fewer peers during such a burst.
+   */
   discovered(): void {
     this.#growth.arrival(this.#node.endpoint.clock.monotonic())
   }
@@ -317,8 +320,8 @@ export class Connector {
   }
 
   /**
-   * Returns the addresses of peers that are missing from the catalog. While this node is isolated, every peer that is
-   * not a neighbour counts as missing.
+   * Returns the addresses at which to redial missing peers. A peer is missing if it has no entry in the catalog. While
+   * this node is isolated, a peer that has an entry counts as missing too, unless it is a gossip neighbour.
    */
   #lost(): RedialTargets {
     return this.#book.lost((peer) => this.#isMissing(peer))

@@ -76,7 +76,7 @@ export class DialQueue {
     const message = error instanceof Error ? error.message : error
     if (!config.bootstrap.includes(to) || this.#reported.has(to)) return log.debug('could not dial %s: %s', to, message)
     this.#reported.add(to)
-    // The endpoint has already logged a warning about the mismatched network secret.
+    // Log a mismatched network secret only at info level, because the endpoint has already logged a warning about it.
     if (isSecretMismatch(error)) log.info('the node at the bootstrap address %s refuses this node: %s', to, message)
     else if (MosaikError.is(error, 'ERR_DIFFERENT_NETWORK'))
       log.warn('the node at the bootstrap address %s is in another network: %s', to, message)

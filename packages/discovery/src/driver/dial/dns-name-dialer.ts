@@ -55,11 +55,11 @@ export class DnsNameDialer {
   #syncs = 0
   #hasAnswered = false
   /**
-   * Monotonic time at which this DNS name began to fail, either in a lookup or in a dial of one of its addresses. A
-   * failure that may be temporary is reported only `STARTUP_MS` after this time.
+   * Monotonic time of the first failure to look up this DNS name or to dial one of its addresses. A failure that may be
+   * temporary is reported only once `STARTUP_MS` has passed since this time.
    *
-   * The time is cleared when a lookup succeeds but lists no other node. There is then nothing to dial, so nothing is
-   * failing.
+   * The field is reset to undefined when a lookup succeeds but lists no node other than this one. There is then nothing
+   * to dial, so nothing is failing.
    */
   #failingSince: number | undefined
   #isRefreshing = false

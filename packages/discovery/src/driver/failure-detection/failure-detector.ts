@@ -28,9 +28,12 @@ const MAX_AWAITED = 64
  */
 const UNDIALABLE = { burst: 8, everyMs: 30_000 }
 /**
- * Time after joining during which a node trusts its neighbours about the age of a suspicion (a report that a peer is
- * unreachable), in ms. Normally a node counts that age from when it receives the suspicion. A newcomer cannot do that,
- * because the suspicion may have been circulating before it joined.
+ * Time after joining the network during which a node believes the age that its neighbours give for a suspicion (a
+ * report that a peer is unreachable), in ms. The age determines how much time the suspected peer has left to prove that
+ * it is alive.
+ *
+ * Normally a node counts the age from when it receives the suspicion. For a newcomer that would be too short, because
+ * the suspicion may have been circulating before it joined.
  */
 const NEWCOMER_MS = 10_000
 /**
@@ -102,8 +105,10 @@ export class PeerFailureDetector {
   }
 
   /**
-   * Sends `peer` the current suspicions (reports that a node is unreachable). Suspicions against nodes that this node
-   * is connected to are left out. A suspicion against `peer` itself is always sent, so that `peer` can refute it.
+   * Sends `peer` the current suspicions (reports that a node is unreachable).
+   *
+   * A suspicion is left out if this node is connected to the suspected node, which is then evidently reachable. The
+   * exception is a suspicion against `peer` itself. That one is always sent, so that `peer` can refute it.
    */
   sendSuspicionsTo(peer: PeerId): void {
     const all = this.#suspicions.report(this.#now()).map(({ key }) => key)
@@ -127,9 +132,12 @@ export class PeerFailureDetector {
   }
 
   /**
-   * Updates the suspicion against a peer (the report that it is unreachable) after its new entry or departure has been
-   * stored. A suspicion about an older version of the entry is now refuted. A suspicion about this very version may
-   * have arrived before the version itself, and now takes effect.
+   * Re-evaluates the suspicion against a peer. Called after a new version of the peer's catalog entry, or its notice of
+   * departure, has been stored.
+   *
+   * A suspicion is a report that the peer is unreachable, and it names one version of the peer's entry:
+   * - If it names an older version, the new version refutes it.
+   * - If it names the new version, it has arrived ahead of that version. It takes effect now.
    */
   arrived({ peerId }: Head): void {
     const key = this.#node.state.store.get(peerId)?.key ?? keyOf(peerId)
@@ -156,8 +164,10 @@ export class PeerFailureDetector {
     const { endpoint, state } = this.#node
     const key = keyOf(peer)
     const now = this.#now()
-    // Among other cases, make no report if `#latest` is undefined. That is so for a peer that runs release 0.1.0. Such
-    // a peer cannot refute a report that it has failed, so it must never be reported.
+    // Make no report if this node has no neighbours, already suspects the peer, or has reached the rate limit.
+    //
+    // Also make none if `#latest` returns undefined, as it does for a peer that runs release 0.1.0. Such a peer cannot
+    // refute a report that it has failed, so it must never be reported.
     if (this.#neighbours().size === 0 || this.#latest(key) === undefined || this.#suspicions.has(key) || this.#undialable.nextAt() > now)
       return
     this.#undialable.spend(now)
@@ -224,16 +234,20 @@ export class PeerFailureDetector {
 
   /**
    * Responds to a suspicion: a peer's report that this node is unreachable. This node shows that it is alive by
-   * announcing its catalog entry with a new date. `statement` is the shortened id of the version of that entry which
-   * the report names.
+   * announcing its catalog entry with a new date.
+   *
+   * A suspicion refers to one version of this node's entry. `statement` holds the first digits of that version's id.
    */
   #refute(statement: string): void {
     const { endpoint, state, log, scope } = this.#node
-    // A suspicion names one version of this node's entry, and the current entry may already be newer. That alone is no
-    // reason to skip the renewal: the newer version may have reached no peer, for example if this process was paused.
+    // Decide whether this report has already been answered, so that the entry need not be renewed again. Both of these
+    // must hold:
+    // 1. This node's current entry is newer than the version that the report names.
+    // 2. This node has refuted a suspicion within the last `ECHO_MS`. The report is then probably a late copy of that
+    //    one.
     //
-    // So skip the renewal only if the entry is newer and this node has also refuted a suspicion within the last
-    // `ECHO_MS`. The report is then probably a late copy of the suspicion that was refuted.
+    // The first condition alone is not enough. The newer entry may have reached no peer, for example if this process
+    // was paused.
     const isAnswered = !state.statement().head.id.startsWith(statement) && this.#now() - this.#refutedAt < ECHO_MS
     if (this.#isRefuting || isAnswered) return
     this.#isRefuting = true
@@ -274,8 +288,8 @@ export class PeerFailureDetector {
   }
 
   /**
-   * Marks all peers as unreachable if this node stays without gossip neighbours. Reports of unreachable peers arrive by
-   * gossip, so an isolated node would never receive them.
+   * Marks all peers as unreachable if this node stays without gossip neighbours. A node normally learns of unreachable
+   * peers by gossip. An isolated node receives no gossip, so without this it would never mark them.
    */
   #detectIsolation(): void {
     if (this.#joinedAt === undefined || this.#cancelAlone !== undefined) return

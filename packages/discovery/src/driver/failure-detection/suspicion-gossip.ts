@@ -19,7 +19,10 @@ import { decodeSuspicions, encodeSuspicions, MAX_SUSPICION_MESSAGE_BYTES } from 
 import { type DiscoveryContext, refuseStream } from '../context.ts'
 
 const INBOUND = { total: 128, perPeer: 4 }
-/** Delay that batches the suspicions for one peer into one message, ms. */
+/**
+ * Time to wait before sending suspicions (reports that a peer is unreachable) to a node, in ms. All suspicions that are
+ * queued for that node meanwhile go into one message.
+ */
 const GATHER_MS = 10
 const SEND_TIMEOUT_MS = 5000
 /**
@@ -35,8 +38,9 @@ const RATE_LIMIT = { burst: MAX_SUSPICIONS_PER_MESSAGE, everyMs: 50 }
  */
 export class SuspicionGossip {
   /**
-   * Called with received suspicions. Must return the hashed ids of the peers that were not suspected before. The
-   * suspicions against those peers are then forwarded.
+   * Callback for suspicions (reports that a peer is unreachable) that this node has received. It must return the hashed
+   * ids of the reported peers that this node did not already suspect. This class then forwards the reports about those
+   * peers to other nodes.
    */
   onReceived: (suspicions: readonly ReportedSuspicion[]) => readonly string[] = () => []
   readonly #node: DiscoveryContext
@@ -52,7 +56,10 @@ export class SuspicionGossip {
   readonly #gate = createInboundGate(INBOUND)
   readonly #topic: GossipTopic
 
-  /** `report` looks up the current suspicions against the peers with the given keys (hashed peer ids). */
+  /**
+   * The callback `report` takes hashed peer ids (`keys`). It returns the current suspicions against those peers, that
+   * is, the reports that they are unreachable.
+   */
   constructor(node: DiscoveryContext, report: (keys: readonly string[]) => readonly ReportedSuspicion[]) {
     this.#node = node
     this.#report = report
@@ -60,7 +67,10 @@ export class SuspicionGossip {
     node.scope.add(() => this.#topic.leave())
   }
 
-  /** Gossips the suspicions against the given peers to all nodes. `keys` are hashed peer ids. */
+  /**
+   * Tells all nodes, by gossip, that the given peers are suspected of being unreachable. `keys` holds the hashed ids of
+   * those peers.
+   */
   broadcast(keys: readonly string[]): void {
     const suspicions = this.#report(keys)
     if (suspicions.length === 0) return
@@ -93,15 +103,19 @@ export class SuspicionGossip {
   }
 
   /**
-   * Drops what this class remembers about peers that are no longer connected. `forget` is otherwise called only when a
-   * gossip neighbour is lost, so the records of all other peers would stay forever.
+   * Forgets the peers that are no longer connected. A gossip neighbour is forgotten as soon as it is lost. But this
+   * class also keeps records of peers that are not neighbours, and without this method those records would stay
+   * forever.
    */
   prune(): void {
     const connected = this.#node.endpoint.connections.value
     for (const peer of [...this.#unsupported, ...this.#allowances.keys()]) if (!connected.has(peer)) this.forget(peer)
   }
 
-  /** Serves one inbound stream: reads one message, and acknowledges it by closing the link. */
+  /**
+   * Handles an inbound stream on which a peer reports other peers as unreachable. Reads one message, and acknowledges
+   * it by closing the link.
+   */
   accept(stream: ByteStream): void {
     const { clock } = this.#node.endpoint
     const leave = this.#gate.enter(stream.peerId)
@@ -134,9 +148,9 @@ export class SuspicionGossip {
   }
 
   /**
-   * Decodes a message of suspicions (reports that a peer is unreachable), and drops those that exceed the sender's rate
-   * limit. Returns the hashed ids of the peers that were not suspected before. Throws `ERR_PROTOCOL` if the message is
-   * malformed.
+   * Handles a message with suspicions (reports that a peer is unreachable). Suspicions beyond the sender's rate limit
+   * are dropped. Returns the hashed ids of the peers that have newly become suspected. Throws `ERR_PROTOCOL` if the
+   * message is malformed.
    */
   #receive(message: Uint8Array, from: PeerId): readonly string[] {
     this.#node.metrics.lossesHeard.add()
@@ -168,8 +182,9 @@ export class SuspicionGossip {
   }
 
   /**
-   * Sends one message. Returns false if that failed; the peer then gets the suspicions from its other or future
-   * neighbours.
+   * Sends `peer` one message with suspicions (reports that other peers are unreachable). Returns false if that failed.
+   * The message is then not resent, because `peer` also gets the suspicions from its other neighbours, present or
+   * future.
    */
   async #send(peer: PeerId, suspicions: readonly ReportedSuspicion[], signal: AbortSignal): Promise<boolean> {
     const { endpoint, log, metrics } = this.#node

@@ -11,8 +11,8 @@ import type { Syncer } from './syncer.ts'
  */
 const MAX_NEIGHBOUR_SYNCS = 8
 /**
- * Delay before syncing catalogs with a new neighbour, ms. The node that dialled often starts a sync of its own within
- * this time, which makes the delayed sync unnecessary.
+ * Delay before syncing catalogs with a new neighbour, ms. Whichever of the two nodes dialled the connection often
+ * starts a sync anyway within this time. The delayed sync is then unnecessary.
  */
 const NEIGHBOUR_DELAY_MS = 100
 /**
@@ -24,9 +24,8 @@ const SPREAD = 2
 const SPREAD_MS = 100
 const MAX_RECENT = 1024
 /**
- * Time for which this node remembers that it has synced its catalog with a peer, in ms. `syncWithNewNeighbour` uses
- * this memory to skip a peer that was just synced. That method looks back only 2 × `NEIGHBOUR_DELAY_MS`, so this time
- * is long enough.
+ * Time for which this node remembers that it has synced its catalog with a peer, in ms. `syncWithNewNeighbour` skips a
+ * peer that was synced within the last 2 × `NEIGHBOUR_DELAY_MS`, so this time must be at least that long.
  */
 const RECENT_MS = 1000
 /**
@@ -37,8 +36,9 @@ const MAX_DEFERRED = 8
 const JOIN_BACKOFF = { initial: 500, factor: 2, max: 60_000, jitter: 0.25 }
 const JOIN_ROUNDS = 5
 /**
- * Delay before a periodic catalog sync, in ms. It lets announcements made at the same moment arrive first, so that the
- * sync finds the catalogs equal.
+ * Delay before a periodic catalog sync, in ms. Nodes may be gossiping changes of their catalog entries at the moment
+ * when a sync is due. The delay lets those announcements arrive first, so that the sync finds the catalogs equal and
+ * has nothing to transfer.
  */
 const SETTLE_MS = 500
 
@@ -92,8 +92,10 @@ export class AntiEntropy {
   }
 
   /**
-   * Syncs catalogs with a peer that this node has dialled. A sync with an unknown peer is never deferred, because that
-   * peer may lead to an unknown part of the network.
+   * Syncs catalogs with a peer that this node has dialled.
+   *
+   * While many peers are joining at once, the sync is postponed if the peer is already in this node's catalog. A sync
+   * with an unknown peer is never postponed, because that peer may lead to an unknown part of the network.
    */
   async dialled(peer: PeerId): Promise<void> {
     const { state } = this.#node
@@ -171,8 +173,10 @@ export class AntiEntropy {
 
   /**
    * Waits until peers have stopped joining in large numbers, and then runs the catalog syncs that were deferred
-   * meanwhile. If none was deferred, it still syncs with one peer, because gossip loses messages while its connections
-   * are being set up.
+   * meanwhile.
+   *
+   * If none was deferred, it still syncs with one peer. Gossip loses messages while connections are being set up, so
+   * this node may have missed some catalog changes.
    */
   async #syncAfterBurst(deferred: Set<PeerId>, signal: AbortSignal): Promise<void> {
     const { connections } = this.#node.endpoint

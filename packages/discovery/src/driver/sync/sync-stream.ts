@@ -94,8 +94,10 @@ export class SyncStream {
   }
 
   /**
-   * Receives all pages of entries and departures, and returns the peer's requests from the last page. Pass `first` if
-   * the first page has already been received.
+   * Receives the peer's catalog entries and departure notices, which arrive in several messages (pages), and passes
+   * each page's content to `take`. Returns the entries that the peer requests in return; the last page lists them.
+   *
+   * Pass `first` if the first page has already been received.
    */
   async receivePages(
     take: (statements: readonly WireStatement[]) => void,

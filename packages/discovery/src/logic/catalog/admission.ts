@@ -21,8 +21,9 @@ export interface AdmissionRules {
 export type AdmissionResult = 'new' | 'newer' | 'same' | 'older' | 'future' | 'stale'
 
 /**
- * Whether an entry or departure is dated too far ahead of the local clock. For an entry that is already stored, this
- * means that the local clock has been set back since the entry arrived.
+ * Whether a peer's catalog entry, or its notice that it has left, is dated too far ahead of the local clock. Such a
+ * date is refused on arrival. So if this returns true for a stored entry, the local clock has been set back since the
+ * entry arrived.
  */
 export function isFuture({ updatedAt }: Pick<StatementVersion, 'updatedAt'>, now: number, rules: AdmissionRules): boolean {
   return updatedAt > now + rules.maxTimeDrift

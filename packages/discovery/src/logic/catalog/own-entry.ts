@@ -9,7 +9,8 @@ import type { Details } from './statement.ts'
  * Limit on how far rapid changes may push the timestamp of this node's catalog entry ahead of the clock, in ms.
  *
  * Each change normally raises the timestamp by at least 1 ms, so more than one change per ms makes it outrun the clock.
- * Once it is this far ahead, further changes keep the same timestamp until the entry is next signed.
+ * Once the timestamp is this far ahead, a change raises it only if the current version of the entry has been signed.
+ * Peers cannot have seen an unsigned version, so its timestamp can be reused.
  */
 const MAX_LEAD_MS = 1000
 
@@ -149,9 +150,11 @@ export class OwnEntry {
   }
 
   /**
-   * Tries to give this node's catalog entry a date later than `updatedAt`, the date of a conflicting entry. Returns
-   * whether the entry's date is now later. That can fail, because the date is not raised beyond `limit`, the latest
-   * date that peers accept.
+   * Tries to make this node's catalog entry newer than a conflicting entry, whose date is `updatedAt`. Returns whether
+   * this node's entry is now the newer one.
+   *
+   * The attempt fails if the conflicting entry is dated too far in the future. The method does not raise the date
+   * beyond `limit`, the latest date that peers accept.
    */
   overtake(updatedAt: number, now: number, limit: number): boolean {
     if (this.#updatedAt > updatedAt) return true

@@ -10,8 +10,11 @@ type Group<K, V> = readonly (Bucket<K, V> | undefined)[]
 const NO_GROUP: Group<never, never> = new Array<undefined>(WIDTH).fill(undefined)
 
 /**
- * An immutable map keyed by peer id. A new version shares the unchanged buckets with the old one, so its cost depends
- * on the changes and not on the size. Iteration follows the buckets, not the order of insertion.
+ * An immutable map keyed by peer id. Its entries are spread over buckets. A change creates a new map that copies only
+ * the changed buckets, and shares the rest with the old map. The cost of a change therefore depends on what changes,
+ * and not on the size of the map.
+ *
+ * Iteration goes bucket by bucket, not in the order of insertion.
  */
 export class PersistentMap<K extends string, V> {
   readonly size: number

@@ -62,9 +62,11 @@ export class Store {
    */
   readonly #redated = new WeakMap<Head, number>()
   /**
-   * An upper bound on the dates of all stored entries and departure notices of other peers. It is used to detect that
-   * the local clock was set back, because this date then lies in the future. If `#redated` has a substitute date for an
-   * entry, the bound uses the substitute.
+   * An upper bound on the dates of all stored catalog entries and departure notices of other peers. If this bound lies
+   * in the future, the local clock has been set back.
+   *
+   * An entry that was already found to be dated in the future does not count with its own date, but with the substitute
+   * date in `#redated`.
    */
   #latestDate = Number.NEGATIVE_INFINITY
   #bytes = 0
@@ -213,11 +215,11 @@ export class Store {
   }
 
   /**
-   * Whether there is room for a peer that is not stored yet. `head` is either the peer's entry or its departure (the
-   * notice that it has left), and each kind has its own limit.
+   * Whether the store has room for a peer that it does not hold yet. `head` is either the peer's catalog entry or its
+   * departure (the notice that it has left). Entries and departures have separate limits.
    *
-   * At the limit on departures, the departure of an unknown peer is refused. Storing it would evict the departure of a
-   * peer that this node did know.
+   * When the store is at its limit on departures, it refuses the departure of an unknown peer. Making room would mean
+   * evicting the departure of a peer that this node did know.
    */
   #hasRoomFor(head: Head): boolean {
     if (head.details === undefined) return this.#departed.size < this.#rules.maxDeparted
@@ -250,9 +252,10 @@ export class Store {
   }
 
   /**
-   * Returns the time until which the store keeps a peer's entry, or its departure (a signed notice that it has left). A
-   * departure is kept `maxTimeDrift` longer than an entry. By then, all of the peer's earlier entries are too old to be
-   * accepted, so none of them can bring the peer back.
+   * Returns the time until which the store keeps a peer's entry, or its departure (a signed notice that it has left).
+   *
+   * A departure is kept `maxTimeDrift` longer than an entry, because it stops a late copy of the peer's earlier entry
+   * from bringing the peer back. After that extra time, such a copy is refused anyway for being too old.
    */
   #lastMoment(head: Head): number {
     return this.#dateOf(head) + this.#rules.purgeAfter + (head.details === undefined ? this.#rules.maxTimeDrift : 0)

@@ -21,13 +21,14 @@ export interface SummaryItem {
   readonly updatedAt: number
   /** The first digits of the id that identifies this version of the peer's entry or departure. */
   readonly id: string
-  /** First digits of the digest of the entry's content. */
+  /** The first 16 hex digits of the digest of the catalog entry's content. All zeros if the peer has left. */
   readonly details: string
 }
 
 /**
  * A request for one peer's signed catalog entry. `key` is that peer's hashed id. `details` is the digest of the entry's
- * content as the requester knows it. If the content is unchanged, the reply omits it.
+ * content in the version that the requester already has. If the requested entry still has that content, the reply omits
+ * the content.
  */
 export interface WantedStatement {
   readonly key: string

@@ -22,8 +22,9 @@ export interface CatalogDigest {
   set(key: string, id: UniqueId): void
   delete(key: string): void
   /**
-   * Returns `BUCKETS` hashes of `BUCKET_HASH_BYTES` each, with zeros for an empty bucket. The caller must not modify
-   * them.
+   * Returns the hash of each bucket, concatenated. The catalog's entries are divided into `BUCKETS` buckets, and each
+   * hash has `BUCKET_HASH_BYTES` bytes. The hash of an empty bucket is all zeros. The caller must not modify the
+   * result.
    */
   hashes(): Uint8Array
   root(): UniqueId

@@ -8,11 +8,13 @@ const MAX_PEERS = 4096
  */
 const MAX_FORMER = 3
 /**
- * Maximum number of times that a connected peer id may connect again with an outdated incarnation id. A peer chooses a
- * new incarnation id whenever it restarts, so an outdated one suggests that two running nodes share a key.
+ * Maximum number of times that a peer id that is already connected may connect again with an outdated incarnation id.
  *
- * The first such connection is accepted because it does not prove a shared key. The second and third are accepted so
- * that both nodes can be told about the shared key. Further ones are refused.
+ * A node chooses a new random incarnation id whenever it starts. If an earlier id comes back, two running nodes
+ * probably share one secret key, and thus one peer id. Such connections are handled as follows:
+ * - The first is accepted, because it does not yet prove a shared key.
+ * - The second and third are accepted, so that each of the two nodes can be told about the shared key.
+ * - Further ones are refused.
  */
 const MAX_RETURNS = 3
 

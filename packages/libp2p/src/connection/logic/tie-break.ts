@@ -1,16 +1,18 @@
-// Decides which of several connections between two peers survives. The logic is pure, with one state per peer.
+// Decides which connection survives when two peers have several connections to each other. This logic performs no I/O,
+// and keeps one state per peer.
 //
 // The dialer of a connection sends a hello, and the acceptor replies with an ack. Nothing else is sent before the ack,
-// so a connection can be dropped without loss until then. A node numbers its hellos, and has at most one pending per
-// peer.
+// so until then a connection can be dropped without losing data. A node numbers its hellos, and has at most one
+// unanswered hello per peer.
 //
-// When both nodes send a hello at the same time, the dial of the node with the smaller id wins. Call that node A, and
-// the other one B:
-// - B acks A's hello and drops its own dial. The ack carries the number of B's last hello, which tells A to ignore B's
-//   hellos up to that number.
-// - A does not answer B's hello until its own hello has got a reply.
+// When both nodes send a hello at the same time, the connection dialled by the node with the smaller id wins. Call that
+// node A, and the other one B:
+// 1. A receives B's hello, but does not answer it while its own hello is unanswered.
+// 2. B receives A's hello, acks it, and drops its own dial.
+// 3. The ack carries the number of B's last hello. A ignores B's hellos up to that number.
 //
-// In all other cases, a new hello means that its sender has lost the existing connection, so the new one replaces it.
+// In all other cases, a new hello means that its sender has lost the existing connection, so the new connection
+// replaces it.
 
 /** The id by which the connection manager identifies a connection. */
 export type ConnectionKey = string
@@ -33,9 +35,11 @@ export interface Current {
   readonly key: ConnectionKey
   readonly incarnation: string
   /**
-   * The highest sequence number of a hello that the current connection has made obsolete. A hello is the first frame of
-   * each connection that the peer dials, and the peer numbers its hellos in order. If a delayed hello arrives with this
-   * number or a lower one, its connection is dropped.
+   * The highest sequence number of the peer's hellos that this node no longer accepts. A hello is the first frame of
+   * each connection that the peer dials, and the peer numbers its hellos in order.
+   *
+   * Hellos up to this number belong to dials that the current connection has made unnecessary. If such a hello arrives
+   * late, its connection is dropped.
    */
   readonly floor: number
 }
@@ -64,7 +68,7 @@ export type TieBreakEvent =
 export type TieBreakEffect =
   | ({ readonly type: 'greet' } & Dialled)
   | { readonly type: 'ack'; readonly key: ConnectionKey }
-  /** Close a redundant connection that carries no streams yet. */
+  /** Close a redundant second connection to the peer. No streams use that connection yet. */
   | { readonly type: 'drop'; readonly key: ConnectionKey }
   /** Close the previous connection. The peer has abandoned it or has restarted, so its streams are dead. */
   | { readonly type: 'replace'; readonly key: ConnectionKey }
@@ -123,8 +127,8 @@ function onAcked(state: TieBreakState, { key, incarnation, crossing }: TieBreakE
 }
 
 /**
- * Makes `current` the verified connection to the peer, and closes all others. If `gentle` is true and the peer has not
- * restarted, the previous connection stays open until its streams have ended.
+ * Makes `current` the one active (verified) connection to the peer, and closes all others. The previous active
+ * connection may stay open until its streams have ended, but only if `gentle` is true and the peer has not restarted.
  */
 function settle(state: TieBreakState, current: Current, gentle: boolean, effects: TieBreakEffect[]): Step {
   const before = state.current

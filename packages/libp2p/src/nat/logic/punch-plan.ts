@@ -5,9 +5,11 @@ export const PUNCH_INTERVAL = 30_000
 /**
  * Hop limits (TTL) of the hole-punching datagram. Successive attempts alternate between them.
  *
- * With the low limit, the datagram should open this node's NAT but expire before it reaches the peer's NAT. That helps,
- * because some NATs remember an unsolicited datagram, and then send the peer's own datagrams from a different port than
- * expected. The high limit is for a node that is more than a few routers away from its own NAT.
+ * - With the low limit, the datagram should open this node's NAT but expire before it reaches the peer's NAT. Some NATs
+ *   remember an unsolicited datagram. If the peer's NAT did so, it would send the peer's own datagrams from a different
+ *   port than this node expects.
+ * - The high limit is for a node that is more than a few routers away from its own NAT. With the low limit, its
+ *   datagram would expire before opening that NAT.
  */
 const HOPS = [5, 64] as const
 /**

@@ -29,8 +29,8 @@ export function offerFrame({ addresses, from, door }: UpgradeOffer, isOld: boole
 }
 
 /**
- * Parses a peer's offer, keeping only direct addresses that end in that peer's id. Throws `ERR_PROTOCOL` if the frame
- * is not an offer.
+ * Parses a peer's offer of a direct connection, which lists the peer's addresses. Drops relayed addresses, and
+ * addresses that do not end in that peer's id. Throws `ERR_PROTOCOL` if the frame is not an offer.
  */
 export function readOffer(frame: CanonicalValue, peer: PeerId): UpgradeOffer {
   const { addresses, from, door } = (Array.isArray(frame) ? { addresses: frame } : (frame ?? {})) as Readonly<Record<string, unknown>>

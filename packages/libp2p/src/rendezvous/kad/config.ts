@@ -12,8 +12,9 @@ export const PUBLIC_PROTOCOL = '/ipfs/kad/1.0.0'
 export const RECORD_VALIDITY: number = 10 * 60_000
 
 /**
- * Interval at which this node renews a record in the public DHT, ms. That DHT keeps a record for two days and the
- * provider's addresses for one day, and each publication costs about 50 dials.
+ * Interval at which this node renews a record in the public DHT, ms. Renewals are rare, because each one costs about 50
+ * dials. They must still come before anything expires: that DHT keeps a record for two days, but the addresses of the
+ * record's provider for only one day.
  */
 const PUBLIC_RENEWAL = 12 * 60 * 60_000
 
@@ -92,8 +93,11 @@ const refuse = async (): Promise<never> => {
 /**
  * Settings shared by the public and the private DHT.
  *
- * The DHT stores only provider records. Storing arbitrary values would need validators that know who may write them.
- * With these settings, kad-dht does not renew provider records, so the code that publishes a record must renew it.
+ * The DHT stores only provider records. It refuses arbitrary values, because accepting them would need validators that
+ * know who may write each value.
+ *
+ * These settings also turn off kad-dht's automatic renewal of provider records. The code that publishes a record must
+ * therefore renew it.
  */
 const COMMON: KadDHTInit = {
   validators: { pk: refuse },

@@ -27,7 +27,7 @@ const QUERY_TIMEOUT = 30_000
 const MAX_ADDRESSES = 16
 const STORE_LIMITS = { validity: RECORD_VALIDITY, records: 8_192, perProvider: 64, valueBytes: 8_192 } as const
 
-/** Members of kad-dht's object that its interface does not declare. */
+/** The properties of a kad-dht instance that its TypeScript interface does not declare. */
 interface KadInternals extends EventTarget {
   readonly routingTable: { readonly size: number; find(peer: Libp2pPeerId): Promise<Libp2pPeerId | undefined> }
   readonly providers: { addProvider(cid: CID, provider: Libp2pPeerId): Promise<void>; getProviders(cid: CID): Promise<Libp2pPeerId[]> }
@@ -95,12 +95,14 @@ class KadRendezvous implements RendezvousSession {
   readonly #background: readonly Promise<void>[]
   readonly #own: PublishedRecords
   /**
-   * A function that ends the handshake exemption for DHT peers.
+   * A function that makes this node stop tolerating failed handshakes. Call it when the node leaves the DHT.
    *
-   * Mosaik normally closes a connection on which its own handshake fails. A DHT may include nodes of other networks,
-   * which cannot pass that handshake. While this node is in the DHT, it therefore keeps such connections open.
+   * Mosaik normally closes a connection on which its own handshake fails. But a DHT may include nodes of other
+   * networks, which cannot pass that handshake. While this node is in the DHT, it therefore keeps such connections
+   * open.
    *
-   * There is no exemption if this node uses the private DHT and requires a network secret.
+   * Connections to nodes of other networks are still closed if this node uses the private DHT and requires a network
+   * secret.
    */
   readonly #stopTolerating: () => void
   readonly #releaseRecords: () => void
@@ -173,7 +175,8 @@ class KadRendezvous implements RendezvousSession {
         if (next.value.name === 'PROVIDER') yield* this.#fresh(next.value.providers, seen)
       }
     } catch (error) {
-      // A timeout is a normal end of the query if some providers have been found already. An abort is still an error.
+      // If some providers have been found already, treat a timeout as the normal end of the query, and do not throw. An
+      // abort still throws.
       if (seen.size > 1 && !this.#isAborted(options)) return
       throw this.#failure('find', options, error)
     } finally {

@@ -32,8 +32,8 @@ export interface MainlineDht {
    */
   get(dhtKey: DhtKey): Promise<MainlineItem | undefined>
   /**
-   * Stores an item. Rejects like `get`, and also if every node that was asked already has an item with this `seq` or a
-   * higher one.
+   * Stores an item under a key. Rejects with the same errors as `get`. Also rejects if every DHT node that was asked
+   * already has an item whose sequence number is `item.seq` or higher.
    */
   put(dhtKey: WritableDhtKey, item: MainlineItem): Promise<void>
   close(): void
@@ -114,8 +114,8 @@ async function resolved(nodes: readonly string[], signal: AbortSignal): Promise<
 }
 
 /**
- * The bencoded flag that marks a query as coming from a read-only node (BEP 43). It is inserted before the query's last
- * 14 bytes, `1:t2:…1:y1:qe`.
+ * The bencoded field that marks a DHT query as coming from a read-only node (BEP 43). Every encoded query ends with the
+ * 14 bytes `1:t2:…1:y1:qe` (`TAIL_BYTES`), and this field is inserted just before them.
  */
 const READ_ONLY = Buffer.from('2:roi1e')
 const TAIL_BYTES = 14

@@ -3,8 +3,9 @@ import { deriveId, type NetworkId, type PeerId, peerIdOf, publicKeyOf, secretKey
 import { type MainlineRecord, decodeRecord, encodeRecord } from './logic/record.ts'
 
 /**
- * Number of slots per network. A slot is a DHT key under which any node of the network may publish its addresses. With
- * too few slots, none of the listed peers might be reachable. With too many, a node could not read them all.
+ * Number of slots per network. A slot is a DHT key under which any node of the network may publish its addresses. A new
+ * node reads the slots to find its first peers. With too few slots, it might find only peers that it cannot reach. With
+ * too many, it could not read them all.
  */
 const SLOTS = 8
 const CIPHER = 'aes-256-gcm'

@@ -164,8 +164,11 @@ class MainlinePeers implements PeerSource {
   }
 
   /**
-   * Publishes this node's record in the DHT. It reads the node's own DHT key and the keys that the whole network
-   * shares. It then writes the record where it is missing or outdated. Returns false if a write failed.
+   * Publishes this node's record (its addresses) in the DHT. Returns false if a write failed.
+   *
+   * It first reads the node's own DHT key, and the keys (slots) that all nodes of the network share. It then writes the
+   * record under its own key if it is missing or outdated there, and under the shared key that `chooseSlot` picks, if
+   * any.
    */
   async #round(dht: MainlineDht, addresses: readonly string[]): Promise<boolean> {
     const { id, clock, prng } = this.#host

@@ -55,7 +55,8 @@ export class Mux implements PipeSource, PipeHost, MuxFrameHandler {
       const { promise, resolve } = Promise.withResolvers<void>()
       this.#waiting.push(resolve)
       await raceSignal(promise, signal).catch((error: Error) => {
-        // This caller has stopped waiting for a free stream, so pass its wake-up on to the next waiting caller.
+        // This caller has aborted, but it is still in `#waiting` and will be woken when a stream becomes free. Wake the
+        // next caller at that point, so that the free stream does not go unused.
         void promise.then(() => this.#waiting.shift()?.())
         throw error
       })

@@ -10,9 +10,8 @@ export const MAX_STREAM_WINDOW: number = 2 * 1024 * 1024
 /** Size of the send queue at which the writer must wait, bytes. */
 const HIGH_WATER_BYTES = 256 * 1024
 /**
- * Threshold, in bytes, above which a stream counts as a bulk transfer and gets lower priority. It is compared with the
- * sum of two amounts: the bytes that the stream has queued, and the bytes that it has sent since the connection's last
- * ping (`Mark` frame).
+ * Threshold above which a stream counts as a bulk transfer and gets lower priority, in bytes. What counts is the data
+ * that the stream has queued, plus the data that it has sent since the connection's last ping (`Mark` frame).
  */
 const BULK_BYTES = 16 * 1024
 /**
@@ -27,7 +26,7 @@ const NOTHING = new Uint8Array(0)
 export interface PipeHost {
   control(type: MuxFrameType, stream: number, payload: Uint8Array): void
   ready(source: SendSource): void
-  /** Writes the frames of all ready streams now. */
+  /** Sends the data that any stream of the connection has ready, without waiting for the next scheduled write. */
   flush(): void
   /** Returns the time of a monotonic clock, ms. */
   now(): number
@@ -36,7 +35,7 @@ export interface PipeHost {
    * granted. A negative argument returns bytes to the budget.
    */
   lend(bytes: number): number
-  /** Frees the stream's id once both sides have ended the stream. Its reader may still have data to read. */
+  /** Frees a stream's id. Called once both sides have ended the stream, even if its reader still has data to read. */
   over(stream: number): void
 }
 

@@ -8,15 +8,18 @@ import { MuxFrameType, MUX_HEADER_BYTES, MAX_DATA_BYTES, writeHeader } from './f
  */
 export const MIN_FLIGHT_BYTES: number = 512 * 1024
 /**
- * Upper bound for the limit on bulk data that has been sent but not yet read by the peer, in bytes. That limit adapts
- * to the network path, and grows this far only on paths with high latency and high bandwidth.
+ * Highest limit on the bulk data in flight, in bytes. Data is in flight from when it is sent until the peer has read
+ * it. A connection adapts its limit to the network path, and reaches this value only on paths with high latency and
+ * high bandwidth.
  */
 export const MAX_FLIGHT_BYTES: number = 16 * 1024 * 1024
 
 /**
- * Tolerated queueing delay, ms. The queueing delay is the time by which a ping's round trip exceeds the shortest recent
- * one. The limit on bulk data in flight grows only while this delay is less than this value plus half a round-trip
- * time.
+ * Queueing delay that is tolerated, ms. The queueing delay is how much longer a ping's round trip takes than the
+ * shortest recent one.
+ *
+ * The limit on bulk data in flight grows only while the queueing delay is below `TOLERATED_MS` plus half of that
+ * shortest round trip.
  */
 const TOLERATED_MS = 1
 /**
@@ -34,8 +37,11 @@ export interface Flight {
 export const NO_FLIGHT: Flight = Object.freeze({ limit: MIN_FLIGHT_BYTES, quickest: Number.POSITIVE_INFINITY })
 
 /**
- * Adjusts the limit on bulk data in flight after a ping has returned. `ms` is its round-trip time, and `full` is true
- * if the limit was reached since the previous ping returned.
+ * Returns the new limit on bulk data in flight, after the peer has answered a ping. A slow answer lowers the limit. A
+ * fast answer raises it, but only if `full` is true.
+ *
+ * `ms` is the ping's round-trip time. `full` says whether the data in flight has reached the limit since the previous
+ * answer.
  */
 export function afterEcho({ limit, quickest }: Flight, ms: number, full: boolean): Flight {
   const best = Math.min(quickest * FORGET, ms)
@@ -56,14 +62,17 @@ export interface MuxWriter {
 /** A stream that has something to send. */
 export interface SendSource {
   /**
-   * Returns true if this stream has recently sent so much data that other streams should go first. The data is counted
-   * from the connection's last ping (`Mark` frame). `lap` is the number of pings sent so far, so a new value tells the
-   * stream to restart its count.
+   * Returns true if this stream has so much traffic that other streams should go first. Only the traffic since the
+   * connection's last ping (`Mark` frame) counts.
+   *
+   * `lap` is the number of pings that the connection has sent. When it changes, the stream knows that there has been
+   * another ping, and restarts its byte count.
    */
   isBulk(lap: number): boolean
   /**
-   * Adds one data frame to `batch`. If that was the stream's last data, also adds the frame that ends the stream.
-   * Returns true if the stream can send more.
+   * Adds this stream's next data frame to `batch`. If that frame holds the stream's last data, also adds the frame that
+   * ends the stream. Returns true if the stream can send more. `lap` is the number of pings that the connection has
+   * sent so far, as in `isBulk`.
    */
   write(batch: FrameBatch, lap: number): boolean
 }
@@ -81,8 +90,8 @@ const TURN_BYTES: number = MUX_HEADER_BYTES + MAX_DATA_BYTES + MUX_HEADER_BYTES
 /** Capacity of a batch of frames, bytes: four stream writes of the maximum size, plus one ping (`Mark` frame). */
 const BATCH_BYTES: number = 4 * TURN_BYTES + MUX_HEADER_BYTES
 /**
- * Maximum size of a batch of frames that is written from a copy, bytes. Copying such a small batch frees its buffer for
- * reuse at once, without waiting for the write to finish.
+ * Size in bytes up to which a batch of frames is copied before it is written. The batch's buffer can then be reused at
+ * once. A larger batch is written without a copy, and occupies its buffer until the write has finished.
  */
 const SMALL_BYTES = 4096
 /** Maximum number of batch buffers that are pooled for reuse by all connections of the process. */

@@ -1,9 +1,11 @@
 /** The limits of the QUIC transport. docs/reference/limits.md lists them. */
 export interface QuicLimits {
   /**
-   * Idle timeout of a connection, ms. After a peer is killed, up to one keep-alive interval passes before this node
-   * sends a keep-alive. Sending that first unanswered keep-alive restarts the idle timer. A killed peer is therefore
-   * detected within `idleMs` plus one keep-alive interval.
+   * Idle timeout of a connection, ms.
+   *
+   * Detecting a killed peer takes up to `idleMs` plus one keep-alive interval. First, up to one interval passes before
+   * this node sends its next keep-alive. That first unanswered keep-alive restarts the idle timer, which then runs for
+   * the whole `idleMs`.
    */
   readonly idleMs: number
   /** Longest time that a closing listener spends notifying its peers, ms. */
@@ -52,8 +54,8 @@ export const DEFAULT_QUIC_LIMITS: QuicLimits = Object.freeze({
 })
 
 /**
- * Maximum number of pending calls to the native `inboundStream`, per connection. Each call accepts one stream, so this
- * also limits the streams accepted in one event-loop iteration.
+ * Maximum number of pending calls to the native QUIC binding's `inboundStream` method, per connection. Each call
+ * accepts one stream. A connection therefore accepts at most this many streams in one event-loop iteration.
  */
 export const MAX_ACCEPTS = 32
 

@@ -54,7 +54,7 @@ export interface NativeClient {
 export interface NativeConfig {
   readonly privateKeyProto: Uint8Array
   readonly handshakeTimeout: number
-  /** Time for which an aborted server waits for its peers to be notified, ms. */
+  /** Time that a server waits after `abort`, so that its peers can be notified of the shutdown, ms. */
   readonly shutdownTimeout: number
   readonly maxIdleTimeout: number
   readonly keepAliveInterval: number
@@ -79,7 +79,10 @@ export interface Native {
 
 const PACKAGE = '@chainsafe/libp2p-quic'
 
-/** Returns the suffixes of the packages that contain a binary for this platform, the most likely first. */
+/**
+ * Returns the name suffixes, such as `linux-x64-gnu`, of the npm packages that may hold the native QUIC binary for this
+ * platform. The most likely one comes first.
+ */
 export function binaryNames(platform: string, arch: string): readonly string[] {
   if (platform === 'linux' && (arch === 'x64' || arch === 'arm64')) return [`linux-${arch}-gnu`, `linux-${arch}-musl`]
   if (platform === 'darwin' && (arch === 'x64' || arch === 'arm64')) return [`darwin-${arch}`]

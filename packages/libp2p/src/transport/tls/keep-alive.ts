@@ -4,8 +4,10 @@ import { toNextTick } from '../../timers.ts'
 /** Interval at which a quiet connection is checked, ms. */
 const QUIET_MS = 1000
 /**
- * Shortest interval at which a busy connection is checked for silence, ms. The interval varies with the traffic, but
- * always divides `QUIET_MS` evenly, so that the timers of different connections fire together.
+ * Shortest interval at which a busy connection is checked for silence, ms.
+ *
+ * A connection's interval is halved or doubled according to its traffic, between this value and `QUIET_MS`. Every
+ * interval therefore divides `QUIET_MS` evenly, which lets the timers of different connections fire together.
  */
 const BUSY_MS = QUIET_MS / 64
 /**
@@ -18,8 +20,9 @@ const [MANY, FEW] = [16, 4]
  * Returns the next interval between keep-alive checks, ms. `traffic` is the number of reads and writes in the last
  * interval.
  *
- * The interval grows or shrinks until it covers several messages. The peer is pinged only after a whole interval of
- * silence. With such an interval, the normal gap between two messages triggers no ping, so pings add little traffic.
+ * A check pings the peer only if the whole interval was silent. So this function lengthens or shortens the interval
+ * until several messages normally fall within it. An ordinary gap between two messages then triggers no ping, and pings
+ * add little traffic.
  */
 function nextInterval(interval: number, traffic: number): number {
   if (traffic < FEW) return Math.min(QUIET_MS, interval * 2)
@@ -34,9 +37,11 @@ const SILENT_MS = 2000
 export interface KeepAliveInit {
   readonly clock: Pick<Clock, 'after' | 'monotonic'>
   /**
-   * True on the side that dialled. On a connection with little traffic, only that side sends pings. A side pings when
-   * it has sent data and heard nothing back. If both sides did that, every reply to a ping would count as unanswered
-   * data, and the pings would never stop.
+   * True on the side that dialled the connection. On a connection with little traffic, only this side sends pings.
+   *
+   * It sends a ping when it has sent data and heard nothing back. If the other side followed the same rule, the pings
+   * would never stop. That side's reply to a ping is data that gets no answer, so it would send a ping of its own, and
+   * so on.
    */
   readonly isDialer: boolean
   /** Pings the peer's process. */
@@ -111,9 +116,9 @@ export class KeepAlive {
   }
 
   /**
-   * Delay until the next check, ms. Normally it is the check interval. While the peer stays silent, the checks back
-   * off: the delay equals the length of the silence so far, once that exceeds the interval. The delay is at most
-   * `QUIET_MS`.
+   * Delay until the next keep-alive check, ms. It is normally `#interval`. Once the peer has been silent for longer
+   * than that, the delay equals the length of the silence so far, so the checks become less and less frequent. The
+   * delay is at most `QUIET_MS`.
    */
   get #wait(): number {
     return Math.min(QUIET_MS, Math.max(this.#interval, this.#silence))

@@ -64,7 +64,7 @@ export class TlsListener extends TypedEventEmitter<ListenerEvents> implements Li
  */
 const HANDSHAKE = 0x16
 
-/** Members of libp2p's TCP listener that its interface does not declare. */
+/** The properties of libp2p's TCP listener that its TypeScript interface does not declare. */
 interface TcpListener extends Listener {
   readonly server: Server
 }
@@ -106,8 +106,9 @@ export function withTls(given: Listener, acceptor: TlsAcceptor): Listener {
   return Object.assign(listener, {
     getAddrs: () => {
       const bound = server.address()
-      // Expand a wildcard address here. Otherwise libp2p would list the network interfaces itself, sometimes from a
-      // timer, and would throw if that failed.
+      // Expand a wildcard address (such as 0.0.0.0) to the addresses of the network interfaces here, instead of leaving
+      // that to libp2p's `getAddrs`. That method throws if listing the interfaces fails, and libp2p sometimes calls it
+      // from a timer.
       const addresses = typeof bound === 'object' && bound !== null && isWildcard(bound.address) ? wildcardAddresses(bound) : getAddrs()
       return [...addresses, ...addresses.filter((address) => TCP.exactMatch(address)).map((address) => address.encapsulate('/tls'))]
     },

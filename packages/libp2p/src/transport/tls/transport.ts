@@ -34,8 +34,8 @@ export interface TlsDialOptions {
 }
 
 /**
- * Timeout for connecting over TCP to a host on this machine or in a private network, ms. If connecting takes longer,
- * TCP is blocked or the path is better suited to QUIC.
+ * Timeout for connecting over TCP to a host on this machine or in a private network, ms. Such a host normally answers
+ * much sooner. If it does not, either TCP is blocked or QUIC is the better transport for that host.
  */
 export const NEAR_MS = 250
 const NEAR_STEPS = 5
@@ -125,9 +125,12 @@ function expectSoon(socket: Socket): void {
   const check = (): void => {
     if (socket.connecting) socket.destroy(new Error(`no answer over TCP within ${NEAR_MS} ms`))
   }
-  // Count the timeout as several short timer steps, so that a blocked event loop does not cause a false timeout. The
-  // socket may connect while the loop is blocked, and the runtime needs time to report that before `check` runs. A long
-  // block uses up only one step, and the remaining steps give the runtime that time.
+  // Wait for the timeout in several short timer steps, instead of one long one. This prevents a false timeout when the
+  // event loop is blocked.
+  //
+  // The socket may connect during the block, but the runtime reports that only a few event-loop iterations later. A
+  // single timer would already be overdue by then, and `check` would run too early. With steps, even a long block uses
+  // up only one step, and the remaining steps give the runtime time to report the connection.
   //
   // A single timer followed by one `setImmediate` would be enough for Node, but Deno needs more event-loop iterations.
   let steps = 0
@@ -136,12 +139,12 @@ function expectSoon(socket: Socket): void {
 }
 
 /**
- * Detects a path that drops the large packets of a TLS handshake, and then calls `onStalled`. A handshake may also be
- * late merely because the peer is busy.
+ * Calls `onStalled` if a TLS handshake is stuck because the network path drops its large packets. A timeout alone
+ * cannot show this, because a handshake is also late when the peer is busy.
  *
- * To tell the two apart, this function opens a second TCP connection and ends it at once. The peer serves its sockets
- * in order. So by the time it closes the second connection, it has responded to any handshake that reached it. If the
- * handshake is still pending then, its packets were lost.
+ * To tell the two cases apart, this function opens a second TCP connection and ends it at once. The peer serves its
+ * sockets in order. So by the time it closes the second connection, it has responded to any handshake that reached it.
+ * If the handshake is still pending then, its packets were lost.
  */
 function detectStall(socket: TLSSocket, host: string, port: number, onStalled: () => void): void {
   enableTcpKeepAlive(socket)

@@ -19,8 +19,10 @@ export class ConfigMismatchDetector {
   }
 
   /**
-   * Warns if a peer's catalog entry lists a group with the same key as `group`, but a different id. There is no warning
-   * if this node has joined that other group too, which `isJoined` checks.
+   * Warns if a peer seems to have configured `group` differently. The sign is that the peer's catalog entry lists a
+   * group with the same key, but a different id. (A group's id depends on its settings.)
+   *
+   * There is no warning if this node has joined that other group too, which `isJoined` checks.
    */
   check(group: LocalGroup, { peerId, groups, hints }: PeerEntry, isJoined: (groupId: string) => boolean): void {
     if (hints === undefined || groups.has(group.groupId) || peerId === this.#context.endpoint.id) return

@@ -33,8 +33,11 @@ export class BondDial {
   }
 
   /**
-   * Dials the peer. Never rejects. `seen` is the random id (token) of the newest dial that this node has accepted from
-   * the peer. The peer uses it to detect that both sides have dialled at the same time.
+   * Dials the peer. Never rejects.
+   *
+   * Every dial has a random id. `seen` is the id of the peer's newest dial that this node has accepted, and is sent to
+   * the peer. If it differs from the id of the peer's own current dial, the two nodes have dialled each other at the
+   * same time.
    */
   async run(seen: bigint): Promise<BondDialResult> {
     const { endpoint, metrics } = this.#context
@@ -95,8 +98,10 @@ function isReason(value: unknown): value is CloseReason {
 const PENDING = { total: 256, perPeer: 4 }
 
 /**
- * Accepts bonds that peers have dialled. A bond is the link between two nodes that have groups in common. `PENDING`
- * limits how many bonds may be in setup at once. A bond is refused if the dialling peer is not in the catalog.
+ * Accepts incoming bonds. A bond is the link between two nodes that have groups in common.
+ *
+ * A bond is refused if the dialling peer is not in this node's catalog of known peers. It is also refused if too many
+ * bonds are being set up at once (see `PENDING`).
  */
 export class BondAcceptor {
   readonly #context: BondContext

@@ -6,8 +6,8 @@ import type { BondContext } from './context.ts'
 import type { LocalGroup } from './local-group.ts'
 
 /**
- * A channel carries the frames of one group over a bond that several groups share. If the channel closes and is opened
- * again, it gets a new number `n`.
+ * The part of a bond (the link that all groups of two nodes share) that carries the frames of one group. The number `n`
+ * identifies the channel on that bond. If a group's channel closes and is opened again, it gets a new number.
  */
 export class GroupChannel {
   readonly n: number

@@ -47,9 +47,10 @@ export class Heartbeat {
     this.#timer.detector.restart(this.#context.clock.monotonic())
     if (channel.group.status !== undefined) this.#pendingStatuses.add(channel)
     this.retime()
-    // Exchange heartbeats immediately, because they carry the group's status message. Each side needs the other's
-    // status to know which messages it may send. Only one of the two nodes (`isPacer`) starts an exchange; the other
-    // one replies.
+    // Exchange heartbeats immediately, because a heartbeat also carries the sender's status in the group. Each node
+    // needs the other's status to know which messages it may send to that node.
+    //
+    // Only one of the two nodes starts an exchange: the one for which `isPacer` is true. The other node replies.
     if (this.#host.isPacer) this.#due()
   }
 
@@ -103,10 +104,10 @@ export class Heartbeat {
    * Builds the next heartbeat from the current state, or returns undefined if none is due. Heartbeats never pile up: at
    * most one is due at a time.
    *
-   * A heartbeat can also carry the status messages of groups. They are left for a later heartbeat if `isCaughtUp` is
-   * false, which means that handshake frames or other frames of the bond protocol itself are still queued. A heartbeat
-   * is sent ahead of queued frames. A group's status could therefore arrive before that group's handshake has finished,
-   * and the peer would then close the link (bond).
+   * A heartbeat can also carry the status messages of groups. A group's status must not arrive before that group's
+   * handshake has finished, or the peer closes the link (bond). That could happen, because a heartbeat overtakes queued
+   * frames. So statuses are included only if `isCaughtUp` is true, which means that none of the link's own control
+   * frames, such as handshake frames, are still queued. Otherwise the statuses wait for a later heartbeat.
    */
   next(isCaughtUp: boolean): Beat | undefined {
     if (!this.#isDue) return undefined

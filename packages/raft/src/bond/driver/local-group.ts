@@ -8,7 +8,10 @@ import { MAX_HELLO_BYTES } from '../wire/protocol.ts'
 /** Maximum number of peers for which a group remembers the reason for refusing them. */
 const MAX_REMEMBERED_REFUSALS = 4096
 
-/** A group that this node has joined, as the bonds see it: its settings, its callbacks and its bonded peers. */
+/**
+ * What the connection layer (the bonds) keeps about a group that this node has joined: its settings, its callbacks and
+ * its connected peers.
+ */
 export class LocalGroup {
   readonly groupId: GroupId
   readonly label: GroupLabel | undefined
@@ -88,7 +91,10 @@ export class LocalGroup {
     this.#refusals.delete(peer)
   }
 
-  /** Adds a bonded peer and notifies the group. Returns the error that the group's callback threw, if any. */
+  /**
+   * Adds a peer that has connected and proved that it has the group's key, and notifies the group. Returns the error
+   * that the group's callback threw, if any.
+   */
   up(bond: Bond, hello: Uint8Array): unknown {
     const at = this.bonds.value.findIndex(({ peerId }) => peerId > bond.peerId)
     this.bonds.set(this.bonds.value.toSpliced(at < 0 ? this.bonds.value.length : at, 0, bond))

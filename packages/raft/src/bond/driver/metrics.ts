@@ -2,7 +2,10 @@ import { CloseReasons } from '@mosaik/core'
 import type { Counter, Gauge, Metrics } from '@mosaik/core'
 import { GroupCloseReasons } from '../wire/protocol.ts'
 
-/** Close reasons that get their own metric series. Peers can send arbitrary names, which are all counted as `other`. */
+/**
+ * The names of the known close reasons, each of which gets its own metric series. A peer can send any name, so all
+ * names outside this set are counted together as `other`.
+ */
 const NAMES: ReadonlySet<string> = new Set([...Object.values(CloseReasons), ...Object.values(GroupCloseReasons)].map(({ name }) => name))
 
 /** Metrics of a node's bonds, labelled by network and, where it applies, by close reason. */
@@ -19,7 +22,10 @@ export class BondMetrics {
   readonly sentBytes: Counter
   readonly receivedBytes: Counter
   readonly dials: Counter
-  /** Number of peers that use the key of a local group with different settings. */
+  /**
+   * Number of probably misconfigured peers: they use the same group key as a group on this node, but different
+   * settings.
+   */
   readonly configMismatches: Counter
   readonly #metrics: Metrics
   readonly #network: string
@@ -45,7 +51,10 @@ export class BondMetrics {
     this.#metrics.counter('mosaik.groups.bonds.ended', this.#because(name)).add()
   }
 
-  /** Counts a channel that either side has refused or closed, by the name of its close reason. */
+  /**
+   * Counts a channel (one group's share of the link to a peer) that either side has refused or closed. `name` is the
+   * name of the close reason, and becomes a label of the metric.
+   */
   groupEnded(name: string): void {
     this.#metrics.counter('mosaik.groups.bonds.groups.ended', this.#because(name)).add()
   }

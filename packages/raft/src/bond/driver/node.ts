@@ -193,7 +193,8 @@ interface BondingFields {
 }
 
 /**
- * Returns whether two catalog entries are equal in all fields that affect the bond (the groups' shared link) to a peer.
+ * Returns whether two catalog entries of a peer are equal in all fields that matter for the bond to that peer. A bond
+ * is the link that two nodes share for all their common groups.
  */
 function isSameForBonds(a: BondingFields, b: BondingFields): boolean {
   return a === b || (a.startedAt === b.startedAt && isSameSet(a.groups, b.groups) && hasSameTickets(a, b))

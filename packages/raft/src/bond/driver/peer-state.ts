@@ -7,7 +7,10 @@ import { BondDial } from './connect.ts'
 import type { BondContext, GroupAdmission } from './context.ts'
 import type { LocalGroup } from './local-group.ts'
 
-/** Time that a bond or channel must stay up for its backoff to be reset, in ms. */
+/**
+ * Time after which a link to a peer (a bond), or a group's channel on that link, counts as stable, in ms. If it fails
+ * after that, the retry backoff starts again from its first delay.
+ */
 const STABLE_MS = 5_000
 
 /** Backoff state for repeated attempts. */
@@ -15,7 +18,7 @@ class Retry {
   readonly #delays: () => Iterator<number>
   #current: Iterator<number> | undefined
 
-  /** `delays` returns a fresh, infinite series of delays. */
+  /** `delays` is called whenever the backoff starts over, and returns an infinite series of delays in ms. */
   constructor(delays: () => Iterator<number>) {
     this.#delays = delays
   }
@@ -69,8 +72,8 @@ class DesiredGroups {
   }
 
   /**
-   * The groups that need a channel to this peer and are not waiting to retry (phase `now`). For each of them, the
-   * channel is either open already or should be opened without delay.
+   * The groups that should have a channel to this peer now. Each of them either has an open channel already, or should
+   * open one without delay. Groups that are waiting to retry after a failed attempt are left out.
    */
   get due(): LocalGroup[] {
     return [...this.#desiredGroups].filter(([, { phase }]) => phase === 'now').map(([group]) => group)
@@ -83,7 +86,7 @@ class DesiredGroups {
   /**
    * Records that a group needs a channel to this peer. Returns whether the caller should try to open that channel now.
    *
-   * After a failed attempt, the group normally waits for a backoff delay. Pass true for `hasChanged` to skip that wait,
+   * After a failed attempt, the next one normally waits for a backoff delay. `hasChanged` skips that delay. Pass true
    * if something has changed that could make the next attempt succeed.
    */
   add(group: LocalGroup, hasChanged: boolean): boolean {
@@ -111,8 +114,9 @@ class DesiredGroups {
   }
 
   /**
-   * Schedules another attempt to open the group's channel to this peer, after a backoff delay. A call to `up` or `add`
-   * can cancel the attempt.
+   * Schedules another attempt to open the group's channel to this peer, after a backoff delay. No attempt is scheduled
+   * if the channel was closed because both nodes are observers (`BothObserve`). A call of the method `up` or `add` can
+   * cancel the attempt.
    *
    * `upAt` is the time at which the previous channel became usable, or undefined if it never did.
    */
@@ -141,7 +145,10 @@ class DesiredGroups {
   }
 }
 
-/** Backoff for redialling a bond and for reopening a channel. Delays are in ms, and vary randomly by ±50 %. */
+/**
+ * Backoff for redialling the link (bond) to a peer, and for reopening one group's channel on that link. Delays are in
+ * ms, and vary randomly by ±50 %.
+ */
 const REDIAL = { initial: 200, factor: 2, max: 10_000, jitter: 0.5 }
 const REOPEN = { initial: 1_000, factor: 2, max: 60_000, jitter: 0.5 }
 
@@ -150,11 +157,14 @@ export interface PeerStateHost {
   readonly context: BondContext
   groupOf(groupId: GroupId): LocalGroup | undefined
   /**
-   * Returns whether the peer is a candidate for a bond in this group. It is one if its catalog entry lists the group,
-   * or if the group has passed it to `GroupTransport.want`.
+   * Returns whether this node may connect to the peer for this group. It may if the peer's catalog entry lists the
+   * group, or if the group has asked for that peer with `GroupTransport.want`.
    */
   isNamed(group: LocalGroup, peerId: PeerId): boolean
-  /** Discards the state of a peer. Called when this node has no bond with the peer and wants none. */
+  /**
+   * Discards this node's state for a peer. Called when this node has no link (bond) to the peer, and no group needs
+   * one.
+   */
   forget(peerState: PeerState): void
 }
 
@@ -215,7 +225,10 @@ export class PeerState implements BondHost {
     if (this.#desiredGroups.add(group, hasChanged) && this.#bond?.has(group) !== true) this.#attempt(group)
   }
 
-  /** Calls `consider` for every group that has or wants a channel to this peer. */
+  /**
+   * Decides again whether to open, keep or drop each group's channel to this peer (see `consider`). It covers every
+   * group that has or wants such a channel.
+   */
   considerAll(hasChanged: boolean): void {
     for (const group of new Set([...this.#desiredGroups.all, ...(this.#bond?.groups ?? [])])) this.consider(group, hasChanged)
   }
@@ -334,8 +347,9 @@ export class PeerState implements BondHost {
       return this.#releaseIfUnused()
     }
     if (this.#bond === undefined) this.#ensureDial()
-    // In some cases this node cannot open the group's channel itself. `request` then asks the peer to open it, and
-    // returns false. The peer may never respond, so schedule a retry now.
+    // Open the group's channel on the existing link to the peer. Only the node with the lower peer id may open
+    // channels. If that is the peer, `request` asks the peer to do it, and returns false. The peer may never respond,
+    // so schedule a retry now.
     else if (!this.#bond.request(group)) this.#desiredGroups.later(group, undefined, undefined)
   }
 

@@ -5,8 +5,8 @@ interface Sent {
 }
 
 /**
- * Maximum number of unacknowledged heartbeats whose send time is stored. If more heartbeats are unacknowledged, the
- * send times of the later ones are not stored. The newest stored send time then stands in for theirs.
+ * Maximum number of unacknowledged heartbeats whose send time is stored. Any further heartbeat is treated as if it had
+ * been sent at the newest stored time.
  */
 const MAX_UNANSWERED = 64
 /**
@@ -19,13 +19,15 @@ const STRIDE_BYTES = 16 * 1024
 /**
  * Numbers the heartbeats of a bond (the link between two nodes), and measures how long the peer has been silent.
  *
- * A pause of this process must not be blamed on the peer. So if the timer fires late, at most twice its planned delay
- * is added to the silence.
+ * A timer adds up the silence. If it fires late, this process was paused, which is not the peer's fault. So each firing
+ * adds at most twice the timer's planned delay.
  *
- * On a slow link, heartbeats would be delayed behind large amounts of data. The sender therefore inserts extra
- * heartbeats between the data, and the receiver acknowledges them as they arrive. For the receiver, the incoming data
- * is itself a sign of life. A failure in only one direction is still detected, because the side that receives nothing
- * ends the bond.
+ * On a slow link, heartbeats would be delayed behind large amounts of data. Each side therefore has another sign of
+ * life:
+ * - The sender of the data inserts extra heartbeats between the data. The receiver acknowledges them as they arrive.
+ * - The receiver counts the incoming data itself as a sign of life.
+ *
+ * A link that fails in only one direction is still detected, because the side that receives nothing ends the bond.
  */
 export class BondFailureDetector {
   #sequence = 0
@@ -36,7 +38,10 @@ export class BondFailureDetector {
   #ms = 0
   /** Bytes sent since the last heartbeat. */
   #sentBytes = 0
-  /** Bytes received from the peer since the last sign of life. Enough of them count as a new sign of life. */
+  /**
+   * Bytes received from the peer since it last counted as alive. Once enough bytes have arrived, the peer counts as
+   * alive again, even without a heartbeat.
+   */
   #receivedBytes = 0
 
   constructor(now: number) {

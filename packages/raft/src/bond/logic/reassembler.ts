@@ -39,8 +39,10 @@ export class Reassembler {
   }
 
   /**
-   * Adds the last fragment of the frame on channel `n`, and returns the whole frame. The returned bytes are valid only
-   * until the next call of `part`. Returns an error message instead if the frame is too large.
+   * Adds the last fragment of the frame on channel `n`, and returns the whole frame. If the frame is too large, returns
+   * an error message instead.
+   *
+   * The returned bytes are valid only until `part` is next called, because that method reuses their buffer.
    */
   finish(n: number, piece: Uint8Array): Uint8Array | string {
     const partial = this.#partial.get(n)

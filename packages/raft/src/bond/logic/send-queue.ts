@@ -48,7 +48,10 @@ class ChannelQueue {
   bulkBytes = 0
   /** Bytes of the first queued bulk frame that have already been sent. */
   sent = 0
-  /** Bulk bytes that this channel has sent in its current round-robin turn. */
+  /**
+   * Number of bytes of large (bulk) frames that this channel has sent in its current turn. Channels take turns in
+   * sending such frames.
+   */
   turn = 0
 
   constructor(n: number) {
@@ -57,8 +60,12 @@ class ChannelQueue {
 }
 
 /**
- * The prioritised send queue of a bond. Frames of the bond protocol itself are sent first. The groups' control frames
- * come next, round-robin between groups. Their large (bulk) frames come last, also round-robin, one fragment at a time.
+ * The send queue of a bond: the link that two nodes share for all their common groups. Frames are sent in this order of
+ * priority:
+ * 1. Frames that manage the link itself.
+ * 2. The groups' control frames, round-robin between groups.
+ * 3. The groups' large (bulk) frames, also round-robin, one fragment at a time.
+ *
  * A frame that would exceed a size limit of the queue is dropped. Each group has some reserved space that other groups
  * cannot use up.
  */
@@ -85,7 +92,10 @@ export class SendQueue {
     return this.#totalBytes
   }
 
-  /** Bytes queued in frames of the bond protocol itself, as opposed to the groups' frames. */
+  /**
+   * Size in bytes of the queued frames that manage the link itself, such as handshake frames. The frames that groups
+   * send over the link are not counted.
+   */
   get ownBytes(): number {
     return this.#ownBytes
   }

@@ -5,7 +5,10 @@
 export interface ExistingBond {
   /** The side that dialled the bond. */
   readonly dialledBy: 'us' | 'them'
-  /** True once the bond's `start` frame has been sent. */
+  /**
+   * True once the dialling side has sent `start`, the first frame of a bond (the link that all groups of two nodes
+   * share).
+   */
   readonly started: boolean
   /** Random id of the dial that created the bond, as sent in its `start` frame. */
   readonly token: bigint
@@ -24,15 +27,15 @@ export interface IncomingStart {
 }
 
 /**
- * Decides whether a peer's incoming dial replaces the existing link (bond) to that peer (`accept`), or is rejected
- * (`refuse`).
+ * Decides what to do with a peer's incoming dial when a link (bond) to that peer may already exist. `accept` replaces
+ * the existing bond, and `refuse` rejects the dial.
  *
  * A peer dials only while it has no bond with this node. An incoming dial therefore normally means that the peer has
  * given up the existing bond, and the dial is accepted.
  *
- * The exception is that both nodes dialled at the same time. This is the case if the peer has not restarted, and sent
- * its `start` frame before it received this node's `start` frame. Both sides then keep the bond that the node with the
- * lower peer id has dialled.
+ * The exception is that both nodes dialled at the same time. Each dial begins with a `start` frame. The dials were
+ * simultaneous if the peer sent its `start` frame before it received this node's, and has not restarted. Both sides
+ * then keep the bond that was dialled by the node with the lower peer id.
  */
 export function resolveSimultaneousDial(
   existing: ExistingBond | undefined,

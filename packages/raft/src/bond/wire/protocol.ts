@@ -54,7 +54,7 @@ export const GroupCloseReasons: Readonly<Record<GroupReason, CloseReason>> = Obj
   GroupNotFound: reason(30404, 'GroupNotFound'),
   /** The peer does not know the group's key. */
   InvalidProof: reason(30405, 'InvalidProof'),
-  /** Both sides are observers, so they have nothing to exchange. */
+  /** Both nodes are observers in this group (members that never vote or lead), so they have nothing to exchange. */
   BothObserve: reason(30406, 'BothObserve'),
   /** Both nodes dialled each other at the same time. This link (bond) is closed, and the other one is kept. */
   AlreadyBonded: reason(30429, 'AlreadyBonded'),

@@ -2,9 +2,11 @@ import type { Clock } from '@mosaik/core'
 import { YoungMap } from '../../logic/young-map.ts'
 
 /**
- * Maximum number of new abort signals per `PERIOD_MS` that get an event listener immediately. Further signals are
- * polled instead, and get a listener only if their calls take long (see `MAX_POLLS`). The limit saves time: in Node,
- * adding a listener costs about as much as a whole call to the group.
+ * Maximum number of new abort signals per `PERIOD_MS` that get an event listener immediately. The limit saves time: in
+ * Node, adding a listener costs about as much as a whole call to the group.
+ *
+ * Further signals are polled instead. A polled signal gets a listener only if a call is still waiting on it after
+ * `MAX_POLLS` polls.
  */
 const MAX_LISTENERS = 500
 const PERIOD_MS = 100
@@ -16,8 +18,10 @@ const POLL_MS = 1
 const MAX_POLLS = 50
 
 /**
- * A pending call that can be aborted. Calls with the same abort signal form a linked list, so that a finished call
- * leaves no reference behind. `earlier` and `later` are its neighbours in that list; only `AbortTracker` sets them.
+ * A pending call that can be aborted. Calls with the same abort signal form a doubly linked list. A finished call is
+ * unlinked, so the list does not keep it in memory.
+ *
+ * `earlier` and `later` are the call's neighbours in that list. Only `AbortTracker` sets them.
  */
 export interface Waiter<T> {
   earlier: T | undefined
@@ -30,9 +34,10 @@ class Listener<T extends Waiter<T>> {
   first: T | undefined
   last: T | undefined
   /**
-   * Number of remaining polls of the signal. When new signals arrive at a high rate, each is polled for an abort at
-   * first, instead of getting an event listener. The number is 0 once `handle` has been registered as the signal's
-   * listener.
+   * Number of times that the signal will still be polled before it gets an event listener.
+   *
+   * Adding a listener is slow. So when calls bring new signals at a high rate, a timer first checks each signal for an
+   * abort instead. The number is 0 once `handle` has been added as the signal's listener.
    */
   pollsLeft = 0
   readonly #onAbort: (waiter: T, reason: unknown) => void
@@ -49,11 +54,14 @@ class Listener<T extends Waiter<T>> {
 }
 
 /**
- * Calls `onAbort` for each pending call (a *waiter*) when its `AbortSignal` aborts. All waiters of a signal share one
- * listener, because Node.js scans all of a signal's listeners to add or remove one.
+ * Calls `onAbort` for each pending call (a *waiter*) when its `AbortSignal` aborts.
+ *
+ * Adding or removing a listener is slow if a signal has many, because Node.js scans them all. So all waiters of a
+ * signal share one listener.
  *
  * If callers pass new signals at a high rate, the tracker polls those signals instead of adding listeners. It may then
- * report an abort slightly late. So before resolving a waiter, check whether its signal has aborted.
+ * report an abort slightly late. So before resolving a waiter, the user of this class must check whether the waiter's
+ * signal has aborted.
  */
 export class AbortTracker<T extends Waiter<T>> {
   readonly #clock: Clock
@@ -78,9 +86,11 @@ export class AbortTracker<T extends Waiter<T>> {
       return
     }
     const listener = new Listener(signal, waiter, this.#onAbort)
-    // Adding an abort listener is rate-limited (`#mayListen`). Beyond that rate, the signal's state is polled on a
-    // timer instead. An object that is not a real `AbortSignal` always gets a listener at once. If the object is
-    // invalid, the error then reaches the caller instead of being thrown later in the timer.
+    // Watch the signal with an event listener, unless too many were added recently (`#mayListen`). In that case, poll
+    // the signal on a timer instead.
+    //
+    // Never poll an object that is not a real `AbortSignal`. Using such an object may throw. Adding the listener now
+    // lets that error reach the caller, whereas polling would throw it later, inside the timer.
     const isNative: boolean = (signal as unknown) instanceof AbortSignal
     if (this.#mayListen() || !isNative) signal.addEventListener('abort', listener.handle)
     else {

@@ -12,19 +12,23 @@ import { type CallLimits, type CallMethod, type CallOutcome, PendingCall } from 
 /** Maximum number of pending calls on one member. Further calls are refused. */
 export const MAX_CALLS = 65_536
 /**
- * Maximum bytes in flight: the total size of the calls that are proposed but not yet appended by the leader. Further
- * calls wait. A single call above the limit is sent alone. The limit is well below the size of a peer's send queue. A
- * full queue drops messages, which would cause endless retries on a slow link.
+ * Maximum total size of the calls in flight, in bytes. A call is in flight from when it is proposed until the leader
+ * has appended it. Further calls wait. A single call above the limit is sent alone.
+ *
+ * The limit is well below the size of the send queue for a peer, so that calls do not fill that queue. A full queue
+ * drops messages, which would cause endless retries on a slow link.
  */
 const WINDOW_BYTES = 8 * 1024 * 1024
 /** Approximate framing overhead of one proposal, in bytes. */
 const PROPOSAL_BYTES = 24
 /**
- * Limit on how outdated the low-water mark may become, in command numbers.
+ * Limit on reusing an old low-water mark, in command numbers.
  *
- * Each call carries this mark, which tells the group that all calls with lower numbers have finished. The group caches
- * the outcomes of all calls from the mark on, so an outdated mark costs memory. Calls that are proposed together share
- * one mark, until a new call's number is this far ahead of it. The mark is then recomputed.
+ * Each call carries a low-water mark: a command number below which all of this member's calls have finished. The group
+ * must remember the outcomes of all calls from that number on, so an old mark costs memory.
+ *
+ * Calls that are proposed together reuse the same mark. The mark is recomputed once a new call's number is this far
+ * above it.
  */
 const MAX_STALE_CALLS = 1_024
 
@@ -84,7 +88,7 @@ export class PendingProposals {
     return this.#calls.size
   }
 
-  /** Whether calls are waiting for their turn to be proposed. */
+  /** Whether new calls are waiting for a scheduled `flush`, which will propose them together. */
   get isFlushDue(): boolean {
     return this.#isFlushDue
   }
@@ -141,15 +145,14 @@ export class PendingProposals {
   }
 
   /**
-   * Returns a sequence number below which no command is pending any more. The result may be lower than the number of
-   * the oldest pending command. `next` is the number that the next command will get, and so the highest possible
-   * result.
+   * Returns the low-water mark for a new call: a sequence number below which no command is pending any more. `next` is
+   * the number that the next command will get, and so the highest possible result.
    *
-   * The search goes upwards from the previous result. Taking the first key of `#calls` would be slow, because that map
-   * has many deleted entries.
+   * Calls that are proposed together reuse the same mark, even if a higher one would be correct. This saves memory:
+   * each call's log entry stores the mark, and consecutive entries can share one object only if their marks are equal.
    *
-   * Calls that are proposed together all get the same result. The result is stored in each call's log entry, and
-   * consecutive entries can share one object in memory only if it is the same in all of them.
+   * A new mark is found by counting up from the previous one. Taking the first key of `#calls` would be slow, because
+   * that map has many deleted entries.
    */
   #lowest(next: number): number {
     if (this.#isFlushDue && next - this.#low < MAX_STALE_CALLS) return this.#low
@@ -192,9 +195,11 @@ export class PendingProposals {
       this.#calls.delete(number)
       this.#resolve(call, { index, replies: [] })
     }
-    // Propose the next waiting calls, unless a scheduled flush will propose them anyway. The state machine may have
-    // made those calls from inside `apply`. In a single-member group, proposing them at once could start an endless
-    // cycle of proposing and applying that never returns to the event loop.
+    // Propose the next waiting calls now, unless a task that will propose them is already scheduled (`#isFlushDue`).
+    //
+    // Leaving them to that task prevents an endless loop. The state machine may make a new call from inside `apply`. In
+    // a single-member group, proposing that call at once could apply it at once, which could make yet another call. The
+    // event loop would then never run again.
     if (!this.#mustRetry && !this.#isFlushDue) this.#proposeNext()
   }
 
@@ -211,8 +216,9 @@ export class PendingProposals {
   }
 
   /**
-   * Called after an installed snapshot has replaced the state. The snapshot's content is reported before this call:
-   * `opened` for each of its client sessions, and `applied` for each call whose outcome it remembers.
+   * Called after an installed snapshot has replaced the state. By then, two other methods of this class have been
+   * called with the snapshot's content: `opened` for each of its client sessions, and `applied` for each call whose
+   * outcome the snapshot holds.
    */
   restored(): void {
     const { state } = this.#context
@@ -277,6 +283,9 @@ export class PendingProposals {
    * the new lineage only if it is certain that the call never reached the old lineage. All other calls fail with
    * `error`.
    *
+   * A deposed leader may still hold a copy of a call that continues. If a later merge brings that copy in, only the
+   * call's id shows that it is a duplicate.
+   *
    * @param mayHave returns whether the old lineage may contain a call that was sent
    * @param keepsStamps whether each call keeps its id (session name and number). The call then takes effect only once,
    * even if a deposed leader later brings a copy of it into a merge.
@@ -327,7 +336,10 @@ export class PendingProposals {
     return call
   }
 
-  /** Subtracts a call's size from the count of bytes in flight, if the call is in flight. */
+  /**
+   * Stops counting a call in `#inFlightBytes`. Does nothing unless the call is in flight, which means that it has been
+   * proposed but not yet appended by the leader.
+   */
   #arrived(call: AnyCall): void {
     if (call.triedAt !== undefined && !call.accepted) this.#inFlightBytes -= bytesOf(call)
   }
@@ -370,8 +382,8 @@ export class PendingProposals {
   }
 
   /**
-   * Returns whether commands may be sent in the client session now. If the session can never be used again, it is
-   * replaced by a new one.
+   * Returns whether this member may send commands in its client session now. If the session can never be used again,
+   * this method also replaces it with a new one.
    */
   #isAdmitted(): boolean {
     const state = this.#context.isHandingOver ? undefined : this.#context.state
@@ -437,16 +449,17 @@ class ClientSession {
   readonly name: string
   #isOpen = false
   /**
-   * This member's latest attempt to open the session by proposing a `session-open` entry. Undefined before the first
-   * attempt.
+   * This member's latest attempt to open the client session by proposing a `session-open` log entry. Undefined before
+   * the first attempt.
    * - `term`: the term of that attempt.
-   * - `reached`: the log's last index when the member first proposed the entry in that term. If a snapshot beyond this
-   *   index is installed, the member may miss the entry.
+   * - `reached`: the log's last index when the member first proposed the entry in that term. The entry will get a
+   *   higher index. So if the member installs a snapshot beyond `reached`, it may skip the entry and never see it.
    */
   #asked: { readonly term: Term; readonly reached: Index } | undefined
   /**
-   * Whether this member cannot tell if the group has opened this session. It normally finds out by applying the
-   * `session-open` entry. But installing a snapshot skips log entries, and that entry may have been among them.
+   * Whether this member cannot tell if the group has opened this client session. The member normally finds out when it
+   * applies the session's `session-open` log entry. But installing a snapshot skips log entries, so the member may have
+   * skipped that one.
    */
   #isDoubtful = false
 
@@ -463,12 +476,13 @@ class ClientSession {
   }
 
   /**
-   * Returns whether commands may be sent in this client session:
+   * Returns whether commands may be sent in this client session. A session must be opened by a log entry, and must
+   * never be opened twice.
    * - `now`: the session is open, or this member may ask the leader to open it.
-   * - `later`: this member asked to open the session in an earlier term. It must first apply the entries of earlier
-   *   terms, to learn whether that succeeded.
-   * - `never`: this member cannot learn whether the earlier request succeeded, because a snapshot has replaced those
-   *   entries. The caller must start a new session.
+   * - `later`: this member asked in an earlier term to open the session, and does not know yet whether that succeeded.
+   *   It finds out by applying the log entries of earlier terms.
+   * - `never`: this member cannot find that out, because a snapshot has replaced those entries. The caller must start a
+   *   new session.
    */
   admits({ term, isCurrent, reached }: ApplyPosition): 'now' | 'later' | 'never' {
     if (this.#isOpen || this.#asked?.term === term) return 'now'
@@ -481,9 +495,11 @@ class ClientSession {
   }
 
   /**
-   * Called when a snapshot has replaced the state. This member never sees the log entries that the snapshot covers. If
-   * its own pending request to open this session may be among them, it can no longer tell whether the session was
-   * opened. `#isDoubtful` records that.
+   * Called when an installed snapshot has replaced the state, so that this member skips the log entries that the
+   * snapshot covers.
+   *
+   * The member may be waiting for the log entry that opens this session. If that entry could be among the skipped ones,
+   * the member can no longer tell whether the session was opened. This method then sets `#isDoubtful`.
    */
   skipped({ installing }: ApplyPosition): void {
     if (!this.#isOpen && this.#asked !== undefined && installing > this.#asked.reached) this.#isDoubtful = true

@@ -41,8 +41,8 @@ export class AnnexFetcher {
   readonly #request: AnnexRequest
   readonly #tried = new Set<PeerId>()
   /**
-   * Whether a member was found that has the snapshot but cannot provide its annex (the extra data that merges need),
-   * because the annex is missing or unreadable.
+   * Whether this fetcher has found a member that has the snapshot, but whose annex for it is missing or unreadable. The
+   * annex is the extra data that is saved with a snapshot for merging lineages.
    */
   #isAbsent = false
   #fetch: SnapshotFetcher | undefined

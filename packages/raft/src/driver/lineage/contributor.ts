@@ -17,17 +17,20 @@ import type { StateMerger } from './state-merger.ts'
  */
 const WINDOW_BYTES = 1024 * 1024
 /**
- * Timeouts after which a member resends a part of the state that it is sending for a merge, in multiples of
- * `forwardTimeout`. Each part is proposed as one `piece` log entry. Both timeouts count from the last progress of the
- * transfer.
- * - `LOST_AFTER` applies if the proposal is known to be lost.
- * - `SILENT_AFTER` applies if there was merely no response.
+ * Timeouts for resending during a merge, in multiples of `forwardTimeout`.
+ *
+ * For a merge, a member sends its state in parts, and proposes each part as a log entry of type `piece`. It resends a
+ * part if the transfer has made no progress for this long:
+ * - `LOST_AFTER`, if the proposal is known to be lost;
+ * - `SILENT_AFTER`, if there was merely no response.
  */
 const [LOST_AFTER, SILENT_AFTER] = [0.125, 5]
 /**
- * Lowest bandwidth that a link is assumed to have, in bytes per ms. It gives large proposals more time before they are
- * resent. For a merge, a member sends its state as `piece` log entries. The timeout of each is extended by the time
- * that it would take to transfer at this rate.
+ * Lowest bandwidth that a link is assumed to have, in bytes per ms. It keeps a large proposal from being resent merely
+ * because the link is slow.
+ *
+ * For a merge, a member proposes its state in parts, and resends a part after a timeout. That timeout is extended by
+ * the time that the part would take to transfer at this rate.
  */
 const NARROW_LINK = 10
 /**
@@ -54,12 +57,13 @@ interface ContributorContext extends DriverContext {
 }
 
 /**
- * Sends the state that this member brought from a former lineage to its current lineage, so that the two states can be
- * merged. That state is called a contribution. It is split into numbered pieces, and each piece is proposed as a log
- * entry. The job is done when this member has applied and stored the merge.
+ * Sends the state that this member had in a former lineage to its current lineage, so that the two states can be
+ * merged. The former state is called a contribution. It is split into numbered pieces, and each piece is proposed as a
+ * log entry. The job is done when this member has applied the merge and has stored it.
  *
- * Several members may have brought the same state. They produce identical pieces, so any of them can continue where
- * another stopped. To avoid duplicates, only the member that sent the most recently applied piece keeps sending.
+ * Several members may hold the same former state. They split it into identical pieces, so any of them can continue
+ * where another stopped. To avoid duplicates, only one of them keeps sending: the member whose piece was applied most
+ * recently.
  */
 export class Contributor {
   readonly #context: ContributorContext
@@ -68,21 +72,23 @@ export class Contributor {
   #running = new AbortController()
   #wakeUp = Promise.withResolvers<void>()
   /**
-   * Whether a proposal of this member may have been refused or lost while it sends its former state for a merge. That
-   * state is sent as a series of `piece` log entries. If true, the pieces that have not been applied yet are resent
-   * sooner.
+   * Whether one of this member's `piece` proposals may have been refused or lost. If so, the pieces that have not been
+   * applied yet are resent sooner.
+   *
+   * A `piece` is a log entry that carries one part of the state that this member had in a former lineage. The parts are
+   * sent so that the group can merge that state.
    */
   #isLost = false
   /**
-   * The term in which this member proposed its outstanding `piece` entries. Each such log entry carries one part of a
-   * former lineage's state, which is to be merged. If the term has changed since, those entries may be lost, so they
-   * are resent sooner.
+   * The term in which this member proposed the `piece` entries that have not been applied yet. Each such log entry
+   * carries one part of a former lineage's state, which is to be merged. If the term has changed since, those entries
+   * may be lost, so the member resends them after a shorter timeout than usual.
    */
   #term = 0
   /**
-   * For each state that is arriving for a merge, the member that is sending it, keyed by the state's id. Such a state
-   * comes from another lineage and arrives in parts. If several members send parts of it, the map holds the sender of
-   * the latest part.
+   * The member that is sending each incoming state, keyed by the state's id. An incoming state comes from another
+   * lineage, and arrives in parts so that it can be merged into this one. If several members send parts of the same
+   * state, the map holds the sender of the latest part.
    */
   readonly #senders = new Map<string, PeerId>()
   /**
@@ -100,10 +106,11 @@ export class Contributor {
    */
   #progressAt = 0
   /**
-   * The member that sent the latest applied part of a former lineage's state, or undefined if this member sent it.
+   * The other member that is currently sending the same state as this member. Undefined if the most recently applied
+   * part of that state came from this member.
    *
-   * To be merged, such a state is sent through the log in parts. Several members may hold the same state, and each of
-   * them may try to send it.
+   * In a merge, the state of a former lineage is sent through the log in parts. Several members may hold that state,
+   * and each may try to send it. To avoid duplicates, this member pauses while another sender is making progress.
    */
   #otherSender: PeerId | undefined
   /**
@@ -129,8 +136,9 @@ export class Contributor {
   }
 
   /**
-   * Stops sending this member's states from former lineages, until the next call of `start`. These states wait in a
-   * queue to be merged into the current lineage. If `contributions` is given, it replaces that queue.
+   * Pauses the sending of this member's states from former lineages, until the next call of `start`. These states wait
+   * in a queue (`#pending`) to be sent to the group and merged into the current lineage. If `contributions` is given,
+   * it replaces that queue.
    */
   hold(contributions: readonly Contribution[] = this.#pending): void {
     this.#running.abort()
@@ -139,8 +147,8 @@ export class Contributor {
   }
 
   /**
-   * Starts sending this member's state from a former lineage, to be merged into the current one. It takes the first
-   * state in the queue, and does nothing if the queue is empty.
+   * Starts sending the first state in the queue `#pending` to the group. The queue holds states that this member had in
+   * former lineages, which must be merged into the current lineage. Does nothing if the queue is empty.
    */
   start(): void {
     this.hold()
@@ -162,15 +170,17 @@ export class Contributor {
   }
 
   /**
-   * Records that proposed `piece` entries (parts of a state that is being merged) were refused or lost. Sending will
-   * soon restart from the first part that has not been applied.
+   * Records that some of this member's proposals were refused or lost. The proposals are `piece` log entries, each with
+   * one part of the state that this member had in a former lineage. The member will soon send the parts again, starting
+   * with the first one that has not been applied.
    */
   lost(): void {
     this.#isLost = true
   }
 
   /**
-   * Called when a `piece` entry (a part of a state that is being merged) has been applied, whichever member sent it.
+   * Records the progress of a state that is being merged into this lineage. Such a state is sent in parts, one per
+   * `piece` log entry. Called whenever such an entry has been applied, even if another member sent it.
    */
   accepted({ session, sender }: PieceData): void {
     this.#senders.set(session, sender)
@@ -210,11 +220,12 @@ export class Contributor {
   }
 
   /**
-   * Whether this member's former state need not be merged, because the current lineage already has its writes. That is
-   * the case if the current lineage has applied the last write (`lastWrite`) of that state.
+   * Whether the current lineage already has all writes of the state that this member had in a former lineage. If so,
+   * that state need not be merged. It is enough to check that the current lineage has applied the state's last write
+   * (`lastWrite`).
    *
-   * The check looks for that write in the log. It cannot use `Coverage`, the set of writes that the current state has
-   * seen, because that set forgets old writes.
+   * The check looks for that write in the log. The current state also keeps a set of the writes that it has seen
+   * (`Coverage`), but that set forgets old writes, so it cannot be used here.
    */
   #isInLog({ lastWrite }: Contribution): boolean {
     const state = this.#context.state
@@ -287,11 +298,11 @@ export class Contributor {
   }
 
   /**
-   * Proposes the log entries in `window` that have not been sent yet. Each entry carries one part of this member's
-   * former state, which is to be merged into the current lineage.
+   * Proposes the log entries in `window` that have not been sent yet. Each entry carries one part of the state that
+   * this member had in a former lineage. That state is to be merged into the current lineage.
    *
-   * If entries that were sent earlier have timed out, only the first of them is sent again. The others follow once it
-   * has been applied.
+   * If the entries that were already sent have timed out, this method resends only the first of them. It sends the rest
+   * once that first entry has been applied.
    */
   #flush(window: Window): void {
     const { forwardTimeout } = this.#context.env.settings

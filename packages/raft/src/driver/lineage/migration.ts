@@ -28,16 +28,16 @@ import type { Resubmission } from './resubmission.ts'
 /** Number of entries decoded per event-loop iteration. */
 const DECODE_BATCH = 4_096
 /**
- * Maximum number of former lineages whose writes a member keeps until it has added them to its current lineage. Beyond
- * this limit, the member discards the writes of the oldest lineage. The log store has the same limit for ended
- * lineages.
+ * Maximum number of former lineages whose writes a member holds for later. The member holds such writes until it has
+ * added them to its current lineage. Beyond this limit, it discards the writes of the oldest lineage. The log store
+ * keeps at most the same number of ended lineages.
  */
 const MAX_NAMED = 16
 /**
  * Maximum number of states from former lineages that a member queues for merging into its current lineage.
  *
- * If the queue is full and another state must be added, the member makes room. It merges the new state with the most
- * recently queued one, on its own and without the group. That merge may discard a value in a conflict, and then only
+ * If the queue is full, the member does not add another state to it. It merges the new state into the last queued one
+ * instead. This merge is local and does not go through the group's log. So if it discards a value in a conflict, only
  * this member reports the lost value.
  */
 const MAX_PENDING = 3
@@ -59,10 +59,11 @@ interface FormerLineage {
   readonly entries: readonly Entry[]
   readonly coverage: readonly StampRange[]
   /**
-   * The member's former state, prepared for merging into the new lineage. The value is one of:
-   * - A `Contribution`, which holds the state. This is used if the state did not record the ids of its writes. Merging
-   *   needs such ids, so substitutes were derived from the state's content.
-   * - `pending`, if the `Contributor` has already queued the state for sending.
+   * The state that the member had in its former lineage, prepared for merging into the new lineage. The value is one
+   * of:
+   * - A `Contribution` that holds the state, if the state did not record the ids of its writes. A merge needs such ids,
+   *   so the `Contribution` has substitute ids, derived from the state's content.
+   * - `pending`, if the state is already queued for sending to the new lineage (see `Contributor`).
    * - Undefined, if the state cannot be merged.
    */
   readonly contribution: Contribution | 'pending' | undefined
@@ -91,9 +92,11 @@ export class LineageMigration {
    */
   #hasStoredLineages = false
   /**
-   * Ids of the ended lineages whose writes have already reached the current lineage. This list prevents their commands
-   * from being resubmitted a second time. The log store also tracks which ended lineages are done, but it lags behind:
-   * it lists a lineage as unfinished until the "done" mark is durable.
+   * Ids of the ended lineages whose writes have already reached the current lineage. The list keeps their commands from
+   * being resubmitted a second time.
+   *
+   * The log store records the same fact, but too late for this purpose: it still lists a lineage as unfinished until
+   * that record is durable.
    */
   readonly #handedOver: string[] = []
   #isMoving = false
@@ -119,8 +122,8 @@ export class LineageMigration {
   }
 
   /**
-   * Whether this member holds writes from another lineage that its current lineage may lack; see
-   * `DriverContext.isHandingOver`.
+   * Whether this member still holds writes that it made or received in a former lineage, and that its current lineage
+   * may not have yet. See `DriverContext.isHandingOver`.
    */
   get isHandingOver(): boolean {
     const { resubmission, contributor } = this.#context
@@ -267,13 +270,15 @@ export class LineageMigration {
     const [lineage, heir] = [line.at(-1)?.id, by.line.at(-1)?.id]
     if (lineage === undefined || heir === undefined) return
     const all = unmergedCommandsOf(line, by, entries)
-    // Decide whether it is safe to merge this member's state from the former lineage into the current state. It is not
-    // safe if the current state already includes a command from the former lineage's log, because the merge would
-    // duplicate that command's write.
+    // Check whether merging this member's old state (from its former lineage) into the current state would duplicate a
+    // write.
     //
-    // A merge normally recognizes such duplicates by their write ids. But if `contribution` is an object, the former
-    // state did not record write ids. It has only substitute ids derived from its content, so all its writes would look
-    // new.
+    // A merge normally recognizes a duplicate by its write id. That fails if the old state did not record write ids,
+    // which is the case when `contribution` is an object. Its ids are then only derived from its content, so all its
+    // writes look new.
+    //
+    // Such a state is safe to merge only if the current state includes none of the commands in the former lineage's
+    // log. So look for a command that it does include (`covered`).
     const isCovered = ({ data }: Entry): boolean => data.kind === 'commands' && applier.merger.covers(data)
     const covered = typeof contribution === 'object' ? entries.findLast(isCovered) : undefined
     const legacy = this.#uncovered(all, covered?.index)
@@ -291,8 +296,11 @@ export class LineageMigration {
   }
 
   /**
-   * Continues to resubmit the commands of ended lineages after a restart has interrupted that work. The commands are
-   * read from the store. `by` is a summary of the current lineage's log.
+   * Resumes resubmitting commands after a restart. When a lineage ends, its members propose its commands again to the
+   * current lineage. If a restart has interrupted that work, this method reads the old commands from the store and
+   * queues them again.
+   *
+   * `by` is a summary of the current lineage's log. It shows which commands that log already has.
    */
   async #resume(by: LogOutline): Promise<void> {
     const { env, resubmission, contributor } = this.#context
@@ -305,17 +313,20 @@ export class LineageMigration {
           .then((stored) => this.#decode(stored))
           .catch((cause: unknown) => this.#context.fail(unreadable(`ended lineage in ${directory}`, cause)))
         if (left === undefined) return
-        // The member may have moved to another lineage while the store was being read. In that case `by` is outdated,
-        // because it describes the log of the lineage that the member has just left. So stop here, and start over on a
-        // later tick.
+        // The member may have moved to another lineage while the store was being read; it then has a new `incarnation`.
+        // In that case `by`, the outline of the current lineage's log, is outdated: it describes the lineage that the
+        // member has just left. So stop here, and start over on a later tick.
         if (this.#context.incarnation !== incarnation) return void (this.#mustResume = true)
         const founded = left.flatMap(({ data }) => (data.kind === 'founding' ? [{ ...data, id: data.lineage }] : []))
         const own = founded.length > 0 ? founded : [{ id: name as Lineage['id'] }]
         const { proposals, isComplete } = this.#uncovered(unmergedCommandsOf(own, by, left))
-        // The ended lineage may have applied older commands that were since pruned from its log. Other members should
-        // resubmit those first, and `earlier` tells `enqueue` which ones to wait for. After a restart, this member no
-        // longer knows exactly which they are. So if the start of the log was pruned, list all command numbers of each
-        // client session. `enqueue` narrows that to the numbers before those in `proposals`.
+        // Tell `enqueue` which older commands to wait for (`earlier`), so that each client session's commands stay in
+        // order.
+        //
+        // If the start of the ended lineage's log was pruned (`isComplete` is false), this member lacks its oldest
+        // commands. Other members should resubmit those first. After a restart, this member no longer knows their
+        // numbers, so it lists every possible number for each session. `enqueue` then keeps only the numbers that come
+        // before the commands in `proposals`.
         const sessions = new Set(isComplete ? [] : proposals.map((batch) => (batch.caller ?? batch).session))
         const earlier = [...sessions].map((session) => ({ session, from: 1, to: Number.MAX_SAFE_INTEGER, usedAt: 0 }))
         resubmission.enqueue(containmentTestOf(by), proposals, () => this.#done(handedOver()), earlier)
@@ -349,9 +360,10 @@ export class LineageMigration {
     const views = installer.commit()
     const legacy = this.#uncovered(all)
     resubmission.enqueue(containmentTestOf(descent), [], () => {})
-    // Keep this member's data from its former lineage until the member has caught up with the new lineage. That
-    // includes the entries that the new lineage's log should already contain. The snapshot just installed may be too
-    // old to include them, so this member does not yet have them in its new state.
+    // Keep this member's data from its former lineage until the member has caught up with the new lineage.
+    //
+    // Keep even the entries that the new lineage's log should already contain. The snapshot just installed may be older
+    // than those entries, so this member's new state may still lack them.
     if (contribution !== 'pending' && (contribution !== undefined || env.settings.resubmit)) {
       this.#keep({ line, entries: held, coverage, contribution, unreported: undefined })
     }
@@ -378,15 +390,15 @@ export class LineageMigration {
   }
 
   /**
-   * Prepares this member's state for being merged into another lineage. It first applies the log entries after the
-   * commit index, because they may hold writes that were already acknowledged.
+   * Prepares this member's state for being merged into another lineage. The method first applies the log entries after
+   * the commit index, because they may hold writes that were already acknowledged.
    *
-   * A merge needs stamps: for each value, the id of the write that stored it. The next step depends on whether the
-   * state has them:
-   * - If it does, this method queues the state for sending to the other lineage, and returns `'pending'`. The state
-   *   goes to the front of the queue, because it may already include the older states that are queued.
-   * - If it does not, this method derives stamps from the state's content. It returns the prepared state without
-   *   queueing it.
+   * A merge needs to know, for each value, the id of the write that stored it (its stamp). There are two cases:
+   * - The state has these ids. The method queues the state for sending to the other lineage, and returns `'pending'`.
+   *   States from earlier merges may still be in the queue. The new state goes ahead of them, because it may already
+   *   include their content.
+   * - The state lacks these ids. The method derives substitute ids from the state's content, and returns the prepared
+   *   state without queueing it.
    */
   async #capture({ log, commit, ended }: State, lineage: LineageId, lastWrite: BatchName | undefined): Promise<Contribution | 'pending'> {
     const { env, applier, contributor } = this.#context
@@ -406,11 +418,12 @@ export class LineageMigration {
   }
 
   /**
-   * Returns the commands of a former lineage that must still be resubmitted to the current one. Two kinds of command
-   * are left out: those up to log index `after`, and those whose writes the current state already includes.
+   * Returns the commands of a former lineage that must still be resubmitted to the current one. It leaves out:
+   * - the commands up to log index `after`;
+   * - the commands whose writes the current state already includes.
    *
-   * The second kind is found by asking the state which writes it has seen. Comparing the ancestry of the two lineages
-   * would not find all of them.
+   * To find the latter, it asks the state which writes it has seen (`covers`). Checking only which log entries the two
+   * lineages share would miss some of them.
    */
   #uncovered({ entries, proposals, isComplete }: UnmergedCommands, after = 0): UnmergedCommands {
     const { merger } = this.#context.applier

@@ -9,14 +9,16 @@ import type { Applier } from '../applier.ts'
 import type { DriverContext } from '../context.ts'
 
 /**
- * Maximum total size, in bytes, of the command batches that are resubmitted at a time. To preserve order, further
- * batches wait until these are applied.
+ * Maximum total size, in bytes, of the command batches that a member resubmits at once from an ended lineage. Further
+ * batches wait until the submitted ones have been applied, so that they cannot overtake them.
  */
 const CHUNK_BYTES = 1024 * 1024
 /**
- * How long a member waits for its peers to resubmit older commands, in multiples of `forwardTimeout`. A member must
- * wait if it has pruned the older commands of an ended lineage from its log, because its own, later commands must not
- * overtake them. The timeout restarts whenever one of the older commands arrives.
+ * How long a member waits for its peers to resubmit older commands, in multiples of `forwardTimeout`.
+ *
+ * After a merge, the commands of the ended lineage are resubmitted in their original order. A member may have pruned
+ * the oldest of them from its log. It then waits for peers to resubmit those, before it resubmits the later commands
+ * that it still has. The timeout restarts whenever one of the older commands arrives.
  */
 const EARLIER_TRIES = 5
 
@@ -66,17 +68,21 @@ export class Resubmission {
     return this.#awaited.size + this.#batches.length
   }
 
-  /** Whether commands of an ended lineage are still being resubmitted, by this member or by others. */
+  /**
+   * Whether commands of an ended lineage are still being resubmitted to the current one. True while this member has
+   * such commands left, or is waiting for other members to resubmit older ones (`#earlier`).
+   */
   get isBusy(): boolean {
     return this.size > 0 || this.#earlier !== undefined
   }
 
   /**
-   * Queues `proposals`, batches of commands from an ended lineage, for resubmission to the lineage that this member has
-   * moved to.
+   * Queues `proposals` to be resubmitted to the lineage that this member has moved to. They are batches of commands
+   * from its former lineage, which has ended.
    *
-   * `covered` is passed if the earliest commands may be missing from `proposals`, because they were pruned from the
-   * log. This member then first waits for other members to resubmit those.
+   * The earliest commands may be missing from `proposals`, because they were pruned from this member's log. The caller
+   * then passes `covered`. To keep the commands in order, this member first waits for other members to resubmit the
+   * missing ones.
    *
    * @param isNative returns whether the new lineage already contains a batch; such batches leave the queue
    * @param onDone called when all `proposals` have been applied or dropped
@@ -90,9 +96,11 @@ export class Resubmission {
   ): void {
     const queued = [...this.#awaited.values(), ...this.#batches].filter((data) => !isNative(data))
     // Keep commands in their original order. The new `proposals` normally go behind the batches that are already
-    // queued. They go in front if they contain older commands for which the queued batches are waiting (`#earlier`).
-    // This happens when the commands of a newer lineage were queued first, and the log of an older lineage is read from
-    // the store only afterwards.
+    // queued.
+    //
+    // The queued batches may, however, be waiting for older commands (`#earlier`). If `proposals` contains such
+    // commands, it goes in front. This happens when the member resubmits the commands of two ended lineages: it queues
+    // those of the newer lineage first, and only then reads the older lineage's log from the store.
     const isOlder = this.#earlier !== undefined && fills(this.#earlier.ranges, proposals)
     this.#batches = isOlder ? proposals.concat(queued) : queued.concat(proposals)
     this.#awaited.clear()
@@ -172,9 +180,12 @@ export class Resubmission {
     if (earlier === undefined) return false
     const { settings, logger } = this.#context.env
     const missing = this.#context.applier.merger.coverage.countMissing(earlier.ranges)
-    // Time without a leader must not count towards the timeout of this wait, because no member can resubmit commands
-    // then. A leaderless period shows up as a long gap between two calls of this method. So move the start of the wait
-    // (`since`) forward by the part of the gap that exceeds one `forwardTimeout`.
+    // This member waits a limited time for other members to resubmit older commands. Time without a leader must not
+    // count towards that limit, because no member can resubmit commands then.
+    //
+    // This method is not called while there is no leader, so such a period shows up as a long gap since the previous
+    // call (`lookedAt`). If the gap exceeds one `forwardTimeout`, move the start of the wait (`since`) forward by the
+    // excess.
     earlier.since += Math.max(0, now - earlier.lookedAt - settings.forwardTimeout)
     earlier.lookedAt = now
     if (missing < earlier.missing) Object.assign(earlier, { missing, since: now })

@@ -42,10 +42,11 @@ export class StampRepair {
     const { index } = rebuilt.meta
     if (state.snapshot?.index !== index || state.installing !== undefined || state.applied !== state.applying) return
     const entries = state.log.slice(index + 1, state.applied)
-    // The repair adds stamps (the write ids that merges need) to a snapshot that lacks them. Give up if a
-    // `snapshot-mark` entry has been applied since that snapshot, because a newer snapshot has then been taken. The
-    // newer one lacks stamps too, and would replace the repaired one. The next attempt repairs the newer snapshot
-    // instead.
+    // Give up if a newer snapshot has been taken since the one that is being repaired. An applied `snapshot-mark` entry
+    // shows that this has happened.
+    //
+    // The repair adds stamps (the write ids that merges need) to a snapshot that lacks them. The newer snapshot lacks
+    // them too, and would replace the repaired one. The next attempt therefore repairs the newer snapshot instead.
     if (entries.some(({ data }) => data.kind === 'snapshot-mark')) return
     const saved = snapshots.adopt(rebuilt)
     applier.apply(entries, { isQuiet: true })

@@ -6,8 +6,8 @@ import { decodeCoverage, encodeCoverage } from '../../wire/annex.ts'
 import type { AnnexView, ReceivedAnnex, Records } from '../../wire/annex.ts'
 
 /**
- * Maximum number of states from other lineages that a group can receive at the same time. At the limit, the group
- * ignores the start of any further state, and its sender retries.
+ * Maximum number of transfers that a group accepts at the same time, each bringing a state from another lineage to be
+ * merged. At the limit, the group ignores the first part of any further transfer, and the sender retries.
  */
 const MAX_STAGED = 16
 /**
@@ -25,16 +25,17 @@ interface Pieces {
  * Holds the replicated data that a member needs to merge the states of two lineages (histories of the group):
  *
  * - `coverage`, the set of writes that the member's state includes;
- * - the parts of other lineages' states that have arrived so far, if the state machine can merge states.
+ * - any state that another lineage is sending in parts for a merge, as far as it has arrived. This applies only if the
+ *   state machine can merge states.
  *
- * At a given log index, this data is identical on all members that track write ids (stamps).
+ * At a given log index, this data is identical on all members that record which write stored each entry.
  */
 export class StateMerger {
   /**
-   * The set of writes that the state includes. It can be incomplete in two ways:
-   * - If the state machine can merge states, the set stays empty until the member starts to record which write stored
-   *   each entry (stamps).
-   * - For any other state machine, the set may lack older commands.
+   * The set of writes that the state includes. The set can be incomplete:
+   * - If the state machine supports merging, the set stays empty until the member starts to record stamps. A stamp is
+   *   the id of the write that stored an entry.
+   * - If the state machine does not support merging, the set may lack older commands.
    */
   coverage: CoverageSet = new CoverageSet()
   readonly #merging: StateMerging<unknown, unknown> | undefined
@@ -55,8 +56,8 @@ export class StateMerger {
   }
 
   /**
-   * Whether another lineage's state has been merged into this one. The state then holds writes that appear in no log
-   * entry.
+   * Whether another lineage's state has been merged into this one. If so, the state holds writes that were never
+   * commands in this lineage's log.
    */
   get hasMerged(): boolean {
     return this.#merged.length > 0
@@ -87,8 +88,8 @@ export class StateMerger {
    * Whether to skip a command because this state already contains its write. That happens if a merge has brought the
    * write in from another lineage.
    *
-   * Until the first merge, nothing is skipped. Members on older releases do not skip commands, and this member must
-   * apply the same commands as they do.
+   * Always false before the state's first merge. Until then the group may include members on older releases, which
+   * never skip a command, and all members must apply the same commands.
    */
   skips(session: string, number: number): boolean {
     return this.#merged.length > 0 && this.coverage.has(session, number)
@@ -104,8 +105,11 @@ export class StateMerger {
   }
 
   /**
-   * Starts recording a stamp for each write: an id that is needed to merge the states of two lineages. Values that are
-   * already in the state get a stamp derived from their content. All other data kept for merges is cleared.
+   * Prepares the state for later merges with other lineages. From now on, each stored value gets a stamp: the id of the
+   * write that stored it. For values that are already in the state, that write is unknown, so their stamp is derived
+   * from their content.
+   *
+   * This also clears all other data that is kept for merges, such as the set of writes that the state includes.
    */
   *beginStamps(): Steps<void> {
     if (this.#merging === undefined) return
@@ -124,10 +128,10 @@ export class StateMerger {
 
   /**
    * Stores the next part of a state that another lineage is sending for a merge. The parts are kept until the transfer
-   * is complete.
+   * is complete, and `mergeStaged` then merges them.
    *
-   * A part of type `drop` or `end` is not stored. If one is passed here, the parts received so far are discarded. A
-   * complete transfer is merged by `mergeStaged`, not by this method.
+   * The part types `drop` and `end` only mark the end of a transfer. If this method gets one of them, it discards the
+   * parts received so far and merges nothing.
    */
   stage({ session: id, part, record }: PieceData): void {
     if (part === 'drop' || part === 'end') return void this.#staged.delete(id)
@@ -194,9 +198,11 @@ export class StateMerger {
   }
 
   /**
-   * The state machine's merge methods. `#merging` is undefined for a machine without such methods, but the cast is
-   * safe. This getter is used only when the state has stamps (the ids of the writes behind its entries), and only a
-   * machine with merge methods records stamps.
+   * The state machine's merge methods.
+   *
+   * The cast is safe, although `#merging` is undefined for a machine that cannot merge. This getter is used only when
+   * the state has stamps (the ids of the writes that stored its entries), and only a machine that can merge records
+   * stamps.
    */
   get #machine(): StateMerging<unknown, unknown> {
     return this.#merging as StateMerging<unknown, unknown>
@@ -216,9 +222,11 @@ export class StateMerger {
 }
 
 /**
- * Decodes the ids of the writes that are included in a state from another lineage. The ids are returned as ranges of
- * command numbers per client session. A malformed record is skipped. All members skip the same records, so their states
- * stay identical.
+ * Returns the ids of the writes that another lineage's state includes. It decodes them from the `coverage` records,
+ * which are sent with that state for a merge. A write's id is a client session and a command number, so the result
+ * lists ranges of numbers per session.
+ *
+ * A malformed record is skipped. All members skip the same records, so their states stay identical.
  */
 function* rangesOf({ coverage }: Records): Steps<StampRange[]> {
   const ranges: StampRange[] = []

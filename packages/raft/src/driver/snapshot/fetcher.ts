@@ -36,10 +36,11 @@ export interface SnapshotFetchOptions {
   readonly needsSource: boolean
   readonly meta: SnapshotMeta
   /**
-   * Whether to fetch the snapshot's annex instead of its state. Default false.
+   * Whether to fetch the snapshot's annex instead of its state. Default false. The annex is extra data that is needed
+   * to merge the state with another lineage's state.
    *
-   * The annex is extra data that is needed to merge the state with another lineage's state. The group agrees on a root
-   * hash only for the state, so the annex's list of chunk hashes cannot be verified.
+   * A fetch begins with the list of all chunk hashes. For the state, that list is verified against a root hash that the
+   * group has agreed on. The annex has no agreed hash, so its list cannot be verified.
    */
   readonly isAnnex?: boolean
   readonly progress: FetchProgress
@@ -47,7 +48,7 @@ export interface SnapshotFetchOptions {
   /** Called when a part from `peer` fails verification. */
   readonly onRefused: (peer: PeerId) => void
   readonly onDone: () => void
-  /** Called when no member has delivered the snapshot. */
+  /** Called when the fetcher gives up, because it could not get the snapshot from any member. */
   readonly onGivenUp: () => void
   /** Called when a verified chunk cannot be installed. */
   readonly onError: (error: unknown) => void
@@ -215,9 +216,10 @@ export class SnapshotFetcher {
    * Starts the timeout for a snapshot part that was requested from `peer`. When it expires, the part can be requested
    * from another peer.
    *
-   * If bytes from `peer` are still arriving at that point, the timeout starts again instead. The link is then merely
-   * slow, and repeating the request would put a second copy on it. This patience ends once `WINDOW` later chunks have
-   * arrived and are waiting for the slow part.
+   * The timeout restarts instead if bytes from `peer` are still arriving. The link is then merely slow, and a repeated
+   * request would only put a second copy of the part on it.
+   *
+   * The timeout no longer restarts once `WINDOW` later chunks have arrived and are held up by the missing part.
    */
   #expect(part: number, peer: PeerId): void {
     const { clock, settings } = this.#context.env

@@ -9,8 +9,8 @@ import { ChunkedState, rootOf } from './chunked-state.ts'
 export interface StateReceiver {
   add(section: number, items: readonly SnapshotItem[]): void
   /**
-   * Replaces the current state with the received one. Returns a view of each of its sections: client sessions and state
-   * machine.
+   * Replaces the current state with the received one. Returns two read-only views of the new state: one of the client
+   * sessions, and one of the state machine's data.
    */
   commit(): readonly SnapshotSource[]
 }

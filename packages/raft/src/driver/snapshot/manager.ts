@@ -32,8 +32,8 @@ interface SnapshotContext extends DriverContext {
 }
 
 /**
- * A snapshot of the state at a `snapshot-mark` log entry. `annex` is extra data that is saved with the state, and is
- * needed to merge it with the state of another lineage.
+ * A snapshot of the state as of a `snapshot-mark` entry, the log entry that tells members to take a snapshot. `annex`
+ * is extra data that is saved with the state. It is needed to merge the state with that of another lineage.
  */
 interface Snapshot {
   readonly state: ChunkedState
@@ -41,9 +41,9 @@ interface Snapshot {
 }
 
 /**
- * A copy of the newest snapshot's state, rebuilt with stamps that were fetched from another member. A stamp records
- * which write stored a value. A member whose state has no stamps needs this copy, because merging the states of two
- * lineages requires them.
+ * A copy of the newest snapshot's state, rebuilt so that it has stamps. A stamp records which write stored a value, and
+ * the states of two lineages cannot be merged without stamps. A member whose state lacks them fetches them from another
+ * member, and builds this copy.
  */
 export interface RebuiltState {
   readonly meta: SnapshotMeta
@@ -77,8 +77,8 @@ export interface FetchCallbacks {
 }
 
 /**
- * The data that a member stores, along with the other lineage's snapshot, when it moves to another lineage. The member
- * starts a new log there, and so gets a new identity (`incarnation`).
+ * The data that a member writes to its store when it moves to another lineage, in addition to that lineage's snapshot.
+ * The member starts a new log in that lineage, so it counts as a new member and gets a new id (`incarnation`).
  */
 interface NextIncarnation {
   readonly incarnation: string
@@ -111,8 +111,8 @@ export class SnapshotManager {
   /**
    * The latest request to fetch a snapshot. A new request cancels the previous one.
    *
-   * `isOtherLineage` is true if the snapshot comes from another lineage. The Raft core waits for such a fetch
-   * separately from a fetch within this member's lineage. So if a new request cancels a fetch of the other kind, the
+   * There are two kinds of fetch: from this member's own lineage, and from another lineage (`isOtherLineage`). The Raft
+   * core tracks the two kinds separately, so it does not know that one can cancel the other. When that happens, the
    * core must be told. Otherwise it would keep waiting for the cancelled fetch.
    */
   #requested: { readonly listener: FetchCallbacks; readonly isOtherLineage: boolean } | undefined
@@ -140,10 +140,13 @@ export class SnapshotManager {
 
   /**
    * Takes a snapshot of the state and computes its root hash. `sections` holds read-only views of the parts of the
-   * state. Snapshots are hashed one after another. Each is kept until a majority confirms its root hash.
+   * state. Snapshots are hashed one after another. Each snapshot is kept until a majority confirms its root hash.
    *
-   * Resolves with undefined if too many snapshots are already waiting to be hashed. It also does so if this member
-   * stops, or starts over with a new log, before the hash is done. Throws `ERR_GROUP_FAILED`.
+   * Resolves with undefined in these cases:
+   * - Too many snapshots are already waiting to be hashed.
+   * - This member stops, or starts over with a new log, before the hashing is done.
+   *
+   * Throws `ERR_GROUP_FAILED`.
    */
   take({ index }: SnapshotMeta, sections: readonly SnapshotSource[]): Promise<TakenSnapshot | undefined> {
     if (this.#waiting >= MAX_HELD) {
@@ -158,7 +161,10 @@ export class SnapshotManager {
     return work
   }
 
-  /** Stores a local snapshot and offers it to other members. Called once a majority has confirmed its root hash. */
+  /**
+   * Saves a snapshot that this member has taken, and offers it to other members. Called once a majority has confirmed
+   * that their snapshots at this index have the same root hash.
+   */
   async settle(meta: SnapshotMeta): Promise<void> {
     const snapshot = this.#held.get(meta.index)
     if (snapshot === undefined) return
@@ -225,9 +231,11 @@ export class SnapshotManager {
   }
 
   /**
-   * Encodes this member's unmerged states as snapshot chunks, so that the store can save them. An unmerged state (a
-   * contribution) is one that the member had in an earlier lineage, and that still has to be merged into the group's
-   * state. The chunks contain nothing else.
+   * Encodes the states that this member brought from earlier lineages, and that still have to be merged into the
+   * group's state. Such a state is called a contribution.
+   *
+   * The result has the form of snapshot chunks, so that the store can save it. Unlike a real snapshot, it does not
+   * contain the current state.
    */
   contributionChunks(): Promise<StoredChunks> {
     return this.#chunksOf(undefined)
@@ -251,9 +259,11 @@ export class SnapshotManager {
   }
 
   /**
-   * Rebuilds the state of the newest snapshot, and adds the stamps that it lacks. A stamp tells which write stored an
-   * entry, and is needed to merge lineages. The stamps are fetched from another member, as part of the snapshot's
-   * annex. Returns undefined if no member can provide them now.
+   * Builds a copy of the newest snapshot's state that includes stamps, which this member's state lacks. A stamp tells
+   * which write stored an entry, and is needed to merge lineages.
+   *
+   * The stamps are fetched from another member, which keeps them in the extra data saved with the same snapshot (its
+   * annex). Returns undefined if no member can provide them now.
    */
   async rebuildWithAnnex(): Promise<RebuiltState | undefined> {
     const { background } = this.#context.env

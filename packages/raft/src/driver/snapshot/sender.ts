@@ -38,7 +38,7 @@ interface PartRequest extends PartName {
 
 /**
  * Serves snapshots to other members, one part per event-loop iteration. A snapshot is served only after a majority has
- * confirmed its root hash.
+ * confirmed that their own snapshots have the same root hash (the hash of the whole snapshot).
  */
 export class SnapshotSender {
   readonly #context: DriverContext

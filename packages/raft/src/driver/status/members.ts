@@ -5,7 +5,10 @@ import type { Peer } from '../../logic/peer.ts'
 import { standingOf, type State } from '../../logic/state.ts'
 import type { GroupDescription, Member, MemberStatus } from '../../types.ts'
 
-/** Returns the members that this node knows: all voters, this node, and the bonded members of its lineage. */
+/**
+ * Returns the members that this node knows: all voters, this node, and the other members of its lineage to which it is
+ * connected.
+ */
 export function membersOf(state: Readonly<State>): Member[] {
   const { me } = state.options
   const members = new Map<string, Member>()

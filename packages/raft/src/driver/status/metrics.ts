@@ -142,10 +142,13 @@ export class GroupMetrics implements TrafficCounter {
   }
 
   /**
-   * Updates the gauges with the values that `sample` returns. Frequent calls are cheap if the metrics registry has a
-   * `beforeText` hook, which runs just before the registry is read:
-   * 1. The first call updates the gauges at once, and schedules another update in that hook.
-   * 2. Further calls do nothing until the hook has run.
+   * Updates the gauges with the values that `sample` returns.
+   *
+   * If the metrics registry supports `beforeText` (a hook that runs just before the registry is read), most calls cost
+   * nothing:
+   * 1. The first call updates the gauges, and asks the hook to update them again.
+   * 2. Further calls do nothing, because the hook will supply fresh values to the next reader.
+   * 3. Once the hook has run, the next call starts again at step 1.
    *
    * Without the hook, every call updates the gauges.
    */
@@ -239,8 +242,10 @@ export class LatencySampler {
   }
 
   /**
-   * Starts to measure the latency of the operation with this number. Operations are numbered in ascending order. A
-   * number that is not above the last one being measured therefore belongs to a retry, and is ignored.
+   * Starts to measure the latency of the operation with this number.
+   *
+   * New operations have ascending numbers. So if `number` is not above the highest number that is being measured, the
+   * operation is a retry, and the call is ignored.
    */
   begin(number: number): void {
     if (this.#count === CAPACITY) return

@@ -33,19 +33,22 @@ export class Readiness {
    */
   readonly #awaited = new Map<PeerId, number>()
   /**
-   * This member's incarnation (its current identity) if the member must wait for other members when it becomes the
-   * leader.
+   * A marker that this member, if it is or becomes the leader, must wait for other members before it is ready. The
+   * marker is set while this field holds the member's current `Incarnation` (its running Raft instance).
    *
-   * The first leader of a new lineage is not ready until it has waited for the other members, because they may hold
-   * writes from an earlier lineage. If the leader changes during that wait, the next leader must continue it. The field
-   * is therefore set in two cases: this member started the lineage itself, or it has seen that its leader is still
-   * waiting.
+   * The first leader of a new lineage must wait for the other members, because they may hold writes from an earlier
+   * lineage. If the leader changes during that wait, the next leader must continue it. So the marker is set in two
+   * cases:
+   * - This member started the lineage itself.
+   * - This member has seen that its leader is still waiting.
    */
   #heir: Incarnation | undefined
   /**
-   * The deadline for an announcement from a new leader. A leader announces whether it is still waiting for members that
-   * may hold writes from another lineage, and this member gives it some time to do so. `term` is that leader's term,
-   * and `until` is the time at which this member stops waiting for the announcement.
+   * How long this member waits to hear whether a newly elected leader is ready. The leader may still be waiting for
+   * members that hold writes from another lineage, and announces it if so. This member must not become ready before
+   * that announcement has had time to arrive.
+   *
+   * `term` is the new leader's term, and `until` is the time at which this member stops waiting.
    */
   #succession: { readonly term: Term; readonly until: number } | undefined
 
@@ -57,9 +60,11 @@ export class Readiness {
   check(incarnation: Incarnation, now: number, unfinishedMerge: () => string | undefined): string | undefined {
     const { state } = incarnation.core
     const { isCurrent, reached } = applyPositionOf(state)
-    // The leader has changed if `#target` is unset. In that case, restart the timeout of each peer in `#awaited`. This
-    // member waits for those peers because they may hold writes from another lineage. Without the restart, it could
-    // give up on them before the new leader has had time to announce that it is waiting for them too.
+    // After a change of leader (`#target` is then unset), restart the timeouts of the peers in `#awaited`.
+    //
+    // This member is not ready while it waits for those peers, because they may hold writes from another lineage. The
+    // new leader needs time to announce that it waits for them too. Without the restart, the timeouts could expire
+    // first, and this member would become ready too early.
     if (this.#target === undefined) for (const peerId of this.#awaited.keys()) this.#awaited.set(peerId, now)
     if (this.#target?.incarnation !== incarnation || this.#target.index > reached)
       this.#target = { incarnation, index: reached, isReached: false }
@@ -84,11 +89,11 @@ export class Readiness {
   }
 
   /**
-   * Whether this member must still connect to other members before it can be ready. Those members may hold writes from
-   * another lineage, which must be merged first. This applies only to a member that has started a new lineage, or that
-   * has no lineage yet and may still start one.
+   * Whether this member is not ready yet because it must first connect to other members. Those members may hold writes
+   * from another lineage, which must be merged first.
    *
-   * While this is true, this member's peers do not count as ready either.
+   * Only two kinds of member wait like this: one that has started a new lineage, and one that has no lineage yet and so
+   * may still start one. While a member waits, its peers do not count as ready either.
    */
   bootstrapsBesideOthers(incarnation: Incarnation): boolean {
     const { lineage } = incarnation.core.state
@@ -109,9 +114,9 @@ export class Readiness {
       this.#succession = { term: state.term, until: now + state.options.timing.electionTimeout }
     const successor = now < this.#succession.until ? state.leader : undefined
     if (this.#isFounder(incarnation) || (state.leader !== undefined && incarnation.handingOver.has(state.leader))) this.#heir = incarnation
-    // If this member leads a lineage that it bootstrapped itself, the group's data may already exist in another
-    // lineage. Any member that it is not connected to may hold that data. Add those members to `#awaited`, so that this
-    // leader does not become ready yet.
+    // If this member leads a lineage that it bootstrapped itself, the group's real data may be in another lineage, on a
+    // member that it has not connected to yet. Add all unconnected members to `#awaited`, the members that this leader
+    // waits for before it becomes ready.
     //
     // When such a member connects, the loop below keeps it in `#awaited` until it has said which lineage it belongs to.
     if (this.#isFounder(incarnation)) for (const peerId of unbondedMembers(incarnation)) this.#awaited.set(peerId, now)
@@ -135,9 +140,12 @@ export class Readiness {
 /**
  * Returns the members that this member must still connect to or merge with before it is ready.
  *
- * The list is empty except in two cases: this member started its lineage itself (`isFounder`), or it knows no other
- * member of that lineage. In those cases, the group's real data may be in another lineage, so this member waits for the
- * members that may hold it.
+ * The wait guards against a member that is in a separate lineage, while the group's real data is in another one. That
+ * is a risk in two cases:
+ * - This member started its lineage itself (`isFounder`).
+ * - This member knows no other member of its lineage.
+ *
+ * In those cases the list names the members that may hold the real data. Otherwise it is empty.
  */
 function unmetMembers(incarnation: Incarnation, isFounder: boolean): readonly PeerId[] {
   const { peers, lineage } = incarnation.core.state

@@ -32,8 +32,9 @@ function explainBootstrap(s: State): string {
     ({ introduction }) => introduction !== undefined && introduction.preference !== 'observer',
   )
   const here = 1 + candidates.length
-  // Find out which of the user's options causes the wait, so that the message can name it. The variable `minMembers`
-  // holds the larger of the options `minMembers` and `quorum`. If it equals `quorum`, that option is the cause.
+  // Choose the option that the message names as the cause of the wait. The variable `minMembers` is not the user's
+  // value: it holds the larger of the user's `minMembers` and `quorum`. So if it equals `quorum`, the `quorum` option
+  // is the cause.
   const option = quorum === minMembers ? 'quorum' : 'minMembers'
   const absent = minMembers - here
   if (absent > 0)

@@ -56,8 +56,9 @@ export class MemberView {
   update({ membership, core }: ViewSource): void {
     const bonds = membership.bonds.value
     if (!sameBonds(bonds, this.bonds.value)) this.bonds.set(bonds)
-    // Avoid rebuilding the member list. If all members are voters, the list changes only when the Raft configuration
-    // does.
+    // Skip rebuilding the member list if it cannot have changed. While all members are voters, the list depends only on
+    // the Raft configuration. `#onlyVoters` holds the configuration from the last rebuild, or undefined if some member
+    // was not a voter then.
     const onlyVoters = areAllVoters(core.state) ? core.state.log.configuration : undefined
     if (onlyVoters !== undefined && onlyVoters === this.#onlyVoters) return
     this.#onlyVoters = onlyVoters
@@ -68,8 +69,11 @@ export class MemberView {
   }
 
   /**
-   * On a leader, updates the list of the group's nodes that it cannot reach. If the list has changed, publishes it in
-   * an `apart` event and returns it. Otherwise returns undefined.
+   * Updates the list of the group's nodes that this member cannot reach. Only a leader tracks such nodes; on other
+   * members the list is empty.
+   *
+   * If the list has changed, the method publishes the new list in an event of type `apart`, and returns it. Otherwise
+   * it returns undefined.
    */
   checkUnreachable({ membership, core }: ViewSource): readonly PeerId[] | undefined {
     const unbonded = core.state.leading === undefined ? [] : membership.unbonded()
@@ -112,9 +116,11 @@ class UnreachableMembers {
   #reported = ''
 
   /**
-   * Returns the nodes that are running but have not been connected to the leader for `GRACE_MS`. A node counts as
-   * running if it has renewed its catalog entry since it was first seen without that connection. Returns undefined if
+   * Returns the nodes that are running, but have had no connection to the leader for `GRACE_MS`. Returns undefined if
    * the result is the same as in the previous call.
+   *
+   * `unbonded` holds the catalog entries of the nodes that lack such a connection now. A node counts as running if it
+   * has renewed its entry since it first appeared in that list.
    */
   update(unbonded: readonly PeerEntry[], now: number): readonly PeerId[] | undefined {
     if (unbonded.length === 0 && this.#seen.size === 0) return undefined

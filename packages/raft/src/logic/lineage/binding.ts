@@ -6,10 +6,11 @@ import { bareLineage, type Lineage } from './lineage.ts'
 /**
  * A lineage's ancestry and merge status, derived from the log entries up to `index`.
  *
- * Merges are recorded by `meet` entries, each of which names a lineage:
- * - The first entry that names another lineage is a promise to absorb that lineage.
- * - A second entry that names the same lineage records that the merge is complete.
- * - An entry that names this lineage itself cancels the promise.
+ * The merge status is recorded in log entries of kind `meet`, each of which names one lineage. For example, in the log
+ * of lineage A:
+ * - A first entry that names B is A's promise to absorb B.
+ * - A second entry that names B records that the merge is complete.
+ * - An entry that names A itself cancels the promise.
  */
 export interface Binding {
   /**
@@ -62,9 +63,9 @@ export function snapshotFieldsOf({ index, line, bound, took }: Binding): Pick<Sn
  * Builds the `meets` field of a snapshot's metadata, which lists this lineage's merges. It has one record for each
  * lineage that this one has absorbed (`took`), and one for the lineage that it has promised to absorb next (`bound`).
  *
- * The records have the same format as those of protocol version 1, which `bindingOf` must skip when it reads a
- * snapshot. It tells them apart by `facts.id`: version 1 stored the writer's own lineage there, while this function
- * stores the other lineage.
+ * Snapshots from protocol version 1 hold records of the same format, and `bindingOf` must skip those when it reads a
+ * snapshot. The field `facts.id` tells the two kinds apart. This function sets it to the other lineage's id, whereas
+ * version 1 set it to the id of the snapshot's own lineage.
  */
 function meetsOf({ index, bound, took }: Pick<Binding, 'index' | 'bound' | 'took'>): Meet[] {
   const meet = (other: LineageId, isBound: boolean, entries: Index): Meet => ({

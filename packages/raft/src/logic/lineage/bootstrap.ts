@@ -21,9 +21,11 @@ const NONCE_BYTES = 16
  */
 const GRANT_TIMEOUT = 2
 /**
- * Maximum time in ms that a member, after joining the group, waits for nodes that do not respond. After that time, it
- * may start a lineage without them, either the group's first one or one that recovers from a lost majority. Time during
- * which the event loop is stalled does not count.
+ * Maximum time that a member waits for unresponsive nodes after it has joined the group, in ms. Time during which the
+ * event loop is stalled does not count.
+ *
+ * After this time, the member may start a lineage without those nodes. That applies both to the group's first lineage,
+ * and to a new one that it starts after the majority was lost.
  */
 const CONTACT_MS = 10_000
 
@@ -103,8 +105,9 @@ function ownRank({ options }: State): FounderRank {
 }
 
 /**
- * Whether member `a` is better suited than `b` to bootstrap the group. If so, `a` goes first even if `b` asked for
- * consent earlier.
+ * Whether member `a` is better suited than `b` to start (bootstrap) the group. A member with its log on disk is better;
+ * after that, the one more willing to lead. A member must ask its peers for consent before it starts the group. If `a`
+ * is better suited, it goes first even if `b` asked earlier.
  */
 function outranks(a: FounderRank, b: FounderRank): boolean {
   return a.durable === b.durable ? a.delayFactor < b.delayFactor : a.durable
@@ -169,9 +172,9 @@ function mayGrant(s: State, peer: Peer): boolean {
 }
 
 /**
- * Whether this member should start the group (bootstrap) itself, rather than let `peer`, which has asked for consent to
- * do so. That is the case if this member is better suited (see `outranks`). It then declines the peer's request, and
- * asks for consent itself.
+ * Whether this member insists on starting (bootstrapping) the group itself, although `peer` has asked for consent to
+ * start it. The member insists if it is better suited than `peer` (see `outranks`). It then declines the peer's
+ * request, and sends a request of its own.
  */
 function insists(s: State, peer: Peer): boolean {
   return s.lineage === undefined && !s.bootstrap.wasDeclined && outranks(ownRank(s), rankOf(peer))
@@ -239,12 +242,13 @@ function originOf(lineage: Lineage): Omit<Lineage, 'id'> {
  * Returns the initial voters of a new lineage: the member that creates it, plus voters chosen from the peers that
  * consented to its creation (`granters`).
  *
- * There is one exception, in which the creator becomes the only voter. It applies if all of these hold:
+ * As an exception, the creator becomes the only voter if all of these hold:
  * - Only one peer would become a voter besides the creator.
- * - Both keep their logs in memory.
+ * - That peer and the creator both keep their logs in memory.
  * - That peer has only recently joined.
  *
- * Such a peer may be a short-lived program. Its exit would leave a group of two voters without a majority.
+ * Such a peer may be a short-lived program. If it were one of two voters and then exited, the creator alone would not
+ * be a majority.
  */
 function firstConfiguration(s: State, granters: readonly Peer[]): Configuration {
   const { me, durable, maxVoters } = s.options

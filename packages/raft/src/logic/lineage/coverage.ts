@@ -31,11 +31,12 @@ interface Link {
 /**
  * Records which commands a state has seen, whether they were applied directly or arrived through a merge.
  *
- * A merge needs this when only the other state has some entry. If this state has seen the command that wrote the entry,
- * the entry was since removed here. Otherwise the entry is new.
+ * A merge of two states uses this to decide about an entry that only the other state has:
+ * - If this state has seen the command that wrote the entry, it once had the entry and has removed it since.
+ * - Otherwise the entry is new to this state.
  *
- * Each command is identified by its stamp: its client session and sequence number. The set stores ranges of sequence
- * numbers. It is deterministic, so the same calls produce the same ranges on every member.
+ * Each command is identified by its client session and sequence number (together called its stamp). The set stores
+ * ranges of sequence numbers. It is deterministic, so the same calls produce the same ranges on every member.
  */
 export class CoverageSet implements Coverage {
   readonly #sessions = new Map<string, RangeList>()
@@ -45,7 +46,10 @@ export class CoverageSet implements Coverage {
   #size = 0
   #clock = 0
 
-  /** Creates the union of `ranges`, which may overlap. */
+  /**
+   * Creates the set of all writes in `ranges`. Each range covers consecutive command numbers of one client session, and
+   * the ranges may overlap.
+   */
   constructor(ranges: readonly StampRange[] = [], limit: number = MAX_RANGES) {
     this.#limit = limit
     const all = [...Map.groupBy(ranges, (range) => range.session).values()].flatMap(coalesce)
@@ -99,7 +103,8 @@ export class CoverageSet implements Coverage {
   }
 
   /**
-   * Extends the range `link` by one command number. If it then touches the session's next range, the two are joined.
+   * Extends the range `link` so that it includes the next command number. If that closes the gap to the same session's
+   * next range, the two ranges are joined. For example, extending 1 to 4 next to 6 to 9 gives 1 to 9.
    */
   #extend(link: Link): void {
     const next = this.#sessions.get(link.session)?.reaching(link.to + 1)
@@ -145,13 +150,13 @@ export class CoverageSet implements Coverage {
 }
 
 /**
- * The ranges of command numbers of one client session, in ascending order. They neither overlap nor touch.
+ * A list of ranges of one client session's command numbers, in ascending order. The ranges neither overlap nor touch.
  *
- * The list is split into buckets to keep insertions fast. One session can hold all `MAX_RANGES` ranges, and `splice`
- * takes 0.1 ms on an array of that size.
+ * The list is split into several short arrays (buckets) to keep insertions fast. A single session can have as many as
+ * `MAX_RANGES` ranges, and one `splice` on an array of that size takes 0.1 ms.
  */
 class RangeList {
-  /** The ranges, in sorted buckets that are never empty. */
+  /** The ranges in ascending order, split into arrays (buckets). No bucket is empty. */
   readonly #buckets: Link[][]
 
   constructor(first: Link) {

@@ -50,15 +50,15 @@ export function abandonEmptyLineage(s: State): void {
 }
 
 /**
- * Moves this member to the peer's lineage, if that lineage is a child of the member's current one. A child continues a
- * lineage that has lost its majority. Returns whether this member has moved.
+ * Moves this member to the peer's lineage, if that lineage is a child of the member's current one. A child is a new
+ * lineage that continues the log of a parent that has lost its majority. Returns whether this member has moved.
  *
- * Two more conditions must hold:
- * 1. The member consented to the child's creation, or would otherwise have to create a child itself.
- * 2. The member's log does not extend beyond the point where the child forked. This is required because the member
- *    keeps its log when it moves.
+ * The member moves only if both of these conditions hold too:
+ * 1. It has consented to the child's creation, or it would otherwise have to create a child itself.
+ * 2. Its log does not extend beyond the last entry that the child inherited from the parent. The member keeps its log
+ *    when it moves, and later entries are not part of the child's log.
  *
- * Otherwise the member stays in the parent lineage, and the two lineages merge later.
+ * If a condition fails, the member stays in the parent lineage, and the two lineages merge later.
  */
 export function followChild(s: State, peer: Peer): boolean {
   const child = peer.introduction?.origin

@@ -54,8 +54,9 @@ export interface LineageSummary {
   /** Whether a majority of the voters keeps its log on disk. */
   readonly durable: boolean
   /**
-   * The ways in which this lineage can pass on its writes if another lineage absorbs it: by merging its state, or by
-   * resubmitting the commands in its log. Absent before protocol version 3.
+   * The ways in which this lineage can pass on its writes if another lineage absorbs it. It may be able to send its
+   * whole state for merging, or to resubmit the commands in its log. Members with a protocol version below 3 do not
+   * send this field.
    */
   readonly handover?: Handover
 }
@@ -64,13 +65,13 @@ export interface Handover {
   /** Whether the lineage supports merging whole states, both as the absorbed lineage and as the surviving one. */
   readonly mergesStates: boolean
   /**
-   * The log index at which the leader's retained commands begin. The leader still has every command from this index on,
-   * and could resubmit them to another lineage.
+   * The lowest log index from which the leader still has every command. The leader could resubmit those commands to
+   * another lineage. Earlier ones may have been pruned.
    */
   readonly first: Index
   /**
-   * One log index for each ancestor of this lineage. Up to that index, this lineage and the ancestor are known to have
-   * the same entries.
+   * The log index at which this lineage branched off from each of its ancestors (the earlier lineages that it
+   * continues). Up to that index, this lineage and the ancestor are known to have the same entries.
    */
   readonly forks: readonly Index[]
 }

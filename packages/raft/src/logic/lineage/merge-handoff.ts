@@ -74,9 +74,9 @@ export function onStateRequest(s: State, peer: Peer): void {
 /**
  * Offers this lineage's snapshot to a member of another lineage.
  *
- * The offer lists the terms in this member's log. The recipient compares the list with its own log, to find which of
- * its own commands this lineage lacks. The list must be current for that, so the offer is sent only if this member is
- * the leader or is up to date with the leader.
+ * The offer also lists the terms in this member's log. The recipient compares that list with its own log, to find which
+ * of its own commands this lineage lacks. An outdated list would give a wrong answer. So the offer is sent only if this
+ * member is the leader, or is up to date with the leader.
  */
 function offerState(s: State, peer: Peer, snapshot: SnapshotMeta): void {
   const isLed = s.leading !== undefined || (s.leader !== undefined && s.now - s.lastContactAt < s.options.timing.electionTimeout)
@@ -85,8 +85,8 @@ function offerState(s: State, peer: Peer, snapshot: SnapshotMeta): void {
 }
 
 /**
- * Offers a new snapshot to the members of other lineages that are waiting for one. Called when the snapshot's root hash
- * has been committed.
+ * Offers a new snapshot to the members of other lineages that have asked for one, in order to join this lineage. Called
+ * when the group has agreed on the snapshot, by committing a log entry with its root hash.
  */
 export function offerToRequesters(s: State, snapshot: SnapshotMeta): void {
   const { requesters } = s.merge
@@ -115,8 +115,10 @@ export function ensureSnapshot(s: State): void {
 }
 
 /**
- * Handles a snapshot offered by a member of another lineage. This member has requested that snapshot in order to join
- * the other lineage. It does so when its own lineage has ended in a merge, or has lost its majority.
+ * Handles a snapshot that a member of another lineage offers, in reply to a request from this member.
+ *
+ * This member requests such a snapshot in order to join the other lineage. It needs to join if its own lineage has been
+ * absorbed in a merge, or has lost its majority.
  */
 export function onStateOffer(s: State, peer: Peer, offer: StateOffer): void {
   const { ended } = s

@@ -33,9 +33,11 @@ const MAX_HOPS = 4
  */
 const FORGET_PERIODS = 4
 /**
- * Timing of a leader's offer to absorb another lineage, in merge periods (half an election timeout each). By making the
- * offer, the leader's lineage has promised to absorb the other one. If the other lineage does not accept, the leader
- * gives up in three steps:
+ * How long a leader keeps offering to absorb another lineage. The unit is a merge period, which is half an election
+ * timeout.
+ *
+ * The offer is a promise by the leader's lineage. If the other lineage does not accept it, the leader gives up in three
+ * steps:
  * 1. It repeats the offer for a random 4 to 12 periods.
  * 2. It waits 3 more periods, after which its last offer can no longer be accepted.
  * 3. It withdraws the promise.
@@ -44,7 +46,7 @@ const MIN_OFFER_PERIODS = 4
 const OFFER_SPREAD_PERIODS = 8
 const RELEASE_PERIODS = 3
 /**
- * How long the leader waits for another lineage's state after it has absorbed that lineage, in units of half an
+ * How long the leader waits for another lineage's state after it has absorbed that lineage. The unit is half an
  * election timeout. The members of the absorbed lineage send their state so that it can be merged into the leader's.
  */
 const STATE_WAIT_PERIODS = 30
@@ -173,9 +175,12 @@ function canMerge(s: State): boolean {
 }
 
 /**
- * Whether this leader must delay a merge until its state has stamps. A stamp records which command made a write. The
- * wait is worthwhile, because with stamps two lineages can merge their states directly; without them, commands must be
- * resubmitted. Always false if the state machine cannot merge states.
+ * Whether this leader must delay a merge of lineages because its state has no stamps yet. A stamp records which command
+ * wrote a value.
+ *
+ * Waiting for the stamps is worthwhile. With them, the states of the two lineages can be merged directly. Without them,
+ * the absorbed lineage's commands must be proposed again in the surviving lineage. Always false if the state machine
+ * cannot merge states.
  */
 function awaitsStamps(s: State): boolean {
   return s.holdings?.mergesStates === true && !s.holdings.hasStamps && everyVoterKnows(s, STAMPS_VERSION)
@@ -207,7 +212,10 @@ function routeTo(s: State, other: LineageId): PeerId | undefined {
   return direct[Math.floor(s.prng.float() * direct.length)]?.id.peerId
 }
 
-/** Handles a `merge` message. A follower relays it, and the leader of the addressed lineage responds. */
+/**
+ * Handles a `merge` message, with which the leaders of two lineages negotiate a merge. A follower only passes the
+ * message on towards the leader that it is meant for. That leader responds to it.
+ */
 export function onMerge(s: State, peer: Peer, m: MergeMessage): void {
   if (s.lineage === undefined || m.hops > MAX_HOPS) return
   if (m.to !== s.lineage.id) {
@@ -237,12 +245,12 @@ function respondToMerge(s: State, { claim, stance, echo }: MergeMessage): void {
   const { bound } = log.binding
   const own = lineageSummaryOf(s, lineage.id)
   if (bound === other) {
-    // If both lineages can merge whole states, the absorbed lineage will send its state to this one. Some of its
-    // members may also resubmit single commands. Those commands must be applied after the state, so this leader refuses
-    // them while it waits for the state.
+    // If both lineages can merge whole states, the absorbed lineage will send its state to this one. Set the time until
+    // which this leader waits for that state. Meanwhile it refuses single commands that are resubmitted from the
+    // absorbed lineage, because they must be applied after the state.
     //
-    // The members that resubmit commands are observers (non-voting members) that still run protocol version 2. Such an
-    // observer halts later, when it reaches the first log entry that carries the state.
+    // Such commands come from observers (non-voting members) that still run protocol version 2, which cannot merge
+    // states. These observers halt later, when they reach the first log entry that carries the state.
     if (own.handover?.mergesStates === true && claim.handover?.mergesStates === true)
       merge.expectsStateUntil = s.now + STATE_WAIT_PERIODS * periodOf(s)
     if (stance === 'yields') appendOwn(s, { kind: 'meet', other })
@@ -296,9 +304,11 @@ function reviewBinding(s: State): void {
 }
 
 /**
- * Handles a committed `meet` entry. Such an entry starts, completes or cancels a merge in which this lineage absorbs
- * another. If the entry starts a merge, the leader prepares a snapshot. It also tells the other lineage that this one
- * is ready to absorb it.
+ * Handles a committed `meet` log entry. Such an entry starts, completes or cancels a merge in which this lineage
+ * absorbs another.
+ *
+ * If the entry starts a merge, the leader does two things. It prepares the snapshot that the other lineage's members
+ * need in order to join. And it tells the other lineage that this one is ready to absorb it.
  */
 export function afterMeet(s: State, index: Index, _: MeetData): void {
   const { bound } = s.log.binding
@@ -310,8 +320,9 @@ export function afterMeet(s: State, index: Index, _: MeetData): void {
 
 /** Handles a committed `yield` entry, which ends this lineage so that the lineage `to` can absorb it. */
 export function afterYield(s: State, index: Index, { to }: YieldData): void {
-  // A `yield` entry at or before the fork index was inherited from the parent lineage, so ignore it. It was meant to
-  // end the parent, which never committed it. It must not end this lineage.
+  // Ignore a `yield` entry that this lineage has inherited from its parent lineage. The inherited entries are those up
+  // to the index at which this lineage forked. Such an entry was meant to end the parent, which never committed it. It
+  // must not end this lineage.
   if (index <= (s.lineage?.fork?.index ?? 0)) return
   endLineage(s, to, index)
   sendMerge(s, to)

@@ -2,9 +2,11 @@ import type { LineageSummary } from './lineage.ts'
 import { sharedIndex } from './summary.ts'
 
 /**
- * Largest number of commands at which a lineage's log is certainly still complete (not pruned). A merge needs to know
- * that, because pruned commands cannot be resubmitted. Newer leaders report how far back their log reaches. Leaders
- * with protocol version 2 do not, so their command count is compared with this limit instead.
+ * Largest number of commands that a lineage can have while its log is certain not to have been pruned.
+ *
+ * A merge must know whether a log is complete, because pruned commands cannot be resubmitted to the other lineage. A
+ * leader normally reports the first index that its log still has. A leader with protocol version 2 does not. Its log
+ * counts as complete if its number of commands is within this limit.
  */
 const UNPRUNED_COMMANDS = 4_096
 
@@ -32,9 +34,10 @@ export function prevails(a: LineageSummary, b: LineageSummary): boolean {
 /**
  * Whether lineage `a` should survive a merge with `b`, and absorb it. The decision uses only facts that rarely change
  * while the two leaders negotiate the merge. The first rule that separates the two lineages decides:
- * 1. A lineage that would lose writes if it were absorbed outranks one that would not. This rule is skipped unless the
+ * 1. If only one of them can be absorbed without losing writes, the other one survives. This rule is skipped unless the
  *    software of both leaders supports it.
- * 2. A lineage outranks its own descendants. It also outranks the descendants of any lineage that it has absorbed.
+ * 2. If one was forked from the other, directly or indirectly, the ancestor survives. A lineage also counts as the
+ *    ancestor if it has absorbed that ancestor.
  * 3. A lineage with commands outranks an empty one.
  * 4. A lineage on disk outranks one in memory.
  */
@@ -50,8 +53,8 @@ export function outranks(a: LineageSummary, b: LineageSummary): boolean {
  * Whether the merge of two lineages must wait until members run newer software. It must wait if both conditions hold:
  *
  * - Merging now would lose some commands of the absorbed lineage.
- * - At least one of the lineages can merge whole states, rather than only resubmit commands. An upgrade of the other
- *   members can then prevent the loss.
+ * - An upgrade can prevent that loss. Nothing is lost if both lineages can merge whole states, rather than only
+ *   resubmit logged commands. So an upgrade helps if at least one of them can already do so.
  */
 export function awaitsUpgrade(a: LineageSummary, b: LineageSummary): boolean {
   if (a.handover?.mergesStates !== true && b.handover?.mergesStates !== true) return false

@@ -9,9 +9,11 @@ import type { State } from '../state.ts'
  */
 const MIN_RECOVERY_DELAY = 2
 /**
- * How long a member whose lineage has ended in a merge looks for another lineage to move to, in election timeouts. If
- * it reaches no lineage with a leader in that time, the members of the ended lineage continue its log in a new (child)
- * lineage.
+ * How long a member looks for another lineage to move to, after its own lineage has been absorbed in a merge, in
+ * election timeouts.
+ *
+ * If it reaches no lineage with a leader in that time, it stops waiting for one. The members of the absorbed lineage
+ * then start a new (child) lineage that continues their log.
  */
 const ISOLATION_TIMEOUT = 3
 
@@ -51,17 +53,19 @@ export function isRecoveryDue(s: State, turn: number): boolean {
 }
 
 /**
- * Whether the log has a configuration written by this lineage. A configuration inherited from the parent lineage lists
- * the parent's voters, and does not show which of this lineage's voters are missing.
+ * Whether this member knows the voters of its own lineage, that is, whether the log has a configuration that this
+ * lineage wrote. A lineage that was forked from a parent starts with the parent's configuration. That one lists the
+ * parent's voters, so it cannot show which of this lineage's voters are missing.
  */
 export function knowsVoters({ log, lineage }: State): boolean {
   return log.configurationIndex > (lineage?.fork?.index ?? 0)
 }
 
 /**
- * Returns the time until which this member waits for missing voters to return and restore a majority. An in-memory
- * voter is awaited for `recoveryTimeout` after its last contact. A durable voter is awaited until an operator forces
- * the recovery.
+ * Returns the time until which this member waits for missing voters to return and restore a majority. After that time,
+ * it may recover the group without them.
+ * - A voter with its log in memory is awaited for `recoveryTimeout` after its last contact.
+ * - A voter with its log on disk is awaited until an operator forces the recovery.
  */
 export function voterWaitDeadline(s: State): number {
   const { configuration } = s.log
@@ -78,8 +82,9 @@ export function voterWaitDeadline(s: State): number {
 }
 
 /**
- * Whether other members have already recovered from the lost majority, and now run a child lineage with a leader. This
- * member should then join that child instead of waiting for the missing voters.
+ * Whether other members have already recovered from the loss of this lineage's majority. They do so by starting a child
+ * lineage, which continues this one's log. If such a child has a leader, this member should join it instead of waiting
+ * for the missing voters.
  */
 function hasLivingChild(s: State): boolean {
   for (const { introduction } of s.peers.values()) {

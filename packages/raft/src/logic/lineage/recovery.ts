@@ -24,9 +24,11 @@ const GRANT_TIMEOUT = 2
 const MAX_DOUBLINGS = 6
 
 /**
- * Advances the recovery of a lineage that has lost its majority. The surviving members first wait for the missing
- * voters. They then attempt the recovery one after another, in order of rank. On its turn, a member asks the others for
- * consent and fetches any log entries that it lacks. It then creates a child lineage that continues the log.
+ * Advances the recovery of a lineage that has lost its majority:
+ * 1. The surviving members wait for the missing voters to return.
+ * 2. They then take turns to attempt the recovery, in the order that `recoveryRank` gives.
+ * 3. On its turn, a member asks the others for consent, and fetches any log entries that it lacks.
+ * 4. It then continues the log as a new lineage, called a child of the old one.
  */
 export function tickRecovery(s: State): void {
   const { recovery } = s
@@ -87,9 +89,11 @@ export function recoverNow(s: State): void {
 }
 
 /**
- * Forwards an operator's command to force a recovery. This member is an observer and cannot recover a lineage itself,
- * so its peers must do it. The command travels as a recovery request with the `forced` flag. The peers decline the
- * request but remember the flag.
+ * Passes on an operator's command to force a recovery from a lost majority. This member is an observer (it never votes
+ * or leads), so its peers must carry out the recovery.
+ *
+ * The command is sent as an ordinary request for consent to a recovery, with the `forced` flag set. The peers decline
+ * that request. But they remember the flag, and treat their own recovery as forced.
  */
 function forwardForcedRecovery(s: State): void {
   if (s.leader !== undefined) return
@@ -158,9 +162,11 @@ export function onRecoveryRequest(s: State, peer: Peer, m: BootstrapRequest): vo
   if (stuck && m.forced === true) recovery.isForced = true
   const stands = s.options.preference !== 'observer' && s.closing === undefined && s.log.lastIndex > 0 && stuck && isRecoveryDue(s, 0)
   const isMine = (stands || recovery.ask !== undefined || recovery.fetching !== undefined) && !comesBefore(s, peer)
-  // Normally this member agrees to a recovery only if it too cannot reach a majority (`stuck`). Make an exception if
-  // there is no leader and the requester's log is more advanced. The requester may then know a newer set of voters, so
-  // this member's count of reachable voters may be out of date.
+  // A peer asks for consent to restart the group after it has lost its majority. Normally this member agrees only if it
+  // cannot reach a majority either (`stuck`).
+  //
+  // It may also agree if it has no leader and the peer's log is ahead of its own. That log may hold a newer set of
+  // voters. This member may then be counting the wrong voters, and only seem to reach a majority.
   const isAhead = !isUpToDate(s.log.last, m.last)
   const isLost = s.lineage?.id === m.parent && (stuck || (s.leader === undefined && isAhead))
   const granted = isLost && isFree && !isMine && (isAhead || s.log.lastIndex === 0 || isRecoveryDue(s, 0))
@@ -226,7 +232,7 @@ function concludeRecovery(s: State, isLate: boolean): void {
     else s.recovery.retryAt = s.now + s.options.timing.electionTimeout
     return
   }
-  if (s.now - ask.at >= GRANT_TIMEOUT * electionTimeout) return // The peers agreed too long ago that this member may start a new lineage. The next tick asks them again.
+  if (s.now - ask.at >= GRANT_TIMEOUT * electionTimeout) return // The peers have agreed that this member may start a new lineage, but their answers are too old to rely on. The next tick asks them again.
   const granters = answers.map(([peerId]) => s.peers.get(peerId) as Peer).filter((peer) => isSurvivor(s, peer))
   if (1 + granters.length < s.options.quorum) return void (s.recovery.retryAt = s.now + s.options.timing.electionTimeout)
   const fork = s.log.last
@@ -243,9 +249,9 @@ function has(s: State, cursor: Cursor): boolean {
 }
 
 /**
- * Whether peer `a` gets its turn before peer `b` to restart a group that has lost its majority. A peer with a log comes
- * first, then the one more willing to lead, then the one with the lower peer id. All members compute the same order.
- * `comesBefore` uses it too, to compare a peer with this member.
+ * Whether peer `a` gets its turn before peer `b` to restart a group that has lost its majority. A peer with a non-empty
+ * log comes first, then the one more willing to lead, then the one with the lower peer id. All members compute the same
+ * order. `comesBefore` uses the same order to compare a peer with this member.
  */
 function precedes(a: Peer, b: Peer): boolean {
   const hasLog = (peer: Peer): boolean => (peer.introduction?.last.index ?? 0) > 0

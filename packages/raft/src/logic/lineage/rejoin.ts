@@ -27,10 +27,10 @@ const OFFER_TIMEOUT = 3
 
 /**
  * Tries to move this member to another lineage that has a leader, by requesting that lineage's snapshot. Called on each
- * tick while this member's own lineage has lost its majority.
+ * tick while this member's own lineage is without a majority.
  *
- * Returns true while the attempt is under way. The caller must then postpone the alternative, which is to recover by
- * continuing this member's log in a new (child) lineage.
+ * Returns true while the attempt is under way. During that time the caller must not start the other kind of recovery,
+ * in which this member continues its own log in a new (child) lineage.
  */
 export function tickRejoin(s: State): boolean {
   const living = [...s.peers.values()].filter((peer) => isOfLiveLineage(s, peer))
@@ -66,10 +66,12 @@ export function onRejoinOffer(s: State, peer: Peer, { line, terms, snapshot }: S
   rejoin.awaitsUntil = s.now + OFFER_TIMEOUT * s.options.timing.electionTimeout
   const isDescendant = [...target.ancestors, ...target.took].includes(s.lineage.id)
   const isLastChance = s.holdings?.isClosing === true && !s.options.durable
-  // Decide whether this member has waited long enough for its missing voters, and may join the other lineage instead.
-  // It normally waits forever for voters that keep their log on disk. If joining loses none of its writes
-  // (`isLossless`), it waits only for `recoveryTimeout`. If the missing voters return later and continue the old
-  // lineage, the two lineages merge.
+  // This member's lineage has lost its majority. Decide whether the member has waited long enough for the missing
+  // voters, and may join the other lineage instead.
+  //
+  // It normally waits forever for voters that keep their log on disk. But if joining loses none of its writes
+  // (`isLossless`), it waits only for `recoveryTimeout`. That is safe even if the missing voters return later and
+  // continue the old lineage, because the two lineages then merge.
   const isOverdue = isLossless && s.now - (s.recovery.since ?? s.now) >= s.options.timing.recoveryTimeout
   if (!isDescendant && !isLastChance && !isOverdue && !isRecoveryDue(s, 0)) return
   rejoin.isMoving = true
@@ -92,9 +94,10 @@ function losesNothing(s: State, target: Ancestry): boolean {
 }
 
 /**
- * Whether this lineage could recover from its lost majority without joining another lineage. This member or a connected
- * peer would do that by starting a child lineage, which continues the log. The child has a leader, so it can later
- * merge with the other lineage in the regular way.
+ * Whether this lineage, which has lost its majority, could recover without joining another lineage.
+ *
+ * To recover, this member or a connected peer would start a child lineage: a new lineage that continues this one's log.
+ * The child elects its own leader, and can later merge with other lineages in the regular way.
  */
 function canContinueAlone(s: State): boolean {
   if (!reachesEnoughMembers(s)) return false
@@ -106,10 +109,14 @@ function canContinueAlone(s: State): boolean {
 /**
  * Returns the lineage that this member should switch to in order to break a deadlock, or undefined if it should stay.
  *
- * The deadlock arises when the connected members are split over several lineages. Together they are enough for the
- * `quorum` option, but this lineage alone has too few members to elect a leader. Normally a member would join another
- * lineage, but it can do so only if that lineage has a leader. To get out of the deadlock, all members switch to the
- * lineage with the longest log.
+ * The deadlock arises as follows:
+ * 1. The connected members are split over several lineages.
+ * 2. Together they are as many as the `quorum` option requires, but this member's lineage alone has too few to elect a
+ *    leader.
+ * 3. A member normally joins another lineage only if that lineage has a leader. If none has one, all members keep
+ *    waiting.
+ *
+ * To end the deadlock, all members switch to the lineage with the longest log.
  */
 function longerLineage(s: State): Lineage | undefined {
   if (s.lineage === undefined || s.options.preference === 'observer') return undefined
@@ -125,9 +132,10 @@ function longerLineage(s: State): Lineage | undefined {
 }
 
 /**
- * Leaves this lineage for `next`. A member whose term is 0 and whose log is empty switches directly. Any other member
- * halts and restarts under a new member id. Once its new lineage has a leader, it resubmits the commands of its old
- * log.
+ * Leaves this lineage in order to join the lineage `next`.
+ * - If this member's term is 0 and its log is empty, it switches directly.
+ * - Otherwise it halts, and restarts under a new member id. Once its new lineage has a leader, it resubmits the
+ *   commands of its old log there.
  */
 function abandonLineage(s: State, next: Lineage): true {
   if (s.term === 0 && s.log.lastIndex === 0) {

@@ -15,12 +15,12 @@ import { STAMPS_VERSION } from '../versions.ts'
 const ANNOUNCEMENT = 2
 
 /**
- * Makes the group start recording stamps. A stamp is the id of a write (its client session and sequence number), and
- * merging the states of two lineages needs these ids.
+ * Makes the group start recording, for each stored value, the id of the write that stored it (client session and
+ * sequence number). These ids are called stamps, and merging the states of two lineages needs them.
  *
- * - If no member has stamps yet, the leader appends a special log entry. Every member starts recording afresh when it
- *   applies that entry, so all members get the same stamps.
- * - If some member already has stamps, the leader appends nothing. The other members fetch the stamps from a peer.
+ * - If no member has stamps yet, the leader appends a special log entry. Every member starts recording when it applies
+ *   that entry, so all members get the same stamps.
+ * - If some member already has stamps, the leader appends nothing. The members without stamps fetch them from a peer.
  */
 export function beginStamps(s: State): void {
   const { leading, holdings } = s
@@ -36,16 +36,17 @@ function noPeerHasStamps(s: State, start: number): boolean {
 }
 
 /**
- * Whether a peer's protocol version is known: the peer has announced it, or has been silent long enough to count as
- * version 1.
+ * Whether a peer's protocol version is known. A peer with a version above 1 announces it. A peer that has announced
+ * none within `ANNOUNCEMENT` heartbeat intervals is assumed to have version 1.
  */
 export function hasAnnounced({ now, options }: Readonly<State>, peer: Peer): boolean {
   return peer.version > 1 || now - peer.since >= ANNOUNCEMENT * options.timing.heartbeatInterval
 }
 
 /**
- * Whether every voter is connected and has stamps. Stamps record which write created each entry of the state, and are
- * needed to merge states. The leader accepts another lineage's state for merging only if this is true.
+ * Whether every voter is connected and records stamps. A stamp is the id of the write that created an entry of the
+ * state, and states cannot be merged without stamps. The leader accepts another lineage's state for merging only if
+ * this function returns true.
  */
 export function everyVoterHasStamps(s: State): boolean {
   return s.log.configuration.voters.every((voter) => {
@@ -66,9 +67,11 @@ export function hasOlderVoter(s: Readonly<State>, lineage: LineageId): boolean {
 }
 
 /**
- * Returns the peers among `peerIds` that can be asked for a snapshot's annex (the extra data that merges need), the
- * leader first. Only peers with a recent enough protocol version qualify. Returns undefined until the versions of all
- * these peers are known.
+ * Returns the peers among `peerIds` that can be asked for a snapshot's annex: extra data that is saved with the
+ * snapshot and is needed to merge lineages. The leader comes first. Peers whose protocol version is too old for annexes
+ * are left out.
+ *
+ * Returns undefined while any connected peer in `peerIds` has not announced its version yet.
  */
 export function annexSources(s: Readonly<State>, peerIds: readonly PeerId[]): readonly PeerId[] | undefined {
   const peers = peerIds.flatMap((peerId) => s.peers.get(peerId) ?? [])

@@ -23,8 +23,8 @@ export interface BootstrapState {
   /**
    * Whether a peer has declined this member's request to create the group's first lineage (a bootstrap request).
    *
-   * Normally this member declines the bootstrap request of a peer that is less suited to start the group, for example
-   * one without a disk. Once its own request has been declined, it no longer declines a peer for that reason.
+   * While this is false, the member wants to start the group itself. It therefore declines the request of a peer that
+   * is less suited, for example one without a disk. Once this is true, it lets such a peer go ahead too.
    */
   wasDeclined: boolean
   /**
@@ -55,16 +55,17 @@ export interface RecoveryState {
    */
   lateFetches: number
   /**
-   * Peers whose logs the recovery ignores, either because the log conflicts with committed entries or because the peer
-   * never responded.
+   * Peers whose logs this member ignores while it recovers from a lost majority. A peer is added if its log conflicts
+   * with committed entries, or if it never responded.
    */
   readonly contradicted: Set<PeerId>
   /** Whether an operator has declared that the missing voters will not return. */
   isForced: boolean
   retryAt: number
   /**
-   * This member's attempt to recover by joining another lineage, instead of starting a new (child) lineage from its
-   * own. It is set while this member is connected to a member of another lineage that has a leader.
+   * This member's attempt to recover from a lost majority by joining another lineage. The alternative would be to start
+   * a new (child) lineage that continues its own log. The field is set while this member is connected to a member of
+   * another lineage, and that lineage has a leader.
    */
   rejoin?: Rejoin | undefined
 }
@@ -73,8 +74,9 @@ interface Rejoin {
   /** Earliest time at which this member repeats its request for a snapshot of the lineage that it wants to join. */
   askAt: number
   /**
-   * Deadline by which the lineage that this member wants to join must offer its snapshot. Until then, this member waits
-   * for the offer. Afterwards it may recover from the lost majority on its own, by starting a new (child) lineage.
+   * Deadline for receiving a snapshot offer from the lineage that this member wants to join. This member's own lineage
+   * has lost its majority. If no offer arrives in time, the member may instead recover on its own, by starting a new
+   * (child) lineage that continues its log.
    */
   awaitsUntil: number
   /** Whether the driver is fetching the snapshot of the lineage that this member wants to join. */
@@ -129,7 +131,10 @@ export interface MergeState {
   bound: { readonly at: number; readonly offerMs: number } | undefined
   /** Members of other lineages that are waiting for a snapshot of this one. */
   readonly requesters: Set<PeerId>
-  /** When this member last triggered a snapshot so that members of another lineage can join this one. */
+  /**
+   * The time at which this member last asked the group to take a snapshot for a merge. Members of another lineage need
+   * a snapshot in order to join this one.
+   */
   markedAt: number
   /**
    * When this follower last asked to become the leader. A follower asks for that if it is connected to members that the
@@ -156,8 +161,8 @@ export interface KnownLineage {
   readonly via: PeerId
   readonly at: number
   /**
-   * The latest nonce that the other lineage's leader has sent in a `merge` message, or 0 if none has arrived. `merge`
-   * messages to that leader echo the nonce, to prove that they are recent.
+   * The latest nonce that the other lineage's leader has sent in a `merge` message, or 0 if none has arrived. This
+   * member echoes the nonce in its own `merge` messages to that leader, to prove that they are recent.
    */
   readonly round: number
 }
@@ -178,8 +183,8 @@ export function initialMergeState(): MergeState {
 }
 
 /**
- * What a member tracks after its lineage has ended in a merge, until it moves to another lineage. A lineage ends when
- * it commits its `yield` entry.
+ * What a member tracks after its lineage has ended in a merge, until the member moves to another lineage. A lineage
+ * ends by committing a `yield` log entry, which names the lineage that absorbs it.
  */
 export interface EndedLineage {
   /** The lineage that absorbs this one. */

@@ -4,7 +4,10 @@ import type { Index, LineageId } from '../types.ts'
 import { everyVoterKnows, STAMPS_VERSION } from '../versions.ts'
 import type { LineageSummary, Lineage } from './lineage.ts'
 
-/** The facts about a lineage's origin that are needed to work out which of its commands another lineage lacks. */
+/**
+ * A description of where a lineage's log comes from: the earlier lineages that it continues, and those that it has
+ * absorbed in merges. Comparing two such descriptions shows which commands of one lineage the other lacks.
+ */
 export interface Ancestry extends Pick<LineageSummary, 'id' | 'ancestors' | 'took'> {
   readonly forks: readonly Index[]
 }
@@ -20,8 +23,9 @@ export function lineageSummaryOf(s: State, id: LineageId): LineageSummary {
 }
 
 /**
- * Returns the ancestry of lineage `id`. `line` lists the lineages whose entries are in the log of `id`, oldest first.
- * `took` lists the lineages that `id` has absorbed in merges.
+ * Returns the ancestry of lineage `id`: the lineages that it descends from, and those that it has absorbed.
+ * - `line` lists the lineages that wrote the entries in this lineage's log, oldest first.
+ * - `took` lists the lineages that it has absorbed in merges.
  */
 export function ancestryOf(id: LineageId, line: readonly Lineage[], took: readonly LineageId[]): Ancestry {
   const ancestors = line.map((each) => each.id).filter((each) => each !== id)

@@ -63,10 +63,10 @@ export type BatchName = Pick<CommandsData, 'session' | 'number'>
 
 /**
  * Returns an id for the last log entry that changed a lineage's state. The id helps to avoid a needless merge: if
- * another lineage's log already contains that entry, it has the whole state too.
+ * another lineage's log already contains that entry, that lineage already has everything in this state.
  *
- * The id is derived from the entry's lineage, term and index. `entries` is the log behind the state. `line` lists the
- * state's lineage and its ancestors, oldest first.
+ * The id is derived from the entry's lineage, term and index. `entries` holds the log entries that were applied to the
+ * state. `line` lists the state's lineage and its ancestors, oldest first.
  */
 export function lastWriteOf(line: readonly Lineage[], entries: readonly Entry[]): BatchName | undefined {
   const last = entries.findLast(({ data }) => data.kind === 'commands' || data.kind === 'piece') ?? entries[0]
@@ -76,9 +76,10 @@ export function lastWriteOf(line: readonly Lineage[], entries: readonly Entry[])
 const NAME = /^[0-9a-f]{64}$/
 
 /**
- * Whether a batch of commands has been resubmitted before. When two lineages merge, members resubmit the batches of the
- * ended lineage to the surviving one. They use a session name of 64 hex digits for that. An ordinary client session
- * never has such a name.
+ * Whether a batch of commands has already been resubmitted in a merge of lineages, judging by its session name.
+ *
+ * In a merge, members resubmit the batches of the ended lineage to the surviving one. They give each such batch a
+ * session name of 64 hex digits. An ordinary client session never has such a name.
  */
 export function hasMergeName({ session }: BatchName): boolean {
   return NAME.test(session)
@@ -133,13 +134,13 @@ class BatchNamer {
   }
 
   /**
-   * Returns the `lowWater` value to send with a resubmitted batch of commands. This value tells the group that all
-   * batches with lower numbers have finished, so that it may discard their cached results. A batch's number is the log
-   * index that it had in its old lineage.
+   * Returns the `lowWater` value to send with a batch of commands that is resubmitted from an ended lineage. The value
+   * tells the group that all batches with lower numbers have finished, so the group may discard their cached results. A
+   * batch's number is its log index in the ended lineage.
    *
-   * At most `MAX_AWAITED` batches are in flight at once, so any batch further back has finished. The result is
-   * therefore the number of the batch that came `MAX_AWAITED` places before this one in the same term. It is 0 if there
-   * is no such batch.
+   * At most `MAX_AWAITED` batches are in flight at once. A batch that was sent `MAX_AWAITED` batches before this one
+   * must therefore have finished, and this method returns its number. Only batches from the same term of the old log
+   * count. If that term has too few earlier batches, the result is 0.
    */
   settledBefore({ number }: BatchName): Index {
     this.#numbers.push(number)
@@ -148,17 +149,18 @@ class BatchNamer {
 }
 
 /**
- * Tracks the last `MAX_AWAITED` command batches in the sequence that is resubmitted after a merge. That many batches
- * may be in flight at once, and may be applied out of order. So when a batch is proposed, any other batch in this
- * window may still be unapplied.
+ * Tracks which command batches may still be unapplied while a member resubmits batches after a merge.
+ *
+ * Up to `MAX_AWAITED` batches are in flight at once, and they may be applied out of order. So when a batch is proposed,
+ * any of the last `MAX_AWAITED` batches may still be unapplied. This class remembers that window of batches.
  */
 class RecentBatches {
   readonly #bySession = new Map<string, { readonly at: number; readonly number: number }[]>()
   #at = 0
 
   /**
-   * Adds a batch to the window of recent batches. Returns the lowest sequence number among the batches in the window
-   * that belong to the same client session.
+   * Records a batch of commands as the most recent one. Then looks at the last `MAX_AWAITED` batches, and returns the
+   * lowest sequence number among those that have the same client session as this batch.
    */
   lowest({ session, number }: BatchName): number {
     const at = this.#at++
@@ -173,9 +175,10 @@ class RecentBatches {
 }
 
 /**
- * Number of unlisted terms that `containmentTestOf` takes into account. It checks another lineage's log by means of a
- * summary (`LogOutline`), which lists only recent terms. The function assumes that the log also contains this many
- * terms before the oldest listed one.
+ * Number of old terms that `containmentTestOf` assumes another lineage's log to contain.
+ *
+ * That function sees only a summary of the other log (`LogOutline`), which lists just the recent terms. It assumes that
+ * the log also has this many terms before the oldest listed one.
  */
 const MAX_EARLIER = 1_024
 
@@ -183,20 +186,20 @@ const MAX_EARLIER = 1_024
  * Returns a function that checks whether another lineage's log already contains a batch of commands. If it does, the
  * batch need not be resubmitted to that lineage. The argument is a summary of the other lineage's log.
  *
- * Callers must check every batch before they resubmit it. This includes a batch that is being resubmitted for the
- * second time, because the lineage that received it first has ended too.
+ * Callers must check every batch before they resubmit it, even one that was resubmitted before. For example, a batch
+ * from lineage A may be resubmitted to B. If B ends too, the batch must be checked again before it is resubmitted to C.
  */
 export function containmentTestOf({ line, terms }: LogOutline): (name: BatchName) => boolean {
   const natives = new Map<string, readonly [from: Index, to: Index]>()
   const [oldest] = terms
   if (oldest !== undefined && oldest.index > 1) {
     for (let term = Math.max(0, oldest.term - MAX_EARLIER); term < oldest.term; term++) {
-      // Estimate the index range of an old term that the outline of the other log no longer lists. The range ends
-      // before the oldest listed term begins.
+      // The summary of the other lineage's log lists only recent terms, so estimate which indexes this older term
+      // covers. The range ends before the oldest listed term begins.
       //
-      // The range may end even earlier, at a fork: the point at which a child lineage branched off from its parent's
-      // log. The parent may have written more entries after the fork, but the child did not inherit them. So end the
-      // range no later than the first fork in this term or a later one.
+      // It may end even earlier, at a fork: the point at which a child lineage branched off from its parent's log. The
+      // parent may have written more entries after the fork, but the child did not inherit them. So end the range no
+      // later than the first fork that happened in this term or a later one.
       const fork = line.find((each) => each.fork !== undefined && each.fork.term >= term)?.fork
       natives.set(nameOf(ownerOf(line, term), term), [0, Math.min(oldest.index - 1, fork?.index ?? Infinity)])
     }

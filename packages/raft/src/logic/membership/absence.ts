@@ -16,16 +16,18 @@ export function noteAbsences(s: State): void {
     const peer = s.peers.get(voter.peerId)
     if (voter.peerId === s.options.me.peerId || sameMember(peer?.id, voter)) continue
     const absence = absenceOf(s, voter)
-    // `peer` is the voter's node, but it is connected under a different identity (incarnation). If the node has
-    // restarted without the voter's log, the voter is gone for good.
+    // Check whether the missing voter is gone for good. If `peer` is defined here, the voter's node is connected, but
+    // under a different identity (incarnation). That usually means that the node has restarted without the voter's log,
+    // so the voter cannot return.
     //
-    // But the connection could also be a dead one, left over from an even earlier run of the node. So treat it as proof
+    // But `peer` could also be a dead connection, left over from an even earlier run of the node. So treat it as proof
     // only if it was opened or active after the voter went missing.
     if (peer !== undefined && (peer.since >= absence.notedAt || peer.lastContactAt > absence.notedAt)) prove(s, absence)
     for (const { reports } of s.peers.values()) {
       const report = reports.get(voter.peerId)
       if (report?.incarnation !== voter.incarnation) continue
-      // Date the absence from the most recent contact that any member had with the voter.
+      // A peer also reports this voter as missing. Count the voter's absence from the most recent contact that any
+      // member had with it.
       absence.since = absence.isWitnessed ? Math.max(absence.since, report.since) : report.since
       if (!absence.isWitnessed) s.mustSendAbsences = true
       absence.isWitnessed = true
@@ -85,8 +87,10 @@ export function sendAbsences(s: State, to: PeerId): void {
 }
 
 /**
- * Stores a peer's reports about absent voters, replacing that peer's earlier reports. They are kept in `peer.reports`,
- * not in a record per voter, because this member may be new and not know yet who the voters are.
+ * Stores a peer's reports about absent voters, replacing that peer's earlier reports.
+ *
+ * The reports are stored with the peer that sent them (`peer.reports`). They cannot be stored with the voters that they
+ * concern, because a new member may not know yet who the voters are.
  */
 export function onAbsences(s: State, peer: Peer, { voters }: AbsencesMessage): void {
   peer.reports.clear()

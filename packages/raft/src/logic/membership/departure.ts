@@ -91,9 +91,11 @@ function holdsVote({ log, commit }: State, member: MemberId): boolean {
 }
 
 /**
- * Returns the peers that must catch up before this leader leaves. Until they have done so, the latest entries may exist
- * only on the leader, and could be lost with it. The leader may keep its log only in memory, or its disk may never be
- * used again.
+ * Returns the peers that must catch up with the log before this leader leaves.
+ *
+ * Until they have done so, the latest entries may exist only on the leader, and would be lost if it left. That is true
+ * if the leader keeps its log in memory. It can also be true if the log is on disk, because that disk may never be used
+ * again.
  */
 export function laggingPeers(s: State): Peer[] {
   if (s.leading === undefined) return []
@@ -103,15 +105,16 @@ export function laggingPeers(s: State): Peer[] {
 
 /**
  * Whether a leaving peer's disk may end up holding the only copy of the log. That is possible if the peer keeps its log
- * on disk, while this leader keeps it only in memory. If the leader closes too, its own copy is lost.
+ * on disk, while this leader keeps it only in memory. The leader's copy is then lost as soon as the leader shuts down
+ * too.
  */
 function outlivesLeader(s: State, { introduction, progress }: Peer): boolean {
   return !s.options.durable && introduction?.durable === true && progress !== undefined
 }
 
 /**
- * Whether this member is leaving while it still counts as a voter. Its vote then still counts towards the size of a
- * majority, so the remaining members may be unable to form one.
+ * Whether this member, if it left now, would stay in the configuration as a voter while other members carry on. The
+ * absent voter would still count when the size of a majority is computed, so those members might be unable to form one.
  */
 export function leavesVoteBehind(s: State): boolean {
   return !s.isReleased && standingOf(s) === 'voter' && leaderSuccessors(s).length > 0
@@ -119,8 +122,8 @@ export function leavesVoteBehind(s: State): boolean {
 
 /**
  * Whether this member's in-memory state would be lost if the member left now. That is the case if the member has no
- * leader, and all peers that are not leaving too belong to other lineages. Those peers have no copy of this lineage's
- * state.
+ * leader, and the only peers that remain in the group belong to other lineages. Those peers have no copy of this
+ * lineage's state.
  */
 export function leavesLastCopy(s: State): boolean {
   if (s.options.durable || s.leader !== undefined || s.log.lastIndex === 0 || stayingPeers(s).length > 0) return false

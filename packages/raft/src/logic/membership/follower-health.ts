@@ -17,19 +17,23 @@ export function peerOfVoter(s: State, voter: Voter): Peer | undefined {
 /**
  * Whether the peer has missed several heartbeats.
  *
- * The threshold is shorter than the election timeout, because a leader steps down after that long without a majority.
- * In a group of two voters, the leader thus notices that the other voter is dead while it is still the leader.
+ * The threshold is shorter than the election timeout, so that the leader notices a dead voter before it has to step
+ * down. A leader steps down after one election timeout without a majority. In a group of two voters, one dead voter is
+ * enough to cause that.
  */
 export function isSilent(s: State, peer: Peer): boolean {
   const { electionTimeout, heartbeatInterval } = s.options.timing
-  // A new leader may not have had any contact with the peer yet, so `lastContactAt` says little. That case is
-  // recognized by `match === 0` while the leader is waiting for a response (`isProbed`). Then also use the time for
-  // which the link to the peer has been silent (`s.heard`).
+  // A new leader may not have had any contact with the peer yet, so `lastContactAt` may not show that the peer is dead.
+  // This is the case while the peer has acknowledged no entry (`match === 0`) and the leader is waiting for its
+  // response (`isProbed`). Then also check how long the connection to the peer has been silent (`s.heard`).
   const ofBond = peer.progress?.match === 0 && peer.isProbed ? (s.heard?.get(peer.id.peerId) ?? 0) : 0
   return Math.max(s.now - peer.lastContactAt, ofBond) >= Math.max(0.75 * electionTimeout, 3 * heartbeatInterval)
 }
 
-/** Whether the peer has all entries that were committed one round trip ago. Newer entries may still be in flight. */
+/**
+ * Whether a follower is keeping up with the leader. It need not have the very latest committed entries, which may still
+ * be in flight. It is enough that it had all committed entries less than half an election timeout ago.
+ */
 export function isCaughtUp(s: State, peer: Peer): boolean {
   const { progress } = peer
   if (progress?.state !== 'replicate' || progress.match < (s.leading?.start ?? Infinity) || isSilent(s, peer)) return false
@@ -50,8 +54,9 @@ export function probeFollowers(s: State): void {
 }
 
 /**
- * Whether the voters that respond would still form a majority after `removed` is taken out of the configuration. A
- * removal that cannot commit would block every later change.
+ * Whether the voters that currently respond would still form a majority after `removed` is taken out of the
+ * configuration. Without such a majority, the removal could not commit. That would block every later change of the
+ * configuration, because only one change may be pending at a time.
  */
 export function canCommitWithout(s: State, removed: Voter): boolean {
   const rest = withoutVoter(s.log.configuration, removed.peerId)

@@ -98,9 +98,11 @@ export function nextConfiguration(s: State): Configuration | undefined {
   const eligible = eligibleMembers(s, learners)
   const electorate = selectVoters(eligible, s.options.maxVoters)
   const missing = s.closing === undefined ? electorate.find((member) => !member.isVoter) : missingSuccessor(s, learners)
-  // If voters are leaving, remove one of them before adding a voter. The removal is recorded in `s.vacancy`, and from
-  // then on adding is allowed. This order lets a newly joined member replace the removed voter at once, without waiting
-  // for `newcomerDelay`.
+  // If voters are leaving, remove one of them before adding a voter. A member that has just joined must normally wait
+  // for `newcomerDelay` before it becomes a voter. But a removal leaves a free seat (`s.vacancy`), which such a member
+  // may take at once.
+  //
+  // This order is not enforced while this leader is itself leaving (`s.closing`).
   const mayAdd = leavers.length === 0 || s.vacancy !== undefined || s.closing !== undefined
   if (missing !== undefined && mayAdd && voters.length < MAX_NAMED) {
     const { peerId, incarnation, durable } = missing
@@ -142,8 +144,11 @@ function leavingSince(s: State, voter: Voter): number | undefined {
 
 /**
  * Whether the leader should wait before it removes a leaving voter, because the whole group may be shutting down. In a
- * shutdown all members announce their departure, but the other announcements may still be on their way. The wait
- * applies only to a voter with its log on disk, and lasts half a heartbeat interval from that voter's announcement.
+ * shutdown, voters are not removed, so that they can resume the group after a restart.
+ *
+ * The leader recognizes a shutdown when all members have announced their departure. The wait gives the other
+ * announcements time to arrive. It applies only to a voter with its log on disk, and lasts half a heartbeat interval
+ * from that voter's announcement.
  */
 function mayBeShuttingDown(s: State, voter: Voter): boolean {
   return voter.durable && s.now - (leavingSince(s, voter) as number) < s.options.timing.heartbeatInterval / 2
@@ -182,12 +187,12 @@ function eligibleMembers(s: State, learners: readonly Peer[]): Candidate[] {
   const stayed = learners.filter((peer) => !isNew(peer)).map(candidateOf)
   const newcomers = learners.filter(isNew).map(candidateOf)
   const early = fillVacancy(s, stayed, newcomers)
-  // `early` lists the newcomers that could skip the wait. Let them skip it only if the group can then reach three
-  // voters. Two voters are fragile, because losing either one stops the group. A sole voter therefore promotes no
-  // newcomer early until two are available.
+  // `early` lists the newcomers that could become voters without waiting for `newcomerDelay`. Promote them only if the
+  // group can then reach three voters. Two voters are fragile, because losing either one stops the group. For example,
+  // a sole voter promotes no newcomer early until two newcomers are available.
   //
-  // `coming` counts the newcomers that can become voters soon: those in `early`, and those that can replace a voter
-  // that is still leaving.
+  // `coming` is the number of newcomers that can become voters soon. It counts those in `early`, plus one more newcomer
+  // for each voter that is leaving and will need a replacement.
   const coming = Math.min(newcomers.length, early.length + s.log.configuration.voters.length - voters.length)
   return [...voters, ...stayed, ...(voters.length + stayed.length + coming < 3 ? [] : early)]
 }
@@ -225,8 +230,8 @@ function handOverToSuccessor(s: State): boolean {
 }
 
 /**
- * Transfers leadership to a caught-up voter if this leader should not be a voter itself. An example is an in-memory
- * leader among durable members.
+ * Transfers leadership to a caught-up voter if the rules for choosing voters would no longer choose this leader. For
+ * example, this leader may keep its log only in memory, while other members keep theirs on disk.
  */
 function handOverToSelectedVoter(s: State): void {
   const { leading, options } = s

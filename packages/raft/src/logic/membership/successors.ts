@@ -20,11 +20,12 @@ export function stayingPeers(s: State): Peer[] {
 }
 
 /**
- * Whether a peer is expected to join this member's lineage soon. This applies when this member leads a child lineage,
- * and the peer is still in the parent lineage and has no leader there.
+ * Whether a peer is expected to join this member's lineage soon. That is the case if both of these hold:
+ * - This member leads a child lineage, which continues a parent lineage that has lost its majority.
+ * - The peer is still in the parent lineage, and has no leader there.
  *
- * Such a peer normally joins within a round trip, unless it has log entries that the child did not inherit. It is
- * therefore expected for only one election timeout.
+ * Such a peer normally joins within a round trip. It may not do so if it has log entries that the child lacks, so the
+ * expectation ends after one election timeout.
  */
 function isAboutToFollow(s: State, { introduction, since }: Peer): boolean {
   if (s.leading === undefined || introduction?.led !== false || introduction.lineage !== s.lineage?.parent) return false
@@ -39,16 +40,18 @@ export function leaderSuccessors(s: State): Peer[] {
 }
 
 /**
- * Whether a majority of the voters keeps its log on disk. Leadership of such a group is never handed to in-memory
- * members; the group waits for the durable voters to return.
+ * Whether a majority of the voters keeps its log on disk. If so, a leader never hands leadership to a member that keeps
+ * its log only in memory. If no member with a log on disk is available, the group waits for those voters to return.
  */
 export function hasDurableMajority({ log }: State): boolean {
   return countDurable(log.configuration) >= majorityOf(log.configuration)
 }
 
 /**
- * Whether the whole group is shutting down: every member that could lead it is leaving, and this member will not go on
- * leading it either. The leaving voters are then not removed from the configuration. That way, any majority of them can
+ * Whether the whole group is shutting down. That is the case if no peer that could lead the group is staying, and this
+ * member will not go on leading it either.
+ *
+ * During such a shutdown, leaving voters are not removed from the configuration. Any majority of them can therefore
  * restart later and resume the group.
  */
 export function isShuttingDown(s: State): boolean {

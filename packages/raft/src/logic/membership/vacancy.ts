@@ -8,8 +8,11 @@ import type { State } from '../state.ts'
 const VACANCY_MS = 60_000
 
 /**
- * Updates the record of vacant voter seats after a configuration change. `before` is the previous configuration.
- * Removing a voter leaves a seat vacant, and the record is cleared once all seats are filled again.
+ * Keeps track of how many voters the group has lost and should replace (`s.vacancy`). Called after a configuration
+ * change; `before` is the previous configuration.
+ *
+ * Removing a voter sets `s.vacancy`. It is cleared once the group has enough voters again, including enough that keep
+ * their log on disk.
  */
 export function noteVacancy(s: State, before: Configuration): void {
   const count = before.voters.length
@@ -29,9 +32,13 @@ export function ageVacancy(s: State, elapsed: number): void {
 }
 
 /**
- * Returns the newly joined members (`newcomers`) that may become voters without the usual delay, because they replace a
- * recently removed voter. Learners that have been in the group for longer (`stayed`) get the free places first. A voter
- * that kept its log on disk may be replaced only by a member that does so too.
+ * Returns those of the newly joined members (`newcomers`) that may become voters at once, because they replace a
+ * recently removed voter. A new member normally has to wait before it becomes a voter.
+ *
+ * Two rules limit the result:
+ * - Learners that have been in the group for longer (`stayed`) replace the removed voters first. Newcomers get only the
+ *   places that are left.
+ * - If a removed voter kept its log on disk, its replacement must keep its log on disk too.
  */
 export function fillVacancy<T extends { readonly durable: boolean }>(s: State, stayed: readonly T[], newcomers: readonly T[]): T[] {
   if (s.vacancy === undefined) return []

@@ -1,6 +1,9 @@
 import type { PeerId } from '@mosaik/core'
 
-/** Number of durable members (those with a log on disk) from which only durable members are chosen as voters. */
+/**
+ * Threshold for choosing voters only among durable members (those with a log on disk). If at least this many eligible
+ * members are durable, no in-memory member is chosen.
+ */
 const ENOUGH_DISKS = 3
 
 /** The facts that decide whether a member is chosen as a voter. */

@@ -73,12 +73,12 @@ export function diagnoseSegment(raw: Buffer, expected: number): Diagnosis {
 /**
  * Decides whether an unreadable segment header or frame header is torn (partly written before a crash) or corrupt.
  *
- * A torn header ends in a disk sector that was not written completely, and the rest of that sector is zero. Two signs
- * therefore show that the whole header was written, and so is corrupt:
- * - The header's sectors are complete. `marks` holds the last byte of each sector, which is non-zero once the sector is
- *   completely written.
- * - A non-zero byte follows the header in the same sector. More data is always written after a header, so this byte
- *   shows that the write got past the header.
+ * A crash leaves the rest of the last disk sector zero. So the header was written completely, and is therefore corrupt,
+ * if either of these holds:
+ * - The header's sectors are complete. Each sector ends in a marker byte, which is non-zero once the sector is
+ *   completely written. `marks` holds these bytes.
+ * - A non-zero byte follows the header in the same sector. That byte belongs to the data that always comes after a
+ *   header, so the write got past the header.
  */
 function diagnoseHead(bytes: Buffer, marks: Uint8Array, at: number, length: number): Diagnosis {
   const cut = torn('the file ends within a header')

@@ -132,8 +132,9 @@ export interface FramePosition {
    */
   readonly end: number
   /**
-   * The segment's seed for the checksums of its frame headers. The first frame of a segment ignores this field, because
-   * a new segment has no seed yet. The seed is then computed from the content of that first frame.
+   * The value with which the checksums of all frame headers in this segment are seeded. The field is ignored for a
+   * segment's first frame, because the segment has no such value yet. The value is then computed from the content of
+   * that first frame.
    */
   readonly salt: number
 }
@@ -150,8 +151,8 @@ export interface EncodedFrame {
 }
 
 /**
- * Receives the offset of each entry's record in the segment. The offset does not count the marker byte that ends each
- * disk sector.
+ * A callback that is told, for each log entry, the offset of its record in the segment file. Every disk sector of that
+ * file ends in a marker byte, and the offset does not count those bytes.
  */
 export type EntryOffsetListener = (at: number) => void
 

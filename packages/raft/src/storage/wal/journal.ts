@@ -47,7 +47,10 @@ interface ActiveSegment {
   readonly segment: Segment
   readonly file: DiskFile
   salt: number
-  /** Offset at which the next frame is written, not counting the sectors' marker bytes. 0 before the first frame. */
+  /**
+   * Offset at which the next frame is written, or 0 before the first frame. Every disk sector of the file ends in a
+   * marker byte, and the offset does not count those bytes.
+   */
   end: number
   /** Size of the file, including preallocated space. */
   size: number
@@ -145,7 +148,8 @@ export class Journal {
 
   /**
    * Starts a new lineage by durably writing a new segment file. That file contains only the record `start`, which holds
-   * the lineage's initial state. This journal writes nothing afterwards.
+   * the lineage's initial state. This journal object writes nothing afterwards: the caller opens the log again, and
+   * continues with a new journal.
    */
   async succeed(start: SegmentStart): Promise<void> {
     try {

@@ -4,8 +4,8 @@ import type { Cursor, Index } from '../../logic/types.ts'
 import type { LogEntry } from '../types.ts'
 
 /**
- * A record of the write-ahead log that is not a log entry, such as a change of the hard state. The records of a frame
- * take effect in the order in which they are written.
+ * A record of the write-ahead log that is not a log entry, such as a change of the hard state. Several records can be
+ * written together, as one frame. They then take effect in the order in which they appear in that frame.
  */
 export type ControlRecord =
   | { readonly type: 'start'; readonly start: SegmentStart }
@@ -120,7 +120,10 @@ export function encodeControlRecord(control: ControlRecord): Buffer {
   }
 }
 
-/** A record written by a later version, with a description for the error message. */
+/**
+ * A record that cannot be decoded because a later version of this library wrote it. `unknown` describes the record for
+ * the error message.
+ */
 export interface UnknownRecord {
   readonly unknown: string
 }

@@ -170,7 +170,7 @@ class SegmentReader {
    * sync has no effect without a new write. The frame is therefore written again before it is synced.
    */
   async #settle(reading: Reading, lastFrame: number, end: number): Promise<void> {
-    const at = lastFrame === reading.begin ? 0 : lastFrame // The segment header is written together with the first frame.
+    const at = lastFrame === reading.begin ? 0 : lastFrame // If the last frame is also the segment's first, rewrite the segment's header too, because the two were written together.
     const [from, to] = [fileOffsetIn(reading, at), fileOffsetIn(reading, end)]
     const block = Buffer.alloc(to - from)
     reading.bytes.copy(block, block.length - (end - at), at, end)

@@ -26,7 +26,10 @@ export interface EntrySlot {
   /** Size of the entry, in bytes. */
   readonly length: number
   readonly segment: Segment
-  /** Offset of the entry's record in the segment, not counting the sectors' marker bytes. */
+  /**
+   * Offset of the entry's record in the segment file. Every disk sector of that file ends in a marker byte, and the
+   * offset does not count those bytes.
+   */
   readonly offset: number
   /** The entry's bytes, while they are cached in memory. */
   bytes: Uint8Array | undefined
@@ -120,12 +123,13 @@ export class LogState {
   }
 
   /**
-   * Applies a segment's start record during replay. The record holds the store's state at the time when the segment was
-   * created, including the log's last index (`last`).
+   * Applies a segment's start record while the log is being replayed. The record holds the store's state at the time
+   * when the segment was created, including the log's last index (`last`).
    *
-   * Some earlier segments may have been deleted since then, and with them records that appended or truncated entries.
-   * The log replayed so far may therefore not end at `last`, and is adjusted: entries beyond `last` are dropped, and
-   * missing entries count as pruned.
+   * The log replayed so far should end at `last`. It may not, because earlier segments may have been deleted, together
+   * with their records of appends and truncations. This method corrects the difference:
+   * - If the log is too long, the entries after `last` are dropped.
+   * - If the log is too short, all entries up to `last` count as pruned.
    */
   #begin({ owner, group, since, ended, hardState, snapshot, boundary, last }: SegmentStart): void {
     this.owner = owner

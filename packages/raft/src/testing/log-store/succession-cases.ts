@@ -9,7 +9,7 @@ const text = (value: string): Uint8Array => new TextEncoder().encode(value)
 /** A store that can archive ended lineages. */
 type ArchivingStore = LogStore & Required<Pick<LogStore, 'succeed' | 'ended'>>
 
-/** Ends the store's lineage and starts the next one at `index`. Returns the archive's directory. */
+/** Makes the store archive its current lineage and start a new one at `index`. Returns the directory of the archive. */
 async function succeed(store: LogStore, plain: PlainLog, name: string, index: number): Promise<string> {
   const [at, hardState] = [{ term: 8, index }, text(`after ${name}`)]
   const { directory } = await (store as ArchivingStore).succeed({ at, chunks: [text(`state ${index}`)] }, { hardState, name })

@@ -34,7 +34,10 @@ export interface LogRig {
 
 export interface LogStoreCase {
   readonly name: string
-  /** The feature without which the case is skipped. `succession` means the methods `succeed` and `ended`. */
+  /**
+   * The feature that a store must support for this test case to run. Otherwise the case is skipped. `succession` means
+   * that the store has the methods `succeed` and `ended`.
+   */
   readonly needs?: 'crash' | 'durable' | 'succession'
   readonly run: (rig: LogRig) => Promise<void>
 }

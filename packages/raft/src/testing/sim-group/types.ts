@@ -51,8 +51,8 @@ export interface SimGroupOptions<M extends SimMachine> extends SimWorldOptions, 
 }
 
 /**
- * A member of a simulated group. Its properties refer to the process that was started last. Handles that were obtained
- * before a restart stop working.
+ * A member of a simulated group. The member may be restarted, and its properties always refer to its latest process.
+ * Read them again after a restart: a handle that was obtained earlier, such as `group`, stops working.
  */
 export interface SimMember<M extends SimMachine> {
   /** The member's name in the trace: `n1`, `n2` and so on. */
@@ -75,8 +75,8 @@ export type SimMembers<M extends SimMachine> = SimMember<M> | readonly SimMember
 
 export interface SettledOptions {
   /**
-   * Expected number of voters. Default: the number of members that may vote, but at most `maxVoters`. A default of
-   * three or more is rounded down to an odd number.
+   * Number of voters that the group must have to count as settled. The default is the number of members that may vote,
+   * capped at `maxVoters`. If that number is even and above two, the default is one less.
    */
   readonly voters?: number
   /** Timeout in virtual time. Default 60 s. */
@@ -120,9 +120,12 @@ export interface SimGroup<M extends SimMachine> extends AsyncDisposable {
   /** Advances time until all `members` (default: all running ones) follow the same leader, and returns that leader. */
   leader(members?: readonly SimMember<M>[]): Promise<SimMember<M>>
   /**
-   * Advances time until `members` (default: all running ones) are settled, and returns their leader. Settled members
-   * are in one lineage and agree on a leader among them. The expected number of them are voters. Each has applied every
-   * committed entry, including one from the leader's term.
+   * Advances time until `members` (default: all running ones) are settled, and returns their leader. The members are
+   * settled when all of these hold:
+   * - They are in one lineage.
+   * - They agree on a leader, which is one of them.
+   * - The expected number of them are voters.
+   * - Each has applied every committed entry, including one from the leader's term.
    *
    * Rejects with an `ERR_TIMEOUT` that says what is missing. Rejects at once if the group has failed on a member.
    */

@@ -26,8 +26,9 @@ export interface StateMachineBuilder<M extends SimMachine> {
   /** Returns a random query. Without this method, the test cases for queries are skipped. */
   query?(prng: Prng): QueryOf<M>
   /**
-   * Whether the machine reads its `ApplyContext`, such as a command's log index. If so, the suite accepts that the same
-   * commands may behave differently when they are batched differently.
+   * Whether the machine reads its `ApplyContext`, such as a command's log index. A command's context depends on how the
+   * commands are batched. So if this is true, the suite accepts that the same commands may give different results when
+   * they are batched differently.
    */
   readonly usesContext?: boolean
 }
@@ -38,8 +39,8 @@ export interface StateMachineSuiteOptions {
   /** Number of commands in each sequence. Default 100. */
   readonly commands?: number
   /**
-   * Seed of the first sequence; each further one uses the next number. Default 1. To reproduce a failure, pass its seed
-   * with `histories: 1`.
+   * Seed of the first random command sequence. Each further sequence uses the next number. Default 1. To reproduce a
+   * failure, pass the seed from its error message together with `histories: 1`.
    */
   readonly seed?: number
 }
@@ -203,9 +204,10 @@ export class TestedMachine {
   }
 
   /**
-   * Installs `items` as the machine's state. A keyed machine does this in two steps: it adds all items, and then
-   * commits them. `pause` is called between those steps. `at` is the number of commands applied so far, for error
-   * messages.
+   * Installs `items` as the machine's state. A keyed machine (one whose snapshot is a list of keys and values) does
+   * this in two steps: it adds all items, and then commits them. `pause` is called between those steps.
+   *
+   * `at` is the number of commands applied so far, and is used in error messages.
    */
   install(items: readonly SnapshotItem[], at: number, pause: () => void = () => {}): void {
     const { machine } = this

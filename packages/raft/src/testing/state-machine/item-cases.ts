@@ -69,8 +69,9 @@ export const itemCases: readonly StateMachineCase[] = [
 ]
 
 /**
- * Checks a snapshot source's optional `packItems` method, starting at the key `from`. It must write as many of `items`
- * as fit into `room` bytes, up to `maxItems`. Returns true if it does, or if the source has no such method.
+ * Tests a snapshot source's optional `packItems` method, by asking it to pack the items from the key `from` onwards.
+ * `items` lists the expected items. The method must write as many of them as fit into `room` bytes, but at most
+ * `maxItems`. Returns true if it does, or if the source has no such method.
  */
 function packsAlike(source: SnapshotSource, items: readonly SnapshotItem[], from: Uint8Array, room: number, maxItems: number): boolean {
   if (source.packItems === undefined) return true

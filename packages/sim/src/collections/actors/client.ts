@@ -50,7 +50,10 @@ async function readStrongly(sim: CollectionsSim, run: CollectionRun, limits: Cal
   await checkSettles(sim, run, work, 'a strong query', limits.timeout)
 }
 
-/** Returns the version to which a write resolved, or undefined if it has not succeeded. */
+/**
+ * Returns the version (lineage and log index) that a successful write call returned. Returns undefined if the call has
+ * not succeeded.
+ */
 export function versionOf({ lineage, index }: CollectionCall): Version | undefined {
   return lineage && { lineage, index }
 }

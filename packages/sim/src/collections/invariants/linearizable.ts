@@ -8,7 +8,10 @@ import { jsonOf } from '../world/text.ts'
 /** The content of one key. `value` is undefined if the key is absent. */
 type Held = { readonly value: Value | undefined }
 
-/** The effect of a write on one key. `result` is the write's return value, if that depends on this key alone. */
+/**
+ * The effect of a write on one key: the key's new content, and the write's return value (`result`). `result` is set
+ * only if the return value depends on no other key.
+ */
 interface Effect extends Held {
   readonly result?: Value | boolean | undefined
 }

@@ -64,12 +64,12 @@ export class CollectionRun extends MemberRun implements CollectionObserver {
   /** The background tasks that observe the handle until it closes. */
   readonly following: Promise<void>[] = []
   /**
-   * True while a merge is moving the member to another lineage. The simulator cannot check the member's state during
-   * that time.
+   * Whether the simulator's checks of this member's state are suspended, because a merge is moving the member to
+   * another lineage. The flag is cleared when the member's log position changes.
    *
    * Just before the move, the member applies its uncommitted entries, or state left over from an earlier merge. It does
-   * so without advancing its log position, so its state no longer matches the version that it reports. The flag is
-   * cleared when the log position changes.
+   * so without advancing its log position. Its state therefore no longer matches the version that it reports, and a
+   * check would fail.
    */
   isLeaving = false
   /**
@@ -137,10 +137,11 @@ export class CollectionRun extends MemberRun implements CollectionObserver {
 
   merged(isCovered: (stamp: Stamp) => boolean): void {
     this.#isCovered = isCovered
-    // A merge has changed this member's state, so the state no longer corresponds to the member's log position. Setting
-    // `isLeaving` suspends the checks of that state until the position changes. If a committed log entry caused the
-    // merge, the position changes at once. That entry is the last one (`end`) of those that carry another lineage's
-    // state.
+    // A merge has changed this member's state, so the state no longer matches the member's log position. Set
+    // `isLeaving`, which suspends the simulator's checks of the state until the position changes.
+    //
+    // If the merge came from applying a committed log entry, the position advances at once, so the checks resume at
+    // once too.
     this.isLeaving = true
   }
 

@@ -71,8 +71,8 @@ export class Bursts<Run extends MemberRun> {
    */
   async last(timeout: number): Promise<void> {
     const sim = this.#sim
-    // Pick a member that has already completed a write. Every write of this burst must succeed, and a member's very
-    // first call is allowed to end with an unknown outcome.
+    // Every write of this burst must succeed. But a member's very first call is allowed to end with an unknown outcome.
+    // So pick a member that has already completed a write.
     const writers = new Set(sim.calls.filter(({ state }) => state === 'done').map(({ run }) => run))
     const runs = this.#running().filter((run) => writers.has(run))
     if (!sim.plan.hasBursts || runs.length === 0) return
@@ -104,15 +104,18 @@ export class Bursts<Run extends MemberRun> {
     const readShare = run.mayWrite ? draw.pick([0, 0.1, 0.1, 0.5]) : 1
     sim.log(`burst of ${size} calls at ${run.name}`)
     sim.seen.bursts += 1
-    // Pick a member that makes linearizable reads: some at random times during the burst of calls, and some right after
-    // a write has ended. This tests that a read after a write gets its own confirmation from the leader. It must not
-    // reuse the confirmation of a read that began earlier.
+    // Pick a member that makes linearizable reads during the burst of calls: some at random times, and some right after
+    // a write has ended.
+    //
+    // This tests that each read has the leader confirm its read index anew. If a read reused the confirmation of an
+    // earlier read, it could miss a write that ended in between.
     const reader = draw.pick(this.#running().filter(({ plan }) => plan === run.plan))
     const read = async (): Promise<void> => {
       if (reader.proc.state === 'running') await readStrongly(reader, draw, { timeout, signal: undefined })
     }
     const call = async (limits: CallConditions, isOrdinary: boolean): Promise<void> => {
-      // The `unencodable` flaw applies only to commands. A read has no command, so skip the read in that case.
+      // The simulator may have chosen to give this call a command that cannot be encoded (the flaw `unencodable`). A
+      // read has no command, so skip the read in that case.
       if (draw.chance(readShare)) return limits.flaw === 'unencodable' ? undefined : readStrongly(run, draw, limits)
       await write(isOrdinary ? client : CLIENT, run, draw, limits)
       if (draw.chance(3 / size)) await read()

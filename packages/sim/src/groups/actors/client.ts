@@ -38,7 +38,8 @@ function drawChange(sim: GroupsSim, run: RegisterRun, draw: Draw): RegisterChang
   const what = draw.pick(['write', 'write', 'add', 'add', 'swap'] as const)
   if (what === 'add') return { id, key, what }
   if (what === 'write') return { id, key, what, value: id }
-  // The swap expects the value that this member currently sees, which may be stale.
+  // A `swap` is a compare-and-swap. Its expected value (`from`) is the one that this member currently sees, which may
+  // be stale.
   return { id, key, what, from: run.machine.query(key).value, value: id }
 }
 

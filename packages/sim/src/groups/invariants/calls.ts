@@ -2,8 +2,12 @@ import type { MemberInvariant, MemberRun } from '../world/members-sim.ts'
 import type { Applied } from '../world/oracle.ts'
 
 /**
- * Checks that each call has its own log entry, that `feed` returns the index of that entry, and that the offsets within
- * a batch are right. The `exactly-once` invariant checks the index and reply of `execute`.
+ * Checks how calls map to log entries:
+ * - Each call has a log entry of its own.
+ * - A call of `feed` returns the index of that entry.
+ * - The commands of a batch have the same positions (offsets) in the entry as in the call.
+ *
+ * The index and reply that `execute` returns are checked by another invariant, `exactly-once`.
  */
 export const ownIndex: MemberInvariant = {
   name: 'own-index',
@@ -35,8 +39,9 @@ export const callOrder: MemberInvariant = {
       onApply: ({ lineage, oracle }, applied, first) => {
         const { change, entry } = applied
         const caller = sim.callOf(change.id)?.run
-        // Skip commands that were resubmitted after a merge, because they may be applied out of order. Only their
-        // entries have a `caller` field.
+        // When two lineages merge, commands of the absorbed lineage may be proposed again in the surviving one. Such
+        // commands may be applied out of order, so this check skips them. They are recognized by the `caller` field,
+        // which other log entries do not have.
         const isHandedOver = entry.data.kind === 'commands' && entry.data.caller !== undefined
         if (first !== undefined || caller === undefined || lineage === undefined || isHandedOver) return
         const before = newest.get(caller)
@@ -55,8 +60,8 @@ export const currentReads: MemberInvariant = {
   rule: 'a strong query sees all that was acknowledged or strongly read in its lineage before it began (docs/consistency.md, promise 3)',
   watch: (sim, fail) => {
     /**
-     * For each lineage, the history of the highest log index that any caller has seen. Each item records an increase:
-     * the new `index`, and the logical time `at` which it was seen.
+     * For each group and lineage, how the highest log index that any caller has seen grew over time. Each item records
+     * one increase: `index` is the new highest index, and `at` is the logical time at which it was seen.
      */
     const known = new Map<string, { readonly at: number; readonly index: number }[]>()
     const stepsOf = ({ plan }: MemberRun, lineage: string): { readonly at: number; readonly index: number }[] => {

@@ -27,12 +27,12 @@ export const configurations: MemberInvariant = {
       // - Earlier entries of this term have been pruned from the log. Only committed entries are pruned.
       // - The previous configuration is from this term. The check above has shown that it is committed.
       if (opening?.previousTerm === entry.term || before.term === entry.term) return
-      // Check that the first entry of this term (`opening`) is committed. It counts as committed if a majority of the
-      // voters has stored it, under any configuration in the log.
+      // Check that the first entry of this term (`opening`) is committed. The entry counts as committed if, for at
+      // least one configuration in the log, a majority of that configuration's voters has stored it.
       //
-      // Using only the current configuration could raise a false alarm. A voter that was added later may have received
-      // the entry only as part of a snapshot. Such a voter is missing from `holders`, the record of who has stored the
-      // entry.
+      // Checking only the current configuration could raise a false alarm. `holders` lists the members that have stored
+      // the entry. A voter that was added later may have received the entry only as part of a snapshot, and is then
+      // missing from that list.
       const choices = entries.flatMap((one) => configurationOf(one) ?? [])
       if (opening !== undefined && !isOf(opening) && !choices.some((choice) => hasMajority(choice, opening.holders)))
         fail(`${run.name} appends a configuration at index ${entry.index}, before any entry of term ${entry.term} is committed`)

@@ -41,9 +41,11 @@ function possible({ durable, pending }: MemberRun): StoreContents[] {
 }
 
 /**
- * Whether the store that a member has reopened after a restart holds the expected content (the first argument). `asked`
- * is what the reopened store holds. The log's first index is not compared: members do not wait for pruning to finish,
- * so the last pruning may or may not have taken effect.
+ * Whether a store that a member has reopened after a restart holds the expected content. The first argument is the
+ * expected content, and `asked` is the actual content.
+ *
+ * The log's first index is not compared. Members do not wait for pruning to finish, so the last pruning before the
+ * restart may or may not have taken effect.
  */
 function isSame({ log, state, snapshot }: StoreContents, { asked }: MemberRun): boolean {
   const { last } = asked.log

@@ -12,11 +12,16 @@ interface LineageSwitch {
   readonly to: LineageId
   /** The last log index of the ended lineage (`from`) that the member's state machine had applied. */
   readonly upTo: Index
-  /** Ids of the commands that the `superseded` event listed. */
+  /**
+   * Ids of the commands that the member reported to its application when its lineage ended, in the `superseded` event.
+   */
   readonly told: ReadonlySet<number>
   /** Whether the `superseded` event included the state machine's whole state. */
   readonly hasState: boolean
-  /** The number of times that the member's disk had been replaced when the member switched lineages. */
+  /**
+   * The count of disk replacements on the member's machine, as it was when the member switched lineages. If the count
+   * is still the same later, the machine still has the same disk.
+   */
   readonly wiped: number
 }
 
@@ -76,8 +81,9 @@ function problemOf(sim: MembersSim, { oracle, plan }: MemberRun, id: number, pas
   for (const passage of passages) {
     const { run, from, to, upTo, told, hasState } = passage
     if (run.oracle !== oracle) continue
-    // This member did not lose the change (a write) if the lineage that it moved to includes that change. From then on,
-    // the members of that lineage are responsible for keeping it.
+    // The write with this `id` is missing at the end, and this loop looks for a member that lost it while switching
+    // lineages. This member is not to blame if the lineage that it moved to includes the write. From then on, the
+    // members of that lineage were responsible for keeping it.
     if (oracle.includes(to, id)) continue
     const hadIt = places.some(({ entry }) => entry.index <= upTo && oracle.isCommittedIn(from, entry))
     if (!hadIt || (hasState && !told.has(id))) continue
@@ -91,8 +97,10 @@ function problemOf(sim: MembersSim, { oracle, plan }: MemberRun, id: number, pas
 
 /**
  * Whether a member that switched lineages still has its data. It does if its process is still running, or if a later
- * process runs on the same disk. `wiped` is the machine's count of disk replacements at the time of the switch. If the
- * count is still the same, so is the disk.
+ * process runs on the same disk.
+ *
+ * `machine.wiped` counts how often the machine's disk has been replaced, and `wiped` is that count at the time of the
+ * switch. If they are equal, the disk is still the same.
  */
 function isThere({ run: { proc }, wiped }: LineageSwitch): boolean {
   const { machine }: { readonly machine: MemberMachine } = proc

@@ -22,9 +22,11 @@ export const ownTerm: MemberInvariant = {
         const entry = run.asked.log.at(index)
         if (!isLeader || then?.term !== term || index <= then.index || entry === undefined || entry.term === term) return
         // Allow one exception: a leader may commit a `yield` entry of an earlier term without also committing an entry
-        // of its own term. A `yield` entry ends the lineage, because another lineage absorbs it. Nothing after that
-        // entry ever commits. The commit index therefore stops there, even when a majority has stored an entry of the
-        // leader's own term.
+        // of its own term.
+        //
+        // A `yield` entry ends the lineage, so that another lineage can absorb it. No entry after it ever commits. The
+        // leader's commit index therefore stops at the `yield` entry, even when a majority has stored a later entry of
+        // the leader's own term.
         if (entry.data.kind === 'yield' && run.asked.log.last.term === term) return
         fail(
           `${run.name}, leader of term ${term}, commits entry ${index} of the earlier term ${entry.term} without an entry of its own term`,

@@ -9,11 +9,12 @@ export const reads: RegisterInvariant = {
   watch: (sim, fail) => {
     const newest = new WeakMap<MemberRun, { readonly member: string; readonly index: number }>()
     return {
-      // On every event, check that the member's state is not ahead of the log position that it reports. A weak query (a
-      // read of the local state) could run at any moment, and would return the state together with that wrong position.
+      // On every event, check that the member's state is not ahead of the log position that the member reports.
+      // Otherwise a weak query (a read of the local state) at this moment would return the state together with a wrong
+      // position.
       //
-      // Checking only the simulation's actual queries would not be enough, because few of them run right after a
-      // restart.
+      // Checking only the simulation's actual queries would not be enough. They would miss a mismatch right after a
+      // restart, because few queries run at that moment.
       onEvent: (run) => {
         const { index } = run.group.position.value
         if (run.isOpen && !run.mayFail && index < run.applied.index)

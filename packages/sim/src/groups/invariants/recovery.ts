@@ -12,9 +12,11 @@ export const recovery: MemberInvariant = {
     onAppend: (run, entry) => {
       if (entry.data.kind !== 'founding' || entry.data.parent === undefined || entry.data.founder.peerId !== run.proc.peerId) return
       const { parent, lineage } = entry.data
-      // This entry starts a child lineage, which continues a lineage (the parent) that has lost its majority. The check
-      // below verifies that the member did not do so while it should have waited for stopped voters with a log on disk.
-      // If the parent already has another child, the member need not wait, so skip the check.
+      // This entry starts a child lineage, which continues a lineage (the parent) that has lost its majority. A member
+      // must not do that while stopped voters with a log on disk could still return and restore the majority. The code
+      // below checks this rule.
+      //
+      // The rule does not apply if the parent already has another child, so skip the check in that case.
       if ([...run.oracle.lineages.values()].some((one) => one.parent === parent && one.id !== lineage)) return
       const { entries } = run.asked.log
       const before = entries.findLast((one) => one.index < entry.index && configurationOf(one) !== undefined)
@@ -23,8 +25,9 @@ export const recovery: MemberInvariant = {
         durable ? (waiting(sim, run, `${peerId}/${incarnation}`) ?? []) : [],
       )
       const here = voters.filter(({ peerId, incarnation }) => isOpen(sim, run, `${peerId}/${incarnation}`, parent))
-      // The member had to wait only if the return of the stopped voters (`down`) could restore the majority. So report
-      // a violation only if those voters and the running ones (`here`) would together form a majority.
+      // The member has started a new lineage instead of waiting for the stopped voters (`down`) to return. That is a
+      // violation only if waiting could have helped: those voters and the running ones (`here`) must together form a
+      // majority.
       if (down.length > 0 && (down.length + here.length) * 2 > voters.length)
         fail(
           `${run.name} starts a child lineage, although these durable voters are only stopped and may return: ${down.map(({ name }) => name).join(', ')}`,

@@ -16,12 +16,12 @@ export const snapshots: RegisterInvariant = {
     return {
       onTaken: (run, state) => void taken.set(run, [...(taken.get(run) ?? []).slice(-63), state]),
       onSnapshot: (run, { lineage: named, index, root }) => {
-        // Choose the lineage in which to look up the expected state. Normally that is the lineage that the snapshot
-        // names.
+        // Choose the lineage in which to look up the state that the snapshot should hold. Normally that is the lineage
+        // that the snapshot names.
         //
-        // The exception is a member of a child lineage whose snapshot covers only entries inherited from the parent.
-        // That snapshot names the parent, but those entries may have been committed only in the child. So use the
-        // member's own lineage.
+        // There is one exception. A child lineage continues its parent's log, and so inherits the parent's entries. If
+        // a member of the child has a snapshot of inherited entries only, the snapshot names the parent. But those
+        // entries may have been committed only later, in the child. In that case, use the member's own lineage.
         const isOfParent = run.lineage !== undefined && run.oracle.ownerOf(run.lineage, index) === named.id
         const lineage = isOfParent ? { id: run.lineage } : named
         const key = `${run.plan.index} ${run.oracle.ownerOf(lineage.id, index)} ${index}`
@@ -29,8 +29,9 @@ export const snapshots: RegisterInvariant = {
         if (known !== undefined && known !== root)
           fail(`${run.name} has a snapshot at index ${index} whose root hash differs from that of other members`)
         roots.set(key, root)
-        // The snapshot must hold either the state fetched from another member, or one that this member captured
-        // earlier.
+        // A saved snapshot can hold either a state that this member captured itself (`taken`), or one that it fetched
+        // from another member (`installed`). Check that at least one of these is the correct state for the snapshot's
+        // index.
         const state = installed.get(run)
         const choices = [...(taken.get(run) ?? []), ...(state === undefined ? [] : [state])]
         const last = lastApplied(run.oracle, lineage.id, index)
@@ -42,9 +43,9 @@ export const snapshots: RegisterInvariant = {
       onInstall: (run, state) => {
         const { snapshot } = run.asked
         if (run.lineage === undefined) return // the member has no lineage because it is starting over with an empty log
-        // A member installs a state fetched from another member first, and saves it as a snapshot later. So if the
-        // state does not match the snapshot that the store already has, remember it. `onSnapshot` then checks it when
-        // it is saved.
+        // If the installed state matches the snapshot in the member's store, there is nothing more to check. Otherwise
+        // the member has fetched the state from another member, and will save it as a snapshot later. Remember the
+        // state, so that `onSnapshot` can check it then.
         if (snapshot === undefined || problemOf(lastApplied(run.oracle, snapshot.lineage.id, snapshot.index), state) !== undefined)
           installed.set(run, state)
       },

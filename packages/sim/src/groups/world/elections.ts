@@ -34,9 +34,11 @@ const startRivals: Disturbance = async (sim, leader, draw) => {
 }
 
 /**
- * Isolates a leader right after it has acknowledged a write, and then reads the key on the other members. The leader
- * that they elect does not yet know that the write is committed. It must delay the reads until it does, or they would
- * miss the write.
+ * Tests that a new leader does not serve stale reads. It isolates the leader right after that leader has acknowledged a
+ * write, and then reads the written key on the other members.
+ *
+ * Those members elect a new leader, which does not yet know that the write is committed. The new leader must delay the
+ * reads until it knows, or they would miss the write.
  */
 const cutAfterWrite: Disturbance = async (sim, leader, draw) => {
   const key = draw.int(0, leader.plan.keys - 1)
@@ -81,9 +83,11 @@ const returnOldLeader: Disturbance = async (sim, old, draw) => {
 }
 
 /**
- * Makes a follower receive committed entries twice. The follower is made to lag, and leadership moves to a member whose
- * network path to it is slow. The new leader sends an append to find where their logs match. The reply is late, so the
- * leader sends the same append again.
+ * Makes a follower receive committed entries twice:
+ * 1. The follower is cut off from the leader, so that it lags behind.
+ * 2. Leadership moves to a member whose network path to that follower is slow.
+ * 3. The new leader sends the follower an append, to find out where their logs match.
+ * 4. The reply is late, so the leader sends the same append again.
  */
 const slowProbe: Disturbance = async (sim, old, draw) => {
   const voters = old.group.members.value.filter(({ standing }) => standing === 'voter').map(({ peerId }) => peerId)

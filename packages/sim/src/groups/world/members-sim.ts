@@ -103,14 +103,17 @@ export interface MemberCall {
   readonly kind: 'execute' | 'batch' | 'feed'
   /** Position of the change within its batch. */
   readonly offset: number
-  /** Start of the call, on the logical clock of `MembersSim.moment`. */
+  /** Start of the call, as a value of `MembersSim.moment()`. That is a counter which orders events, not a time. */
   readonly calledAt: number
   endedAt: number
   state: CallState
   /** The log index that the call returned, once it is done. `lineage` is the member's lineage at that time. */
   index: number
   lineage: LineageId | undefined
-  /** The member's term, if neither the term nor the lineage changed during the call. */
+  /**
+   * The Raft term in which the call ran, as seen by the member that made it. Undefined if that member's term or lineage
+   * changed during the call.
+   */
   term?: number | undefined
   reply: unknown
 }
@@ -211,7 +214,7 @@ export abstract class MemberRun {
   readonly asked: StoreContents = { log: new LogMirror(), state: undefined, snapshot: undefined }
   durable: StoreContents = { log: new LogMirror(), state: undefined, snapshot: undefined }
   readonly pending = new Set<Pending>()
-  /** Whether the state machine will throw on the next change. */
+  /** Whether the simulated state machine is set to fail: it throws when it applies the next command. */
   isBroken = false
   #hasThrown = false
   /** Position of the last change that the member has applied. */
@@ -362,9 +365,11 @@ export abstract class MemberRun {
   }
 
   /**
-   * Tracks one store operation. The operation is applied at once to `asked`, the contents that the store will
-   * eventually have. Call the returned function when the store confirms the operation. That applies it to `durable`,
-   * the confirmed contents.
+   * Tracks one store operation in the simulator's two models of the store:
+   * - `asked` holds what the store will contain once all requested operations are done. The operation is applied to it
+   *   at once.
+   * - `durable` holds what the store has confirmed. The operation is applied to it by the returned function. Call that
+   *   function when the store confirms the operation.
    */
   #change(change: Pending['change']): () => void {
     change(this.asked)

@@ -1,7 +1,10 @@
 import type { Cursor, Index, LineageId } from '@mosaik/raft'
 import type { SeenEntry } from './oracle.ts'
 
-/** The position just before the first entry of a log, which may have been pruned. */
+/**
+ * The position just before a log's first remaining entry. If the log has been pruned, this is the position of the last
+ * pruned entry.
+ */
 export interface Boundary extends Cursor {
   readonly lineage: LineageId | undefined
 }

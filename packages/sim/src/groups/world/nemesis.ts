@@ -165,8 +165,10 @@ export class Nemesis<Run extends MemberRun> {
   }
 
   /**
-   * Crashes processes, and usually restarts them later. With `isWiped`, their disks are erased too. The last running
-   * process is spared if its data would be lost, so that some state remains to check.
+   * Crashes the given processes, and usually restarts them later. With `isWiped`, their disks are erased too.
+   *
+   * The last running process is not crashed if that would destroy its data. Otherwise no state might remain for the
+   * simulator to check.
    */
   #end(victims: readonly MemberProcess[], isWiped: boolean): void {
     const sim = this.#sim

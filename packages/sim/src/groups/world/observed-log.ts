@@ -124,7 +124,8 @@ class ArchivingLog extends ObservedLog {
 
   async succeed(snapshot: NewSnapshot, next: NextHistory): Promise<{ readonly directory: string }> {
     const write = { reset: snapshot.at, hardState: next.hardState }
-    // A snapshot at index 0 is empty: the member restarts without any state.
+    // A snapshot at index 0 is empty: the member restarts without any state. Report that case to the observer as a
+    // plain log write, and not as a saved snapshot.
     const done = snapshot.at.index === 0 ? this.#observer.writing(write) : this.#observer.saving(snapshot, write)
     const kept = await this.#inner.succeed(snapshot, next)
     done()

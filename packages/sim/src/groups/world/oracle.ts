@@ -72,8 +72,8 @@ export class GroupOracle {
   /** For each command id, every log position at which the command was applied. */
   readonly places = new Map<number, Applied[]>()
   /**
-   * The record of each merge, keyed by the log entry that completes it. That entry is the last of the series that
-   * carries the other lineage's state.
+   * The record of each merge, keyed by the log entry that completes the merge. The other lineage's state arrives in a
+   * series of log entries, and the key is the last of them.
    */
   readonly merges = new Map<SeenEntry, Merge>()
   /**

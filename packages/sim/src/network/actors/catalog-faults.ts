@@ -8,10 +8,16 @@ import type { NetworkSim } from '../world/network-sim.ts'
 const RENEWED_FOR_MS = 12_000
 /** Time within which `syncWith` must settle, in ms. It covers dialling, plus every timeout of the sync protocol. */
 const SYNC_MS = 90_000
-/** A clock offset that changes by more than this during a call means that the clock was stepped. */
+/**
+ * Threshold for detecting that a simulated clock has jumped, in ms. A clock counts as having jumped if its offset
+ * changes by more than this during a call of `syncWith`.
+ */
 const LEAP_MS = 500
 export const RENEW_EVERY_MS = 4_000
-/** Lifetime of a ticket that is never renewed, in ms. It expires during the fault phase, even on a slow clock. */
+/**
+ * Lifetime of a ticket that is never renewed, in ms. It is short, so that the ticket expires while the simulation is
+ * still injecting faults, even if the node's clock runs slow.
+ */
 const LAPSES_AFTER_MS = 3_000
 
 /** Adds a node's ticket, and keeps renewing it if the test scenario says so. */
@@ -93,9 +99,9 @@ async function sync(sim: NetworkSim, proc: NodeProcess, other: NodeProcess): Pro
     if (MosaikError.is(error)) return
     throw error
   }
-  // Skip the check of the sync's result if the peer stopped or a clock jumped during `syncWith`, which may take
-  // seconds. The peer's catalog is then no basis for the check. It may have lost entries, or replaced an entry with a
-  // version dated too far in the future.
+  // Below, the peer's catalog is used to work out which entries the sync must have delivered. Skip that check if the
+  // peer stopped or a clock jumped during `syncWith`, which may take seconds. The peer's catalog is then unreliable: it
+  // may have lost entries, or replaced an entry with a version dated too far in the future.
   if (!other.isOpen || offsets().some((offset, i) => Math.abs(offset - (before[i] ?? 0)) > LEAP_MS)) return
   const { catalog, me } = other.network.discovery
   const latest = began + sim.plan.discovery.maxTimeDrift

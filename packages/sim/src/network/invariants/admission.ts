@@ -19,7 +19,10 @@ export const admission: NetworkInvariant = {
   rule: 'nothing flows from or to a peer whose newest known entry does not satisfy `require`, or whose tickets have expired, or that is not in the catalog (`require` and `requireTicket` of both ends)',
   watch: (sim, fail) => {
     const views = new WeakMap<NodeProcess, Map<PeerId, View>>()
-    /** Processes whose clock was stepped. Their ticket timers may be late by the size of the step. */
+    /**
+     * Processes whose wall clock the simulation has made jump. They may notice a ticket's expiry late, by as much as
+     * the size of the jump.
+     */
     const stepped = new WeakSet<NodeProcess>()
     /**
      * Whether this process must refuse `peer`, because the peer is not in its catalog or lacks a required tag or

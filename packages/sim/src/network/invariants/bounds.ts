@@ -46,11 +46,12 @@ function criteriaOf(sim: NetworkSim, peer: PeerId, stream: number): number {
 }
 
 /**
- * Returns the maximum number of items that may be queued for a consumer.
+ * Returns the maximum number of items that may be queued for a consumer. Normally that is the consumer's own buffer
+ * size.
  *
- * Normally that is its own buffer size. But consumers on one node can share a subscription, and the limit is then the
- * largest of their buffer sizes. The reason is that the consumer with the largest buffer may already have allowed the
- * producer to send that many items before this one joined. Such a permission (credit) is never revoked.
+ * If several consumers on one node share a subscription, the limit is the largest of their buffer sizes. For example, a
+ * consumer with a buffer of 100 allows the producer to send 100 items. A consumer with a buffer of 10 then joins the
+ * subscription. The permission is never revoked, so the second consumer may receive all 100 items too.
  *
  * `left` is the number of items that are still queued from this consumer's earlier subscriptions.
  */

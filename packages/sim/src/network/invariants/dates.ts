@@ -7,9 +7,9 @@ export const dates: NetworkInvariant = {
   rule: 'no entry is admitted that is dated more than maxTimeDrift ahead of the local clock or purgeAfter behind it (DiscoveryOptions)',
   watch: (sim, fail) => {
     /**
-     * For each process, the date (`updatedAt`) of the last catalog entry that it accepted from each peer. The check
-     * uses it to skip events that repeat this date. Such an event brings no new entry; it only marks the peer as
-     * unreachable.
+     * For each process, the date (`updatedAt`) of the last catalog entry that it accepted from each peer.
+     *
+     * An event with the same date is not checked. It brings no new entry, but only marks the peer as unreachable.
      */
     const taken = new WeakMap<NodeProcess, Map<PeerId, number>>()
     return {

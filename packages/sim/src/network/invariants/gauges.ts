@@ -3,7 +3,9 @@ import { connectedProducers } from '../world/channels.ts'
 import type { NetworkInvariant, NetworkSim } from '../world/network-sim.ts'
 import type { NodeProcess } from '../world/records.ts'
 
-/** Metrics and statistics are exact once the network is quiet. */
+/**
+ * Checks that each node's metrics and stream statistics match the simulator's own counts, once the network is quiet.
+ */
 export const gauges: NetworkInvariant = {
   name: 'gauges-tell-the-truth',
   rule: 'gauges count what is open; stats count every item once (Stats, and docs/reference/metrics.md)',

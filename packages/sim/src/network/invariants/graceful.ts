@@ -3,9 +3,11 @@ import type { NetworkInvariant } from '../world/network-sim.ts'
 import type { ConsumerChannel, ProducerRun } from '../world/records.ts'
 
 /**
- * Longest close of a producer that the check examines, in ms. Closing has two timeouts, 2 s and 1.5 s, after which
- * undelivered items may be given up. A close that is faster than this has reached neither, so it must have delivered
- * everything to all consumers.
+ * Duration below which a producer's `close` must have delivered all items to all consumers, in ms. The invariant does
+ * not check slower closes.
+ *
+ * `close` may give up on undelivered items when one of its two timeouts expires, after 2 s or 1.5 s. A close that is
+ * faster than this value cannot have reached either timeout.
  */
 const UNHURRIED_MS = 1_450
 

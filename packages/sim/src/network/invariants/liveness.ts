@@ -50,11 +50,13 @@ function differs(shown: PeerEntry | undefined, { network, clock }: NodeProcess):
   const sets = [shown.tags, shown.streams, new Set(shown.tickets.map(({ id }) => id)), new Set(shown.addresses)] as readonly Set<string>[]
   const own = [me.tags, me.streams, new Set(me.tickets.map(({ id }) => id)), new Set(me.addresses)] as readonly Set<string>[]
   const isOld = sets.some((set, i) => set.symmetricDifference(own[i] as Set<string>).size > 0)
-  // Tolerate an outdated copy in the catalog while the node's latest change may still be in flight. Two conditions must
-  // hold:
+  // Another node's catalog may hold an outdated copy (`shown`) of this node's entry (`me`). Tolerate that while the
+  // latest change may still be in flight. Two conditions must hold:
   // - The node changed its entry in the last three seconds.
-  // - The copy is at most three seconds plus `RENEW_EVERY_MS` old. A node that renews its ticket changes its entry at
-  //   that interval, so the first condition alone could excuse a very old copy.
+  // - The copy is at most three seconds plus `RENEW_EVERY_MS` old.
+  //
+  // The second condition is needed because some nodes renew a ticket every `RENEW_EVERY_MS`, which changes their entry.
+  // They meet the first condition most of the time, however old the copy is.
   const lately = clock.now() - 3_000
   const isUnderWay = me.updatedAt >= lately && shown.updatedAt >= lately - RENEW_EVERY_MS
   return isOld && !isUnderWay ? `has outdated content (version ${shown.updatedAt}, but the current version is ${me.updatedAt})` : undefined
@@ -176,9 +178,9 @@ export const partingsEnd: NetworkGoal = {
       if (left !== undefined)
         return `consumer ${consumer.id} on ${consumer.proc.name} is still connected to ${sim.nameOf(left.info.peerId)}, which has closed its producer`
     }
-    // Check that no producer still keeps a channel for a disconnected consumer. With `lagging: 'wait'`, a producer
-    // keeps such a channel for a while, in the state `connecting`, so that the consumer can resume. It does so even if
-    // the consumer has closed in the meantime.
+    // Check that no producer still keeps a channel for a disconnected consumer. Such a channel is in the state
+    // `connecting`. With `lagging: 'wait'`, a producer keeps it for a while so that the consumer can resume, even if
+    // that consumer has closed in the meantime.
     for (const { id, proc, channels } of sim.open.flatMap(({ producers }) => [...producers])) {
       const away = [...channels.values()].find(({ info }) => info.state === 'connecting')
       if (away !== undefined)

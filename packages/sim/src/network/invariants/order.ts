@@ -18,9 +18,12 @@ export const order: NetworkInvariant = {
         ofRun.set(item.run, item.seq)
       },
       onTaken: (run, sending) => {
-        // The producer must accept items in call order, so the previous item must not be pending any more. Check this
-        // only for an item passed to `send` (`waits`). The result of `trySend` is known a microtask earlier than that
-        // of `send`, so its item can wrongly appear to overtake.
+        // The producer must accept items in call order. So when it accepts this item, the previous one must no longer
+        // be pending.
+        //
+        // Check this only if this item was passed to `send` (`waits` is true), and not to `trySend`. The simulator
+        // learns the result of `trySend` a microtask earlier than that of `send`. An item passed to `trySend` can
+        // therefore seem to overtake the previous item, although it has not.
         const before = run.sendings[sending.item.seq - 1]
         if (sending.waits && before?.state === 'pending')
           fail(`producer ${run.id} accepted item #${sending.item.seq} before the earlier item #${before.item.seq}`)

@@ -50,8 +50,10 @@ function everythingWasRead(sim: NetworkSim, run: ProducerRun): boolean {
 }
 
 /**
- * Whether a consumer has read all items that it has received from the producer's node. That includes the items of an
- * earlier producer on that node: a consumer has one buffer limit per node, so those items take up the same space.
+ * Whether a consumer has read all items that it has received from the producer's node.
+ *
+ * Items from an earlier producer on the same node count too. A consumer's buffer limit applies per sending node, so
+ * those items take up space that this producer's items need.
  */
 function hasRead(sim: NetworkSim, run: ProducerRun, reader: ConsumerRun): boolean {
   const { peerId } = run.proc

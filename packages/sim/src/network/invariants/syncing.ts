@@ -6,7 +6,10 @@ export const syncing: NetworkInvariant = {
   name: 'syncs-bring-everything',
   rule: 'after `syncWith` a node has every entry that the other node had at the call, or a newer version (Discovery.syncWith)',
   watch: (sim, fail) => {
-    /** Peers that have left at some point. A node may have stored their departure instead of an entry. */
+    /**
+     * Peers that have left at some point. A node need not have their catalog entries, because it may have stored their
+     * notice of departure instead.
+     */
     const left = new Set<PeerId>()
     return {
       onLeaving: ({ peerId }) => void left.add(peerId),
@@ -17,7 +20,8 @@ export const syncing: NetworkInvariant = {
         const now = proc.clock.now()
         for (const entry of known) {
           const isAdmissible = entry.updatedAt <= now + maxTimeDrift && entry.updatedAt >= now - purgeAfter
-          // The entry of a peer that has stopped meanwhile need not be present.
+          // Skip the entries that the sync need not have delivered: unsigned ones, those dated too early or too late,
+          // this node's own, and those of peers that have stopped meanwhile.
           if (!entry.signed || !isAdmissible || entry.peerId === proc.peerId || sim.machineOf(entry.peerId)?.proc?.isOpen !== true) continue
           const mine = catalog.value.get(entry.peerId)
           if (mine === undefined ? left.has(entry.peerId) : mine.updatedAt >= entry.updatedAt) continue

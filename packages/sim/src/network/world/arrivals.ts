@@ -31,9 +31,11 @@ export function arrive(sim: NetworkSim, run: ConsumerRun, item: StreamItem): voi
 }
 
 /**
- * Counts the items that a channel has missed since its previous item. An item counts as missed if the producer accepted
- * it and it matches the consumer's filter. If this is the channel's first item, only items sent while the channel was
- * connected count.
+ * Counts the items that a channel has missed between its previous item and the one that is arriving now. Only items
+ * that the producer accepted and that match the consumer's filter count.
+ *
+ * If the arriving item is the channel's first, there is no previous item. The count then covers the earlier items that
+ * were sent while the channel was connected.
  */
 function missedBefore(channel: ConsumerChannel, producer: ProducerRun, { seq }: StreamItem): number {
   const { holds } = FILTERS[channel.run.plan.where]

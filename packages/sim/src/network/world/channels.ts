@@ -48,8 +48,9 @@ export function channelTo(sim: NetworkSim, run: ConsumerRun, peer: PeerId): Cons
 }
 
 /**
- * Reads every process's catalog and stream subscriptions (channels). Reading lets the simulator record even short-lived
- * channels. It also triggers work that the library does only on access.
+ * Reads every process's catalog and its stream subscriptions (channels), for two side effects:
+ * - The simulator records each channel that it reads, so it notices even short-lived ones.
+ * - Reading triggers work that Mosaik does lazily, only on access.
  */
 export function seeAll(sim: NetworkSim): void {
   for (const proc of sim.running) {

@@ -76,7 +76,10 @@ function setToWork(sim: NetworkSim, proc: NodeProcess): void {
   guard(sim, proc, () => injectCatalogFaults(sim, proc, draw.under('mischief')))
 }
 
-/** Runs a background task of a process. An error that an application would not expect is a violation. */
+/**
+ * Runs a background task of a simulated process, and fails the simulation if the task throws. The only tolerated error
+ * is `ERR_CLOSED`, once the process is no longer open.
+ */
 function guard(sim: NetworkSim, proc: NodeProcess, work: () => Promise<void>): void {
   work().catch((error: unknown) => {
     if (proc.isOpen || !isEnding(error))

@@ -28,7 +28,10 @@ export interface NetworkProbe {
   onTaken?(run: ProducerRun, sending: SendRecord): void
   /** An item has reached a consumer, and the application can now receive it. */
   onArrival?(channel: ConsumerChannel, sending: SendRecord, producer: ProducerRun): void
-  /** The application has received an item. `oldest` is the item that had been waiting longest. */
+  /**
+   * Called when the application has received `item` from a consumer. `oldest` is the item that had been waiting longest
+   * in that consumer's queue, and so should have been received next.
+   */
   onReceived?(run: ConsumerRun, item: StreamItem, oldest: StreamItem | undefined): void
   onConsumerChannelEnd?(channel: ConsumerChannel): void
   onProducerChannelEnd?(channel: ProducerChannel): void

@@ -38,7 +38,7 @@ export class NodeProcess {
   readonly consumers = new Set<ConsumerRun>()
   /** The peers that were inserted into the catalog manually, and not removed since. */
   readonly inserted = new Set<PeerId>()
-  /** The library promises that this process is waiting for. */
+  /** The pending promises from calls into Mosaik that this process is awaiting. */
   readonly awaited = new Map<Promise<unknown>, Awaited>()
 
   constructor(machine: NodeMachine, network: Network, number: number, bornAt: number) {
@@ -66,7 +66,10 @@ export class NodeProcess {
     return this.number === 1 ? this.machine.plan.label : `${this.machine.plan.label}.${this.number}`
   }
 
-  /** Awaits a library promise, and registers it so that an invariant can detect a hang. */
+  /**
+   * Awaits a promise that Mosaik has returned, and lists it in `awaited` meanwhile. An invariant checks that list to
+   * detect calls that hang.
+   */
   async expect<T>(promise: Promise<T>, what: string, now: number, within: number = Number.POSITIVE_INFINITY): Promise<T> {
     this.awaited.set(promise, { what, since: now, within })
     try {
@@ -86,7 +89,7 @@ export interface SendRecord {
   readonly item: StreamItem
   /** Whether the item was passed to `send` rather than `trySend`. */
   readonly waits: boolean
-  /** Whether the producer reported being online at the time. */
+  /** Whether the producer reported being online when it was given the item. */
   readonly wasOnline: boolean
   /** Whether the producer has accepted (`taken`) or refused the item. */
   state: 'pending' | 'taken' | 'refused'

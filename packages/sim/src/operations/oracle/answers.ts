@@ -33,7 +33,10 @@ export class CallResults {
     this.#name = name
   }
 
-  /** Records the outcome of a call. `number` is its position among this replica's calls. */
+  /**
+   * Records the outcome of a write call that has returned. `number` is the call's position in the order in which this
+   * replica made its calls.
+   */
   returned(number: number, outcome: Outcome): void {
     const calls = ensure(this.#answered, outcome.version.lineage, () => [])
     const at = calls.findLastIndex((call) => call.number < number) + 1

@@ -55,7 +55,10 @@ export class Availability {
     this.#reporter.log(`  (a ${allowance} is allowed: ${reason})`)
   }
 
-  /** Records that all replicas are online in one lineage, which has just accepted a write. */
+  /**
+   * Records that the collections have recovered from a fault or operation: all replicas are online in one lineage,
+   * which has just accepted a write. From now on, the checker tolerates no disruption until `allow` is called again.
+   */
   settled(): void {
     if (this.isCalm) return
     this.#allowed = 'none'
@@ -63,9 +66,11 @@ export class Availability {
   }
 
   /**
-   * Records that a lineage (one history of a collection) is in use, and reports a violation if it is an additional one
-   * that no fault or operation explains. A lineage is in use once it has accepted a write, or once a replica has moved
-   * to it from its parent lineage.
+   * Records that a lineage (one history of a collection) is in use. A lineage counts as in use once it has accepted a
+   * write, or once a replica has moved to it from its parent lineage.
+   *
+   * A collection should normally have only one lineage. So this method reports a violation for each further one, unless
+   * a fault or an operation explains it.
    */
   sawLineage(collection: string, lineage: string): void {
     const known = ensure(this.#lineages, collection, () => new Set())
@@ -80,8 +85,11 @@ export class Availability {
   }
 
   /**
-   * Reports a violation if a pending call has been waiting too long. Returns false, without checking, if the simulation
-   * currently sets no time limit for the call. Use it only for calls on a replica that has been online before.
+   * Reports a violation if a pending call has been waiting too long. Returns whether the call was checked. It is not
+   * checked if the simulation currently tolerates any delay, or if the call was made before the group had recovered
+   * from the last disruption.
+   *
+   * Use this method only for calls on a replica that has been online before.
    */
   checkWait(collection: string, call: RecordedCall): boolean {
     if (!this.isCalm || call.at < this.#settledAt) return false
@@ -102,11 +110,11 @@ export class Availability {
     turn.lastEndedAt = call.endedAt
     turn.lastCalledAt = Math.max(turn.lastCalledAt, call.at)
     const [before, other] = [turns.at(-3), turns.at(-2)]
-    // Look for two lineages that both accept writes. The sign is three consecutive turns, where a turn is a series of
-    // results from one lineage: this lineage (`before`), another one (`other`), then this one again.
+    // Detect two lineages that both accept writes. A "turn" is a series of consecutive call results from one lineage.
+    // The pattern to find is three turns in a row: this lineage (`before`), another one (`other`), then this one again.
     //
-    // The order of the results is not proof enough, because a result can arrive late. So the second and third turn must
-    // each include a call that began after the first result of the preceding turn had arrived.
+    // A result that merely arrives late could produce the same pattern. So the second and the third turn must each
+    // include a call that began after the first result of the preceding turn had arrived.
     if (before?.lineage !== lineage || other === undefined) return
     if (other.lastCalledAt <= before.firstEndedAt || call.at <= other.firstEndedAt) return
     const pair = `${collection}: the lineages ${[lineage, other.lineage]

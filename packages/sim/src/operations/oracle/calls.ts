@@ -41,7 +41,10 @@ export const writeText = ({ method, args }: Pick<DrawnWrite, 'method' | 'args'>)
 
 export const versionText = ({ lineage, index }: Version): string => `${lineage.slice(0, 6)}@${index}`
 
-/** The calls on one collection, and their executions. */
+/**
+ * A record of the write calls that were made on one collection, and of each time that a replica executed one of those
+ * writes.
+ */
 export class CallLog {
   readonly #reporter: RunReporter
   readonly #name: string
@@ -69,15 +72,17 @@ export class CallLog {
 
   /**
    * Returns how many of the `missing` entries are really lost. An entry does not count as lost if a call may have
-   * removed it without the simulator noticing. `isBounded` is true if the collection has a capacity, so that an
-   * insertion can also remove an entry, by evicting it.
+   * removed it without the simulator noticing.
    *
-   * A call can run unnoticed as follows:
-   * 1. The simulator learns of executed calls through `changes()`, but a closing process no longer reports changes.
-   * 2. A call runs only on such a process.
-   * 3. The other replicas receive its effect in a snapshot, so they do not report the call either.
+   * The simulator learns that a call has run only from the `changes()` of a replica. So it can miss a call like this:
+   * 1. A process begins to close, and stops reporting changes.
+   * 2. The call runs on that process, and on no other.
+   * 3. The other replicas receive the call's effect as part of a snapshot, so they do not report the call either.
    *
-   * This is possible only for a call that began before the time `blindUntil`.
+   * Only a call that began before the time `blindUntil` can have been missed.
+   *
+   * `isBounded` is true if the collection has a capacity. A missed insertion can then explain a missing entry too,
+   * because it may have evicted that entry.
    */
   unexplained(missing: readonly { readonly key: number; readonly at: number }[], blindUntil: number, isBounded: boolean): number {
     let rest = [...missing]
@@ -97,10 +102,12 @@ export class CallLog {
   }
 
   /**
-   * Checks that every execution of a write can be explained by a call. Normally, the caller received the result of that
-   * execution. Otherwise, there must be a matching call of one of two kinds:
-   * - a call that is still pending, or whose outcome is unknown;
-   * - a call that was in flight when the group split, and that returned a result from another lineage.
+   * Checks that every execution of a write was caused by a call. Normally a caller has received the result of that
+   * execution, which is proof enough. If none has, there must be a call with the same method and arguments that
+   * explains it:
+   * - a call that is still pending, or whose outcome is unknown; or
+   * - a call that was in flight when the group split. It may have run in both lineages, and returned the result from
+   *   the other one.
    */
   checkRuns(): void {
     for (const [text, { calls, runs }] of this.#alike) {

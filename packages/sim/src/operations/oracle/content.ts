@@ -4,7 +4,10 @@ import type { OperationsKind } from '../plan.ts'
 export interface WriteEffect {
   readonly added: number[]
   readonly removed: number[]
-  /** Values that a `swap` moved, or that `updatePriority` wrote again. */
+  /**
+   * Values that the write affected without adding or removing them: those that a `swap` moved, or whose priority
+   * `updatePriority` set.
+   */
   readonly touched: number[]
 }
 

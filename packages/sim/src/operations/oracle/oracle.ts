@@ -16,14 +16,18 @@ type Fact = number
 /** One copy of a collection's data: in the memory of a process, or on a disk. */
 export class DataCopy {
   /**
-   * Every insertion and removal that this copy is known to have seen, with the virtual time in ms at which it saw each.
+   * The insertions and removals of values that this copy of the data is known to have seen. Each maps to the virtual
+   * time at which the copy saw it, in ms.
    */
   readonly facts = new Map<Fact, number>()
   isAlive = true
 }
 
 interface Value {
-  /** The calls that wrote this value. There are several only if a Set's element is inserted again. */
+  /**
+   * The calls that wrote this value. Normally there is exactly one. In a Set, the same element can be inserted again,
+   * which adds another call.
+   */
   readonly calls: RecordedCall[]
   key: number | undefined
   /** The last time that any replica removed the value, or reported it as lost in a merge (displaced). */
@@ -39,12 +43,14 @@ interface Value {
 const UNSYNCED_MS = 100
 
 /**
- * Checks that one collection neither loses nor resurrects values. It records the insertions and removals (called facts)
- * that each replica has seen, and checks that the collection's state reflects them. It observes only calls, changes and
- * states, never the library's internal metadata.
+ * Checks that one collection loses no values, and that removed values do not come back. It records the insertions and
+ * removals (called facts) that each replica has seen, and checks that the collection's state reflects them. It observes
+ * only calls, changes and states, never the library's internal metadata.
  *
- * It assumes that a replica comes online only after all its data has been merged into its current lineage. From then
- * on, every fact that the replica has seen must hold in that lineage, and vice versa.
+ * It assumes that a replica comes online only after all its data has been merged into its current lineage. So from the
+ * moment a replica is online, both of these must be true:
+ * - The lineage's state reflects every fact that the replica has seen.
+ * - The replica's state reflects every fact that holds in the lineage.
  */
 export class Oracle {
   readonly kind: OperationsKind
@@ -96,9 +102,9 @@ export class Oracle {
   }
 
   /**
-   * Records that a replica has applied a write. `copy` is the simulator's record of the insertions and removals that
-   * this replica has seen. `isCurrent` is true if the replica is online. In that case, the write's insertions and
-   * removals are also added to the record of the replica's lineage.
+   * Records that a replica has applied a write. The values that the write inserted and removed are noted in `copy`, the
+   * simulator's record of what this replica has seen. If the replica is online (`isCurrent`), they are also noted in a
+   * similar record for the replica's lineage.
    */
   applied(copy: DataCopy, write: Pick<DrawnWrite, 'method' | 'args'>, version: Version, effect: WriteEffect, isCurrent: boolean): void {
     const { added, removed, touched } = effect
@@ -121,9 +127,11 @@ export class Oracle {
       this.#value(loser).droppedAt = this.#reporter.now
       if (kept !== undefined) this.#value(kept).successorOf.add(loser)
       this.#learn(copy, loser)
-      // Record that the losing value was removed; a negated value stands for its removal. Skip this if the winner has
-      // the same value, because the value is then still present. That can happen in a priority queue, where two
-      // conflicting entries may differ only in priority.
+      // Record that the value that lost the merge conflict was removed. The checker writes the removal of a value as
+      // its negative, here `-loser`.
+      //
+      // Skip this if the winning entry has the same value, because the value is then still present. That can happen in
+      // a priority queue, where two conflicting entries may differ only in priority.
       if (loser !== kept) this.#learn(copy, -loser)
     }
     for (const [key, value] of content.entries()) {
@@ -134,7 +142,8 @@ export class Oracle {
   }
 
   /**
-   * Checks the state of an online replica against all insertions and removals that the replica or its lineage has seen.
+   * Checks that the state of an online replica reflects all insertions and removals that it should know of. These are
+   * the ones that the replica has seen itself, and those that its lineage had seen up to the replica's version.
    */
   checkOnline(copy: DataCopy, version: Version, content: Content, name: string): void {
     const lineage = this.#lineage(version)
@@ -144,19 +153,19 @@ export class Oracle {
   }
 
   /**
-   * Removes the most recent insertions and removals from the record of a replica's on-disk data (`copy`). Called when
-   * the replica's process is killed, because those changes may not have been synced to disk.
+   * Updates the simulator's record of what a replica's disk holds (`copy`), after the replica's process was killed. The
+   * most recent insertions and removals may not have been synced to disk, so they are deleted from that record.
    */
   dropUnsynced(copy: DataCopy): void {
     for (const [fact, at] of copy.facts) if (at > this.#reporter.now - UNSYNCED_MS) copy.facts.delete(fact)
   }
 
   /**
-   * Called when a copy of the data is destroyed. Finds the insertions and removals that no surviving copy has seen, and
-   * makes the checker tolerate their loss.
+   * Makes the checker tolerate the loss of the insertions and removals that no surviving copy of the data has seen.
+   * Called when a copy (in a process's memory or on a disk) is destroyed.
    *
-   * The method is not called if the data must outlive the destroyed copy. That is the case if a majority preserves the
-   * data, or if the data was handed over to another member.
+   * The simulator skips this call when no loss is acceptable: when a majority of the voters still has the data, or when
+   * the stopped process has handed its data over to another member.
    */
   forfeitOrphans(): void {
     const alive = this.#copies.filter(({ isAlive }) => isAlive)
@@ -170,11 +179,11 @@ export class Oracle {
    */
   checkEnd(content: Content): void {
     const present = new Set(content.entries().map(([, value]) => value))
-    // Work out which insertions and removals (facts) the final state must reflect. It must reflect all of them, except
-    // those in `#forfeited`, which were lost when the last copy of the data that held them was destroyed.
+    // Work out which insertions and removals (facts) the final state must reflect. These are all recorded facts, except
+    // those in `#forfeited`. A fact is put there when the last copy of the data that was known to hold it is destroyed.
     //
-    // A fact in `#forfeited` is required after all if a surviving copy turns out to have seen it. The copies are asked
-    // because nothing else proves that a removal was committed.
+    // If a surviving copy turns out to have seen such a fact, the fact is required after all. This is decided by
+    // looking at the copies, because nothing else proves that a removal was committed.
     const alive = this.#copies.filter(({ isAlive }) => isAlive)
     const owed = [...this.#facts].filter((fact) => !this.#forfeited.has(fact) || alive.some(({ facts }) => facts.has(fact)))
     this.#check(new Set(owed), content, 'the final state')
@@ -185,8 +194,9 @@ export class Oracle {
       if (wasShown && calls.every(({ state, spansLeaders }) => state === 'unsent' || (state === 'refused' && !spansLeaders))) {
         this.#reporter.violate('refusals-hold', `${this.#describe(number)} was stored, although its call was refused or never sent`)
       }
-      // A value must be present if a repeated insert of it was acknowledged late enough. `since` is the last time at
-      // which the value could have been removed or lost.
+      // Check values that were inserted more than once. `since` is the last time at which the value could have been
+      // removed or lost. If a repeated insert was made after that time and was acknowledged, the final state must
+      // contain the value.
       const since = Math.max(droppedAt ?? Infinity, this.#lastLossAt, this.blindUntil)
       if (!present.has(number) && calls.slice(1).some(({ state, at }) => state === 'acknowledged' && at > since)) {
         this.#reporter.violate('nothing-lost', `the final state lacks ${this.#describe(number)}, which was inserted again`)

@@ -67,7 +67,8 @@ export class StreamConsumer implements Consumer<unknown>, UpstreamHost {
   #invalid = 0
   #invalidWarnedAt = Number.NEGATIVE_INFINITY
   /**
-   * The total of missed items at which the next warning about them is logged. This threshold grows by powers of ten.
+   * Threshold for the next warning about missed items. The warning is logged when the total number of items that this
+   * consumer has missed reaches this value. The threshold then grows to a higher power of ten.
    */
   #nextWarning = 1
   readonly #faults = new Set<number>()

@@ -3,9 +3,10 @@ import type { Clock, PeerId } from '@mosaik/core'
 import { HANDSHAKE_TIMEOUT_MS, PENDING_HANDSHAKES } from '../../wire/protocol.ts'
 
 /**
- * Maximum number of concurrent subscription handshakes with one peer; further ones wait. This is only half of the
- * peer's own limit. The margin is needed because the peer may still be checking handshakes that this node has
- * abandoned.
+ * Maximum number of concurrent subscription handshakes with one peer; further ones wait.
+ *
+ * This is only half of what the peer allows. A handshake that this node has abandoned may still be in progress at the
+ * peer, where it still counts towards the peer's limit.
  */
 const MAX_HANDSHAKES = PENDING_HANDSHAKES.perPeer / 2
 

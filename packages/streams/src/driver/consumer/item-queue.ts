@@ -68,9 +68,13 @@ export class ItemQueue {
   }
 
   /**
-   * Implements `next()` for an async iterator, which `iteration` identifies. Resolves to the next item. Resolves to
-   * `END` instead if the queue is closed, or if `leave(iteration)` is called during the wait. This method takes no
-   * abort signal, because that would add a listener for every wait.
+   * Implements `next()` for an async iterator over this queue. `iteration` is an object that identifies that iterator.
+   *
+   * Resolves to the next item. Resolves to `END` instead if the queue is closed, or if `leave(iteration)` is called
+   * during the wait.
+   *
+   * Use `leave` to cancel a wait. This method takes no abort signal, because it would have to add a listener to the
+   * signal for every wait.
    */
   step(iteration: object): Promise<IteratorResult<unknown, undefined>> {
     if (this.#closed !== undefined) return Promise.resolve(END)

@@ -37,8 +37,8 @@ export interface Subscriber {
    * Called with each item. Unless `isOwned` is true, the bytes are valid only during the call, and must not be
    * modified.
    *
-   * The item is delivered even if the subscriber's queue is full. `lagging` is the producer's policy for slow
-   * consumers, from which the subscriber decides what to do in that case.
+   * The item is delivered even if the subscriber's queue is full. The subscriber must then decide itself what to do
+   * with the item. It follows `lagging`, the producer's policy for slow consumers.
    */
   onItem(bytes: Uint8Array, lagging: Lagging, isOwned: boolean): void
   /**
@@ -158,7 +158,10 @@ export class Subscription {
     return link.closed
   }
 
-  /** Called when a new connection to the producer is established. Skips the delay before the next attempt to resume. */
+  /**
+   * Called when a new connection to the producer is established. If this subscription lost its connection and is
+   * waiting to retry, it retries at once.
+   */
   reachable(): void {
     this.#wake()
   }
@@ -167,8 +170,8 @@ export class Subscription {
    * Runs the subscription: connects to the producer, and reconnects after a lost connection. A producer keeps a
    * disconnected subscription for at most `KEEP_MS`, so the attempts to reconnect stop after that time.
    *
-   * The producer's initial flow-control credit is computed from the free queue space of the consumers that currently
-   * share this subscription.
+   * On connecting, this node tells the producer how much it may send at first (flow-control credit). That amount
+   * depends on the free queue space of the local consumers that share this subscription.
    */
   async run(): Promise<void> {
     const { clock, prng } = this.#options.context
@@ -247,9 +250,9 @@ export class Subscription {
   #subscribe(producer: PeerId): Uint8Array {
     const { context, stream, where } = this.#options
     const { endpoint, discovery } = context
-    // Start with the cautious amount of credit: only as much as the fullest local consumer queue has room for. More
-    // would be safe only if the producer does not wait for slow consumers, and this node may not know yet whether it
-    // does.
+    // Choose the initial credit: how much the producer may send. Several local consumers may share this subscription.
+    // If the producer waits for slow consumers, the credit must fit into the fullest of their queues. This node may not
+    // know yet whether the producer waits, so it assumes that it does (`true`).
     const credit = commonCapacity(
       this.#subscribers.map(({ room }) => room),
       true,

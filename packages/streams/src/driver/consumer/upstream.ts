@@ -23,7 +23,10 @@ export interface UpstreamHost {
    * rule or a codec, because that code may close the consumer.
    */
   readonly isClosed: boolean
-  /** Decodes and queues an item. The codec may keep or change the bytes if `isOwned`. Throws if the item is invalid. */
+  /**
+   * Decodes an item and adds it to the consumer's queue. `isOwned` is true if nothing else uses `bytes`, so that the
+   * codec may keep or modify them. Throws if the item is invalid.
+   */
   deliver(bytes: Uint8Array, upstream: Upstream, isOwned: boolean): void
   /** Called when an item cannot be decoded, or does not fit the schema. */
   onInvalid(error: unknown, peerId: PeerId): void
@@ -100,7 +103,10 @@ export class Upstream implements Subscriber {
     return { items: Math.max(0, this.bufferSize - this.#queued), bytes: Math.max(0, WINDOW_BYTES - this.#queuedBytes) }
   }
 
-  /** Handles the producer's newest entry, or undefined if the producer has left the catalog. */
+  /**
+   * Handles a change to the producer's catalog entry. `entry` is the newest version, or undefined if the producer has
+   * left the catalog.
+   */
   update(entry: PeerEntry | undefined): void {
     const before = this.#entry
     this.#entry = entry
@@ -134,7 +140,7 @@ export class Upstream implements Subscriber {
   connected(): void {
     this.#subscription?.reachable()
     if (!this.#lost) return
-    this.#retry.reset() // Reset the backoff, whose delay has grown during the outage. Otherwise, if the next attempt failed, the retry after it would wait for that long delay.
+    this.#retry.reset() // Reset the backoff, whose delay has grown during the outage. If the attempt below fails, the next retry should follow soon.
     if (this.#phase !== 'waiting' && this.#phase !== 'dormant') return
     this.#consider(false)
     if (this.#phase === 'waiting' || this.#phase === 'dormant') this.#connect()
@@ -174,7 +180,7 @@ export class Upstream implements Subscriber {
   }
 
   onItem(bytes: Uint8Array, lagging: Lagging, isOwned: boolean): void {
-    if (this.#subscription === undefined) return // several local consumers share the subscription; one that received this item earlier has unsubscribed this consumer in its callback
+    if (this.#subscription === undefined) return // This consumer was unsubscribed while the item was being delivered. Several local consumers share one subscription and get each item in turn, so an earlier consumer's callback can do that.
     const isFull = this.#queued >= this.bufferSize || this.#queuedBytes >= WINDOW_BYTES
     if (isFull && lagging === 'drop') return this.onDropped(1, lagging)
     if (isFull && lagging === 'disconnect') return this.#leaveTooSlow(this.#subscription)
@@ -191,7 +197,7 @@ export class Upstream implements Subscriber {
     this.#queued += 1
     this.#queuedBytes += bytes
     const channel = this.channel
-    if (channel === undefined) return // the application's codec may have closed the consumer
+    if (channel === undefined) return // the channel can be gone here, because the application's codec may have closed the consumer while it decoded the item
     channel.datums += 1
     channel.bytes += bytes
   }
@@ -311,9 +317,11 @@ export class Upstream implements Subscriber {
     channel?.terminate(held)
     this.#host.onFault(reason, this.peerId)
     context.logger.debug('channel to %s ended: %s %s', this.peerId, reason.name, reason.detail ?? '')
-    // A connection that has lasted long normally resets the retry backoff, so `#planNext` gets the time at which it was
-    // established. Withhold that time if the connection delivered no items and was closed with `TooSlow`. This
-    // consumer's queue was then still full, so the connection was not a success.
+    // `proven` is the time at which the ended connection was established. `#planNext` uses it to reset the retry
+    // backoff if the connection lasted long.
+    //
+    // Pass undefined instead if the connection delivered no items and was closed with `TooSlow`. This consumer's queue
+    // was full all that time, so the connection must not count as a success, however long it lasted.
     const proven = this.#slow && channel?.datums === 0 ? undefined : channel?.connectedAt
     if (this.#entry?.streams.has(this.#host.stream) === true) this.#planNext(reason, proven)
     else this.#cancelExpiry()
@@ -346,9 +354,9 @@ export class Upstream implements Subscriber {
   /**
    * Whether the consumer was disconnected for being slow, but has since emptied its queue.
    *
-   * Such a consumer must never give up reconnecting. After giving up, a slow consumer tries again only when the
-   * application reads a queued item. With an empty queue, there is nothing to read, so it would stay disconnected
-   * forever.
+   * In that state, the consumer must not give up reconnecting. A slow consumer that has given up makes its next attempt
+   * only when the application reads an item from the queue. An empty queue has no item to read, so the consumer would
+   * stay disconnected forever.
    */
   get #hasCaughtUp(): boolean {
     return this.#slow && this.#queued === 0

@@ -112,9 +112,9 @@ export class SubscriptionAcceptor {
   }
 
   /**
-   * Whether the peer may be failing admission only because this node's copy of its catalog entry is outdated. If so, a
-   * catalog sync might get it admitted. True if the copy fails the `require` rules or ticket checks, and the peer's
-   * request shows that a newer entry exists.
+   * Whether a catalog sync might get a refused peer admitted. That is the case if both of these hold:
+   * - This node's copy of the peer's catalog entry fails the `require` rules or the ticket checks.
+   * - The peer's request shows that a newer version of that entry exists.
    */
   #isOutdated(peerId: PeerId, { version }: Subscribe, rules: PeerRules): boolean {
     const entry = this.#known(peerId)

@@ -120,10 +120,12 @@ export class Downstream implements Countable {
     this.grace = new GracePeriod({
       clock: context.clock,
       sent: this.channel,
-      // `from` is the earliest time at which the producer may wait for this consumer when the consumer's queue is full.
-      // It is later for a consumer that was disconnected for being too slow (`missed > 0`): the producer does not wait
-      // for it during the first `STABLE_CONNECTION_MS`. Otherwise the slow consumer would delay the other consumers
-      // each time it reconnects.
+      // When a consumer's queue is full, the producer may wait for that consumer. `from` is the earliest time at which
+      // it does so.
+      //
+      // Normally that is now. But if this consumer was disconnected earlier for being too slow (`missed > 0`), the
+      // producer does not wait for it during the first `STABLE_CONNECTION_MS`. Otherwise it would delay the other
+      // consumers each time it reconnects.
       from: context.clock.monotonic() + (options.missed > 0 ? STABLE_CONNECTION_MS : 0),
       rtt: () => context.rttOf(entry.peerId),
       onSpent: () => this.#host.onRoom(),
@@ -134,8 +136,10 @@ export class Downstream implements Countable {
   }
 
   /**
-   * Whether the queue can take another item. While the connection is lost, the queue may grow beyond `bufferSize`: the
-   * consumer may have crashed, and should not block sends to the other consumers.
+   * Whether this consumer's queue can take another item. The queue normally holds `bufferSize` items.
+   *
+   * While the connection is lost, higher limits apply. The consumer may have crashed, and its full queue would
+   * otherwise block the producer's sends to all other consumers.
    */
   get hasRoom(): boolean {
     const { waiting, bytes } = this.#backlog
@@ -272,11 +276,12 @@ export class Downstream implements Countable {
   }
 
   /**
-   * Ends the subscription and releases its resources.
+   * Ends the subscription and releases its resources. It takes two close reasons:
+   * - `reason` is why this node ends the subscription. It is passed to the local producer.
+   * - `closed` is the reason with which the link actually closed. The application sees this one on `channel`, the
+   *   object that describes the subscription.
    *
-   * `reason` is this node's reason for ending it, and is passed to the local producer. `closed` is the reason with
-   * which the link actually closed, and the subscription's channel reports that one. The two can differ if the
-   * consumer's node closed the link first.
+   * The two can differ if the consumer's node closed the link first.
    */
   #end(reason: CloseReason, closed: CloseReason | Promise<CloseReason> = reason): void {
     if (this.#over) return
@@ -319,12 +324,12 @@ export class Downstream implements Countable {
     const { items, bytes } = this.#window
     if (items > MAX_CREDIT_ITEMS || bytes > WINDOW_BYTES)
       throw protocolViolation('the consumer granted more flow-control credit than the protocol allows')
-    // The producer keeps sent items until the consumer node acknowledges them. A consumer node that grants credit
-    // (permission to send more) but never acknowledges could therefore exhaust the producer's memory. To prevent that,
-    // limit the sum of unused credit and unacknowledged items.
+    // Limit the sum of unused credit (permission to send more items) and unacknowledged items. The producer keeps each
+    // sent item until the consumer node acknowledges it. Without the limit, a consumer node that keeps granting credit
+    // but never acknowledges could exhaust the producer's memory.
     //
-    // The limit is twice the maximum credit, because a correct consumer node may make one grant that acknowledges
-    // nothing. That happens if it has not yet received the id for resuming the subscription.
+    // The limit is twice the maximum credit, because even a correct consumer node may grant credit once without
+    // acknowledging anything. It does so if the id for resuming the subscription has not reached it yet.
     if (items + sent > 2 * MAX_CREDIT_ITEMS || bytes + sentBytes > 2 * WINDOW_BYTES)
       throw protocolViolation('the consumer keeps granting credit without acknowledging the items it received')
   }

@@ -104,7 +104,10 @@ export class Fanout {
     return this.#waiting.size === 0 && this.#take(datum, bytes, false) ? OK : { ok: false, reason: 'full', datum }
   }
 
-  /** Completes as many waiting sends as possible. Called when the consumers or their free space have changed. */
+  /**
+   * Completes as many waiting `send` calls as possible. Called when the set of consumers has changed, or the free space
+   * in their queues.
+   */
   settle(): void {
     if (this.#settling || this.#closed) return
     this.#settling = true
@@ -163,8 +166,8 @@ export class Fanout {
   }
 
   /**
-   * Whether a send should wait briefly, to give consumers with a full queue time to catch up. This applies when other
-   * consumers still have room. Each consumer's `GracePeriod` limits how long sends wait for it.
+   * Whether a send should wait briefly, because some consumers have a full queue while others still have room. The wait
+   * gives the slow consumers time to catch up. Each consumer's `GracePeriod` limits how long sends wait for it.
    *
    * With `lagging: 'drop'`, the send does not wait at all if at least one consumer on another node has room.
    */

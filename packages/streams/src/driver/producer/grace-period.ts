@@ -17,8 +17,8 @@ export interface GracePeriodOptions {
   /** Live counts of the items and bytes sent to the consumer. */
   readonly sent: { readonly datums: number; readonly bytes: number }
   /**
-   * Monotonic time from which sends may wait for this consumer when its queue is full. Before that time, the consumer
-   * is treated as slow at once.
+   * Monotonic time at which this consumer becomes entitled to a grace period. From then on, sends wait for a while if
+   * the consumer's queue is full. Before that time, a full queue makes the consumer count as slow at once.
    */
   readonly from: number
   readonly rtt: () => number | undefined

@@ -36,7 +36,10 @@ export class MissedItems {
     for (const [key, absence] of this.#absent) if (absence.peerId === peerId) this.#absent.delete(key)
   }
 
-  /** Stops counting missed items for a subscription that has reconnected, and returns their number. */
+  /**
+   * Called when a subscription has reconnected. Returns the number of items that it missed while it was disconnected,
+   * and stops counting for it.
+   */
   end(key: string): number {
     const missed = this.#absent.get(key)?.missed ?? 0
     this.#absent.delete(key)

@@ -54,9 +54,10 @@ export class StreamProducer implements Producer<unknown> {
   #writable: WritableStream<unknown> | undefined
   readonly #closing = createClosing()
   /**
-   * A function that cancels the timer for a warning that a send has waited too long for consumers. It stays set after
-   * the warning has been logged, so that the warning is not scheduled again for the same wait. Otherwise it is
-   * undefined while no timer is running.
+   * The function that cancels the timer for the warning that a send has waited too long for consumers. Undefined if no
+   * such timer has been started for the current wait.
+   *
+   * The field stays set after the timer has fired. That prevents a second warning about the same wait.
    */
   #cancelLateWarning: (() => void) | undefined
   /** Whether the warning about a consumer with a different stream definition has already been logged. */
@@ -221,9 +222,11 @@ export class StreamProducer implements Producer<unknown> {
   }
 
   /**
-   * Ends a subscription that this producer is keeping so that a disconnected peer can resume it. Called when that peer
-   * subscribes again, and its request fails a rule or ticket check. Only the subscription with the same filter as the
-   * refused request is ended.
+   * Ends a suspended subscription: one whose consumer has disconnected, and which this producer keeps so that it can be
+   * resumed.
+   *
+   * Called when that consumer subscribes again, but is refused by the producer's rules or by a ticket check. Only the
+   * subscription with the same filter as the refused request is ended.
    */
   dismiss(peerId: PeerId, subscribe: Subscribe, reason: CloseReason): void {
     const key = subscriptionKey(peerId, subscribe)

@@ -61,8 +61,8 @@ class Reader {
   }
 
   /**
-   * Reads a dictionary key. Throws for a name that every JavaScript object inherits, such as `constructor`.
-   * `bittorrent-dht` would mistake such a name for a field.
+   * Reads a dictionary key. Throws for a name that every JavaScript object inherits, such as `constructor`. The library
+   * `bittorrent-dht` could not tell such a key from the inherited property of the same name.
    */
   #key(): string {
     const key = this.#string()

@@ -51,11 +51,12 @@ const isRecent = (own: MainlineRecord, record: MainlineRecord | undefined): bool
  * Chooses the slot in which this node publishes its record, `own`. A slot is one of a fixed set of DHT keys that all
  * nodes of the network share. Returns a list of one slot, or an empty list if nothing should be written.
  *
- * 1. If a slot already holds this node's record, that slot is chosen if the record is outdated. Otherwise nothing is
- *    written.
- * 2. If no slot holds it, a slot is chosen that is empty or holds an old record.
- * 3. If there is no such slot, the node may overwrite any slot, but only if it reaches none of the peers listed in the
- *    slots (`isIsolated`).
+ * The first rule that applies decides:
+ * 1. If a slot already holds an up-to-date record of this node, write nothing.
+ * 2. If a slot holds an outdated record of this node, choose that slot.
+ * 3. If a slot is empty or holds another node's old record, choose such a slot.
+ * 4. If this node reaches none of the peers listed in the slots (`isIsolated`), choose any slot and overwrite it.
+ * 5. Otherwise write nothing.
  *
  * @param slots the slots that could be read; `record` is undefined if a slot is empty or malformed
  * @param random a number in [0, 1), so that nodes that choose at the same time pick different slots
