@@ -50,7 +50,7 @@ export function besideService(command: ProgramCommand, inherited: ReadonlySet<Se
 async function connect(run: Run, inherited: ReadonlySet<Setting>, overrides: Parameters<Run['connect']>[0]): ReturnType<Run['connect']> {
   const { options, logger } = run
   const identity = inherited.has('secret') && !(await isIdentityFree(run)) && { secretKey: generateSecretKey() }
-  if (identity !== false) logger.info('MOSAIK_SECRET may be the identity of a running node; using a new random identity')
+  if (identity !== false) logger.info('a running node may already use the key in MOSAIK_SECRET, so this command uses a new random key')
   // Ignore the announce addresses that come from the environment if this node listens on ports that the OS assigns.
   // Those addresses name fixed ports, so peers that dial them would not reach this node.
   const unannounced = inherited.has('announce') && { announce: [] }

@@ -108,7 +108,7 @@ describe('an import refuses, with the line,', () => {
     ['a repeated field', '{\n"a": 1,\n"\\u0061": 2\n}', /:3: the field "a" appears twice, first in line 2/],
     ['a repeated inner field', second('[{"x":1,"x":2}]'), /:2: the field "x" appears twice/],
     ['a misspelt key', '{"kye":"a","value":1}', /:1: the field key is missing/],
-    ['a misspelt value', '{"key":"a","value":1}\n{"key":"b","vaule":1}', /:2: the field value is missing/],
+    ['a misspelt value', '{"key":"a","value":1}\n{"key":"b","vaule":1}', /:2: the field "value" is missing/],
     ['an array without keys', '[{"a":1}]', /:1: the field key is missing/],
     ['a broken object', '{"key":"a","value":1}\n{"key":"b"\n', /:2: .*JSON/],
     ['a long integer', second('12345678901234567890'), /:2: 12345678901234567890 has more digits/],

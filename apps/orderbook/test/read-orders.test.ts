@@ -171,9 +171,9 @@ describe('numbering', () => {
       [7, 6, 1],
     ])
     expect(bad).toEqual([
-      expect.stringContaining(':6: order is 7; no earlier line of this trader has this sequence'),
+      expect.stringContaining(':6: the order to cancel is 7, but no earlier line of this trader has this sequence'),
       expect.stringContaining(":8: sequence is 21; it must be above 21, this trader's previous sequence"),
-      expect.stringContaining(':9: order is 4; no earlier line of this trader has this sequence'),
+      expect.stringContaining(':9: the order to cancel is 4, but no earlier line of this trader has this sequence'),
     ])
   })
 })

@@ -92,7 +92,10 @@ export function define<State, Reader, Writer>(
 export function partsOf<Reader, Writer>(definition: Definition<Reader, Writer>): CollectionDefinitionParts<unknown, Reader, Writer> {
   const parts = (definition as { [PARTS]?: CollectionDefinitionParts<unknown, Reader, Writer> } | null | undefined)?.[PARTS]
   if (parts === undefined)
-    throw new MosaikError('ERR_INVALID_OPTION', 'not a collection definition; create one with defineMap(name) or another define function')
+    throw new MosaikError(
+      'ERR_INVALID_OPTION',
+      'the argument is not a collection definition; create one with defineMap(name) or another define function',
+    )
   return parts
 }
 

@@ -101,7 +101,7 @@ describe('metrics', () => {
   test('a name keeps its kind, also across dots and underscores', () => {
     const metrics = createMetrics()
     metrics.counter('a.b')
-    expect(caught(() => metrics.gauge('a.b')).message).toBe('the metric a.b is a counter; it cannot be a gauge too')
+    expect(caught(() => metrics.gauge('a.b')).message).toBe('the metric a.b is already a counter, so it cannot be registered as a gauge')
     expect(caught(() => metrics.histogram('a_b')).code).toBe('ERR_INVALID_OPTION')
   })
 

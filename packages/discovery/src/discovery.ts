@@ -217,7 +217,7 @@ class DiscoveryHandle implements Discovery {
   }
 
   #assertOpen(what: string): void {
-    if (this.#closed) throw new MosaikError('ERR_CLOSED', `${what}: this discovery was closed`)
+    if (this.#closed) throw new MosaikError('ERR_CLOSED', `${what} failed: this node's discovery service was closed`)
   }
 }
 

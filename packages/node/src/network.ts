@@ -93,7 +93,9 @@ export async function buildNetwork(endpoint: Endpoint, options: LayerOptions, li
     get discovery() {
       if (ended.signal.aborted && !isReadAfterClose) {
         isReadAfterClose = true
-        endpoint.logger.warn('network.discovery was read after the network was closed, and no longer changes; close the network later')
+        endpoint.logger.warn(
+          'network.discovery was read after the network was closed, so its data no longer changes; close the network after its last use',
+        )
       }
       return discovery
     },

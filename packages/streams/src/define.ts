@@ -41,6 +41,7 @@ export function defineStream<T, Input = never>(
 /** Returns the codec and defaults of a definition. Throws `ERR_INVALID_OPTION` unless `defineStream` created it. */
 export function streamPartsOf(definition: StreamDef<unknown>): StreamDefinitionParts {
   const parts = (definition as { [PARTS]?: StreamDefinitionParts } | null | undefined)?.[PARTS]
-  if (parts === undefined) throw new MosaikError('ERR_INVALID_OPTION', 'not a stream definition; create one with defineStream(name)')
+  if (parts === undefined)
+    throw new MosaikError('ERR_INVALID_OPTION', 'the argument is not a stream definition; create one with defineStream(name)')
   return parts
 }

@@ -94,7 +94,7 @@ class NodeStreams implements Streams, PeerFollower {
     if (this.#context.discovery.isHidden === true)
       throw new MosaikError(
         'ERR_INVALID_OPTION',
-        'this node is hidden, and producers serve only nodes in their catalog; to consume streams, start the node without discovery.hidden',
+        'cannot consume a stream: this node is hidden, and producers serve only nodes that they have discovered; start it without discovery.hidden',
       )
     const parts = streamPartsOf(definition)
     const settings = consumerSettings(parts.defaults, options as ConsumerOptions<unknown>, this.#backoff)

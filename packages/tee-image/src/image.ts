@@ -165,7 +165,7 @@ async function readBase(options: ImageOptions, output: string): Promise<Base> {
   const now = systemClock.now()
   const snapshot = checkSnapshot(options.snapshot, now)
   if (snapshot !== undefined && base !== 'ubuntu')
-    throw new MosaikError('ERR_INVALID_OPTION', "snapshot applies only to the base 'ubuntu'; remove the option")
+    throw new MosaikError('ERR_INVALID_OPTION', "the option snapshot is set, but applies only to the base 'ubuntu'; remove it")
   if (typeof base !== 'string')
     return { files: await readRootfs(check.text('base.rootfs', base?.rootfs)), kernel: undefined, firmware: undefined, modules }
   const { repositories, keys } = distributionOf(base)
@@ -195,7 +195,7 @@ async function filesOf(
 ): Promise<FileTree> {
   const wrong = Object.keys(env).find((name) => !VARIABLE.test(name))
   if (wrong !== undefined)
-    throw new MosaikError('ERR_INVALID_OPTION', `env has the name ${JSON.stringify(wrong)}, which is not a variable name`)
+    throw new MosaikError('ERR_INVALID_OPTION', `env has the name ${JSON.stringify(wrong)}, which is not a valid environment variable name`)
   const program = await readProgram(check.text('entry', entry))
   for (const [path, file] of program.files) put(tree, path, file)
   // Do not overwrite libraries that the image already has. The image's own programs need them, and the build machine's

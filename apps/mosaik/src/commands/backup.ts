@@ -139,7 +139,10 @@ async function load(run: Run<RestoreFlags>): Promise<void> {
       progress.finish(each, `${formatCount(written)} written, ${formatCount(removed)} removed`)
       output.value({ ...factsOf(each), written, removed, differing })
       if (hasOtherOptions)
-        logger.warn('%s is now defined with options or a secret that differ from those in the backup', collectionTitle(each))
+        logger.warn(
+          '%s was restored, but its options or secret in the running program differ from those in the backup',
+          collectionTitle(each),
+        )
       if (differing > 0) logger.warn('%s was written to during the restore and differs from the file in %s; for an exact and verified copy, stop the writers and repeat the restore', collectionTitle(each), plural(differing, 'entry', 'entries')) // prettier-ignore
     },
   })

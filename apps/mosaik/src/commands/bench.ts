@@ -79,7 +79,10 @@ async function benchWrite(client: NetworkClient, run: Run<BenchFlags>): Promise<
   if (name === '') throw new MosaikError('ERR_INVALID_OPTION', `bench write needs the name of a collection${suggestNames(name, known)}`)
   const kind = overview.collections.find((each) => each.name === name)?.kind as CollectionKindName | undefined
   if (kind === undefined)
-    throw new MosaikError('ERR_NOT_FOUND', `no program has a collection ${JSON.stringify(sanitize(name))} open${suggestNames(name, known)}`)
+    throw new MosaikError(
+      'ERR_NOT_FOUND',
+      `no running node has a collection ${JSON.stringify(sanitize(name))} open${suggestNames(name, known)}`,
+    )
   const definition = definitionOf({ name, kind, secret, group: undefined }, overview) as Definition<unknown, Collection<unknown>>
   const handle = await openCollection(client, definition, run)
   const speed = await measureWrites(handle, kind, client.network.discovery.endpoint.clock, options.seconds * 1_000, signal)

@@ -29,7 +29,7 @@ export const context: ProgramCommand<ContextFlags> = {
       }
       return list(saved, screen)
     }
-    if (name === undefined) throw new MosaikError('ERR_INVALID_OPTION', `${action} needs the name of a context`)
+    if (name === undefined) throw new MosaikError('ERR_INVALID_OPTION', `the context name is missing; use: mosaik context ${action} NAME`)
     const next = action === 'save' ? withSaved(saved, name, contextOf({ ...options })) : without(saved, name, action)
     const file = writeContexts(next)
     output.value({ name, isCurrent: next.current === name })

@@ -52,7 +52,7 @@ export async function exportStale(
   const secrets = secret === undefined ? [] : [secret]
   const { items, staleFrom } = await copyCollection(client, collection, { secrets, stale: true, signal: run.signal })
   if (staleFrom !== undefined)
-    run.logger.warn('exporting the unconfirmed replica on %s, which may lack acknowledged writes', sanitize(staleFrom))
+    run.logger.warn('exporting the replica on %s without confirmation by a majority; it may lack acknowledged writes', sanitize(staleFrom))
   await exportTo(run, kind, Array.from(unpack(items), (item) => decodeItem(kind, item))) // prettier-ignore
 }
 

@@ -24,7 +24,7 @@ export function reportOutages(clock: Clock, logger: Logger, watched: Watched): D
     const isUp = watched.isUp()
     if (isUp && misses >= FAILED_CHECKS) logger.warn('%s', watched.up)
     misses = isUp ? 0 : misses + 1
-    if (misses === FAILED_CHECKS) logger.warn('%s; still waiting. mosaik ls lists the running nodes', watched.down)
+    if (misses === FAILED_CHECKS) logger.warn('%s; still waiting. Run "mosaik ls" to list the running nodes', watched.down)
     cancel = clock.after(CHECK_EVERY_MS, look)
   }
   let cancel = clock.after(CHECK_EVERY_MS, look)

@@ -142,7 +142,7 @@ describe('streams', () => {
     const received = typed(['sub', 'ticks', '--count', '2'], { me, network: name, logger })
     await first.send({ symbol: 'ETH', n: 1 })
     await first.close()
-    await told('no node sends ticks to this node; still waiting. mosaik ls lists the running nodes')
+    await told('no node sends ticks to this node; still waiting. Run "mosaik ls" to list the running nodes')
     await using second = nodes[1]!.streams.produce(Ticks, { lagging: 'wait' })
     await told('a node sends ticks now')
     await second.send({ symbol: 'ETH', n: 2 })

@@ -21,7 +21,7 @@ export const matcherCommand: ProgramCommand<MatcherFlags> = {
   main: async ({ connect, signal, output, options }) => {
     const { store, secret, check } = options
     if (store !== undefined && secret === undefined) {
-      throw new MosaikError('ERR_INVALID_OPTION', '--store needs --secret, because a stored log belongs to one node identity')
+      throw new MosaikError('ERR_INVALID_OPTION', '--store needs --secret, because only the node identity that wrote a log can reopen it')
     }
     const { network } = await connect()
     const storage = store !== undefined && { storage: fileLog(store) }

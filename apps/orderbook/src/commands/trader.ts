@@ -53,7 +53,8 @@ export const traderCommand: ProgramCommand<TraderFlags> = {
  * their trader and pair.
  */
 function checkGenerated({ name, pairs }: TraderFlags): void {
-  if (pairs.length === 0) throw new MosaikError('ERR_INVALID_OPTION', '--pairs names no pair; give one or more, such as APPLE/EUR,PEAR/EUR')
+  if (pairs.length === 0)
+    throw new MosaikError('ERR_INVALID_OPTION', '--pairs is empty; give one or more pairs, such as APPLE/EUR,PEAR/EUR')
   try {
     checkMarketName('--name', name)
     for (const pair of pairs) checkMarketName('--pairs', pair)

@@ -107,6 +107,6 @@ export class Numbering {
 function renumbered(runs: readonly Run[], sequence: number): number {
   const run = runs.findLast(({ from }) => from <= sequence)
   if (run === undefined || sequence >= run.from + run.length)
-    throw invalidOrder(`order is ${sequence}; no earlier line of this trader has this sequence`)
+    throw invalidOrder(`the order to cancel is ${sequence}, but no earlier line of this trader has this sequence`)
   return run.to + sequence - run.from
 }

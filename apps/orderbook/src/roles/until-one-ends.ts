@@ -1,6 +1,6 @@
 type Task = (signal: AbortSignal) => Promise<void>
 
-const ENDED = new Error('another task has ended')
+const ENDED = new Error('this task was cancelled because a task that ran alongside it has ended')
 
 /**
  * Runs tasks concurrently until one of them ends or `signal` aborts, then aborts the others and waits for them. Rejects

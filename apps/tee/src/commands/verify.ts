@@ -68,7 +68,7 @@ async function verifyEvidence({ platform, report }: Evidence, collateral: Collat
   if (platform === 'tdx') return verifyTdxQuote(report, { collateral: collateral as TdxCollateral | undefined, now, policy })
   if (platform === 'snp') return verifySnpReport(report, { collateral: collateral as SnpCollateral | undefined, now, policy })
   if (options.key === undefined)
-    throw new MosaikError('ERR_INVALID_OPTION', "a CCA token is verified with the platform's public key; set --key")
+    throw new MosaikError('ERR_INVALID_OPTION', "the CCA token cannot be verified without the platform's public key; set --key")
   const keys = [{ key: Buffer.from(await readBytes(options.key)).toString() }]
   return verifyCcaToken(report, { policy: { ...policy, keys } })
 }

@@ -248,6 +248,6 @@ export class CollectionReplica<State> {
 function superseded({ lineage, index }: Version, here: Version): MosaikError {
   return new MosaikError(
     'ERR_SUPERSEDED',
-    `version ${index} belongs to lineage ${lineage}, which has ended; the collection continues in lineage ${here.lineage}; check whether the write took effect before you repeat it`,
+    `version ${index} belongs to a Raft log (lineage ${lineage}) that has ended; the collection continues in another log (lineage ${here.lineage}); check whether the write took effect before you repeat it`,
   )
 }

@@ -122,7 +122,7 @@ class RingMailbox<T> implements Mailbox<T> {
     })
   }
 
-  close(reason: Error = new MosaikError('ERR_CLOSED', 'the mailbox was closed')): void {
+  close(reason: Error = new MosaikError('ERR_CLOSED', 'the message queue was closed')): void {
     if (this.#ended !== undefined) return
     this.#ended = reason
     for (const taker of this.#takers) taker.reject(reason)

@@ -87,7 +87,7 @@ class WorkScope implements Scope {
     return true
   }
 
-  close(reason: Error = new MosaikError('ERR_CLOSED', 'the operation was cancelled because its owner was closed')): Promise<void> {
+  close(reason: Error = new MosaikError('ERR_CLOSED', 'cancelled: the service that ran this operation was closed')): Promise<void> {
     return this.#closing.run(() => this.#end(reason))
   }
 
@@ -103,7 +103,7 @@ class WorkScope implements Scope {
     if (this.#errors.length > 1)
       throw new AggregateError(
         this.#errors,
-        `${this.#errors.length} background tasks or cleanup functions failed while their owner was running or closing`,
+        `${this.#errors.length} background tasks or cleanup functions failed; see the property "errors" of this error`,
       )
   }
 

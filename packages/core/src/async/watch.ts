@@ -98,7 +98,7 @@ class ValueWatch<T> implements WatchSource<T> {
     return this.subscribe({ next: (value) => callUser('a listener of a watch', () => listener(value)), end() {} })
   }
 
-  close(reason: Error = new MosaikError('ERR_CLOSED', 'the watch was closed by its owner')): void {
+  close(reason: Error = new MosaikError('ERR_CLOSED', 'the watched value will not change any more: its watch was closed')): void {
     if (this.#ended !== undefined) return
     this.#ended = reason
     const subscribers = [...this.#subscribers]

@@ -33,7 +33,7 @@ export function datumCodec<T>(datum?: Datum<T>, general: Codec<unknown> = cbor()
   if (isObject(datum) && isCodec(datum)) return guardedCodec(datum)
   throw new MosaikError(
     'ERR_INVALID_OPTION',
-    'a datum type must be a Standard Schema (zod, valibot, arktype …) or a codec with encode and decode',
+    'the datum type (the type of the items) is invalid: it must be a Standard Schema (zod, valibot, arktype …) or a codec with encode and decode',
   )
 }
 

@@ -48,7 +48,7 @@ function payloadOf(options: Omit<JwtIssueOptions, 'key'>): object {
   const given = { iss: texts.iss, aud: texts.aud, jti: texts.jti, iat: issuedAt, nbf: notBefore, exp: expiresAt ?? expiresIn }
   for (const [name, value] of Object.entries(given)) {
     if (value !== undefined && Object.hasOwn(claims, name))
-      throw invalid(`claims.${name} and the option for that claim are both set; remove one`)
+      throw invalid(`the claim ${name} is given twice, as claims.${name} and through its own option; remove one`)
   }
   check.oneOf('claims.sub', member(claims, 'sub'), [peer], { default: peer })
   return { ...texts, ...timesOf(options, registeredIn(claims)), ...claims }

@@ -130,7 +130,10 @@ class Registry implements Metrics {
     const existing = this.#families.get(text)
     if (existing !== undefined) {
       if (existing.kind === kind) return existing
-      throw new MosaikError('ERR_INVALID_OPTION', `the metric ${name} is a ${existing.kind}; it cannot be a ${kind} too`)
+      throw new MosaikError(
+        'ERR_INVALID_OPTION',
+        `the metric ${name} is already a ${existing.kind}, so it cannot be registered as a ${kind}`,
+      )
     }
     if (!NAME.test(text))
       throw new MosaikError(

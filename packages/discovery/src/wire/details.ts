@@ -103,7 +103,9 @@ function sizeOf(details: Details): number {
 
 function checkCount(what: string, count: number, max: number): void {
   if (count > max)
-    throw new MosaikError('ERR_TOO_LARGE', `this node's entry would have ${count} ${what}; at most ${max} are allowed`, { value: count })
+    throw new MosaikError('ERR_TOO_LARGE', `this node would advertise ${count} ${what} in its catalog entry; at most ${max} are allowed`, {
+      value: count,
+    })
 }
 
 /** Returns the digest of an entry's encoded content. The entry's signature covers this digest. */

@@ -96,7 +96,7 @@ export function createHelloExchange({ id, networkId, secrets, keys }: HelloExcha
       if (version !== CONTROL_VERSION) {
         return new MosaikError(
           'ERR_UNREACHABLE',
-          `${peer} speaks control version ${version}, not ${CONTROL_VERSION}; run compatible Mosaik releases on both nodes`,
+          `${peer} speaks control protocol version ${version}, not ${CONTROL_VERSION}; run compatible Mosaik releases on both nodes`,
         )
       }
       if (keys.some((key) => isEqual(proof, secretProof(key, 'ack', peer, id)))) return undefined

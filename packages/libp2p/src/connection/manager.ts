@@ -472,7 +472,7 @@ export class ConnectionManager {
 
   #onSilence(conn: PeerConnection): void {
     if (conn.state !== 'new') return
-    this.#init.logger.info('%s did not complete its hello within %d ms', conn.peer, HELLO_MS)
+    this.#init.logger.info('%s did not complete the connection handshake (hello) within %d ms', conn.peer, HELLO_MS)
     this.#refuse(conn, 'silent', new MosaikError('ERR_TIMEOUT', `${conn.peer} did not answer the hello within ${HELLO_MS} ms`))
   }
 

@@ -218,7 +218,7 @@ class GossipOverRouter implements Gossip {
     if (data.byteLength > MAX_GOSSIP_BYTES) {
       throw new MosaikError(
         'ERR_TOO_LARGE',
-        `a gossip message may have at most ${MAX_GOSSIP_BYTES} bytes, not ${data.byteLength}; send a digest and let peers pull the rest`,
+        `the gossip message is too large: it may have at most ${MAX_GOSSIP_BYTES} bytes, not ${data.byteLength}; send a digest and let peers pull the rest`,
       )
     }
     // Do not publish until a connected peer subscribes to the topic. Otherwise the router would mark the message as

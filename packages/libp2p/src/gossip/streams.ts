@@ -330,7 +330,7 @@ function inboundConnection(connection: Connection): Connection {
     direction: connection.direction,
     status: connection.status,
     newStream: async () => {
-      throw new Error('the gossip router must not open streams itself')
+      throw new Error('the gossip router tried to open a stream itself, which is not allowed')
     },
   } as unknown as Connection
 }

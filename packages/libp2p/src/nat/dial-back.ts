@@ -129,7 +129,7 @@ class DialBack {
     try {
       pause = await this.#ask(connection, AbortSignal.any([this.#closed.signal, AbortSignal.timeout(CHECK_TIMEOUT)]))
     } catch (error) {
-      this.#logger.debug('the dial-back check with %s failed: %o', connection.remotePeer.toString(), error)
+      this.#logger.debug('the reachability check, in which %s dials this node back, failed: %o', connection.remotePeer.toString(), error)
     }
     this.#checkAt(clock.monotonic() + pause)
   }

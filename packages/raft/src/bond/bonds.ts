@@ -28,7 +28,8 @@ class NodeBonds implements Bonds {
   }
 
   join(options: BondingOptions): GroupTransport {
-    if (this.#closing.hasBegun) throw new MosaikError('ERR_CLOSED', 'cannot join a group, because the bonds of this node are closed')
+    if (this.#closing.hasBegun)
+      throw new MosaikError('ERR_CLOSED', 'cannot join a group, because this node has closed its links to group members (bonds)')
     if (!isUniqueId(options.groupId)) throw new MosaikError('ERR_INVALID_OPTION', 'groupId must be 64 lower-case hex digits')
     const { logger, labelOf } = this.#node.context
     const group = new LocalGroup(options, logger, labelOf(options.groupId))

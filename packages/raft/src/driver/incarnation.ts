@@ -308,7 +308,7 @@ class RunningIncarnation implements Incarnation {
         this.#updateView()
       },
       onDown: (peerId, reason) => {
-        logger.debug('the bond with %s is closed: %s', peerId, reason.name)
+        logger.debug('the link (bond) to member %s is closed: %s', peerId, reason.name)
         if (peerId === this.core.state.leader) {
           this.#onForwardLost()
           this.#passNow()

@@ -122,7 +122,7 @@ function remainingWork(s: State): string[] {
   const remaining = lagging.length === 0 ? [] : [`the state has not been fully replicated to ${lagging.join(', ')}`]
   if (leavesLastCopy(s))
     remaining.push(
-      'its lineage has no leader, and the remaining members are in another lineage, which has not received the state of this member',
+      'its Raft log (lineage) has no leader, and the remaining members are in another lineage, which has not received the state of this member',
     )
   if (!leavesVoteBehind(s)) return remaining
   const effect = s.options.durable ? ', so the other members may wait for it to return until group.recover() is called' : ''

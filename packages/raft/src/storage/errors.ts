@@ -22,7 +22,7 @@ export function pruned(what: string, first: number): MosaikError {
 
 /** Creates the error for an operation on a lineage that a newer one has replaced in this store. */
 export function lineageEndedError(what: string): MosaikError {
-  return new MosaikError('ERR_SUPERSEDED', `${what}: the store is switching or has switched to another lineage`)
+  return new MosaikError('ERR_SUPERSEDED', `${what}: the store is switching or has switched to another Raft log (lineage) of the group`)
 }
 
 export function rejectArgument(message: string): never {

@@ -46,7 +46,7 @@ export async function openCollateralStore(
     try {
       store.merge(cached)
     } catch (error) {
-      store.logger.warn('ignoring invalid collateral in %s: %s', options.directory, String(error))
+      store.logger.warn('ignoring invalid collateral (vendor certificates and lists) in %s: %s', options.directory, String(error))
     }
   }
   if (bundle !== undefined) store.merge(bundle)
@@ -141,7 +141,12 @@ class Store implements CollateralStore {
 
   #warn(key: string, error: unknown): void {
     if (this.#scope.signal.aborted) return
-    this.logger.warn('cannot fetch collateral for %s; retrying in %d ms at the earliest: %s', key, RETRY_AFTER_MS, String(error))
+    this.logger.warn(
+      'cannot fetch collateral (vendor certificates and lists) for %s; retrying in %d ms at the earliest: %s',
+      key,
+      RETRY_AFTER_MS,
+      String(error),
+    )
   }
 
   /** Fetches the collateral for this cache key. Concurrent callers share one request. */
@@ -182,9 +187,15 @@ class Store implements CollateralStore {
     // it expires.
     entry.refreshAt = now + Math.max(RETRY_AFTER_MS, (entry.ends - now) / 2)
     this.#keep()
-    for (const error of failures) this.logger.warn('a source of collateral for %s has failed: %s', key, String(error))
-    if (now < entry.ends) this.logger.info('fetched collateral for %s', key)
-    else this.logger.warn('the newest collateral for %s expired %d ms ago; check the sources and the clock', key, now - entry.ends)
+    for (const error of failures)
+      this.logger.warn('a source of collateral (vendor certificates and lists) for %s has failed: %s', key, String(error))
+    if (now < entry.ends) this.logger.info('fetched collateral (vendor certificates and lists) for %s', key)
+    else
+      this.logger.warn(
+        'the newest collateral (vendor certificates and lists) for %s expired %d ms ago; check the sources and the clock',
+        key,
+        now - entry.ends,
+      )
     return entry
   }
 

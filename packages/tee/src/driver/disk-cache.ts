@@ -29,6 +29,6 @@ export async function writeDiskCache(directory: string, bundle: Uint8Array, logg
     await writeFile(`${path}.new`, bundle)
     await rename(`${path}.new`, path)
   } catch (error) {
-    logger.warn('cannot write %s: %s', path, (error as Error).message)
+    logger.warn('cannot write the cache file %s: %s', path, (error as Error).message)
   }
 }

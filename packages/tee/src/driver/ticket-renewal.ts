@@ -84,7 +84,7 @@ async function collateralFor(
   } catch (error) {
     options.signal?.throwIfAborted()
     logger.warn(
-      'the attestation ticket contains no collateral; only verifiers that have their own collateral will accept it: %s',
+      'the attestation ticket contains no collateral (vendor certificates and lists); only verifiers that have their own collateral will accept it: %s',
       String(error),
     )
     return { ends: 0 }
@@ -134,7 +134,7 @@ async function awaitRenewal(
       ends = Math.max(ends, next.collateralEnds)
     } catch (error) {
       if (signal.aborted || MosaikError.is(error, 'ERR_CLOSED')) throw error
-      logger.warn('cannot add collateral to the attestation ticket: %s', String(error))
+      logger.warn('cannot add collateral (vendor certificates and lists) to the attestation ticket: %s', String(error))
     }
     left -= delay + Math.max(0, clock.now() - start)
   }

@@ -54,7 +54,7 @@ export async function tsmProvider(options: TsmOptions = {}): Promise<QuoteProvid
     platform,
     quote: async (reportData: Uint8Array, { signal }: WaitOptions = {}) => {
       if (!(reportData instanceof Uint8Array) || reportData.length !== REPORT_DATA_BYTES) {
-        throw new MosaikError('ERR_INVALID_OPTION', `reportData must be ${REPORT_DATA_BYTES} bytes`)
+        throw new MosaikError('ERR_INVALID_OPTION', `reportData is invalid: it must be a Uint8Array of ${REPORT_DATA_BYTES} bytes`)
       }
       const input = new Uint8Array(reportData)
       // A request cannot be cancelled while the kernel waits for the host. Its configfs entry is therefore removed only

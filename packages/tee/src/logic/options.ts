@@ -30,12 +30,18 @@ export function checkTexts(name: string, texts: readonly string[] | undefined, a
 export function checkCriteria<M extends object>(name: string, criteria: Criteria<M>, registers: RegisterSizes<M>): CheckedCriteria {
   if (criteria === 'any') return undefined
   if (criteria === undefined) {
-    throw new MosaikError('ERR_INVALID_OPTION', `${name} is missing; give the expected registers, or 'any' to accept every guest`)
+    throw new MosaikError(
+      'ERR_INVALID_OPTION',
+      `${name} is missing; give the expected values of the measurement registers, or 'any' to accept every guest`,
+    )
   }
   const item = (itemName: string, one: Partial<M>): Partial<M> => checkRegisters(itemName, one, registers)
   const checked = check.list(name, criteria, item, { min: 1, max: MAX_ITEMS })
   if (checked.every((one) => Object.keys(one).length > 0)) return checked as CheckedCriteria
-  throw new MosaikError('ERR_INVALID_OPTION', `${name} names no register; write 'any' to accept every guest`)
+  throw new MosaikError(
+    'ERR_INVALID_OPTION',
+    `${name} names no register; give a measurement register and its expected value, or write 'any' to accept every guest`,
+  )
 }
 
 /**

@@ -77,8 +77,10 @@ async function copyWith(
     }
   }
   if (!options.stale) {
-    const why = isSplit ? 'the collection has several leaders whose lineages have not merged' : 'the collection has no majority'
-    throw new MosaikError('ERR_OFFLINE', `${why}; see mosaik group, or save the best remaining copy with --stale`)
+    const why = isSplit
+      ? 'the collection has split into separate Raft logs (lineages), each with its own leader, which have not merged yet'
+      : 'the collection has no majority of its voters'
+    throw new MosaikError('ERR_OFFLINE', `${why}; run "mosaik group" for details, or save the best remaining copy with --stale`)
   }
   return firstOf(replicas, signal, async (replica) => {
     const copy = await read(replica, true)

@@ -192,7 +192,7 @@ function indexOf(word: string): number {
 
 function onlyOne(entries: readonly CollectionEntry[]): unknown {
   const [entry, ...others] = entries
-  if (entry === undefined || others.length > 0) throw refused(`the collection holds one value, but ${entries.length} were given`)
+  if (entry === undefined || others.length > 0) throw refused(`the collection takes exactly one value, but ${entries.length} were given`)
   return entry['value']
 }
 

@@ -56,7 +56,7 @@ export function checkEntries(found: Iterable<LocatedEntry>, kind: CollectionKind
     checkImportLimits(place, entries.length)
     const size = sizeOf(place, entry, fields, METHODS[kind])
     if ((kind === 'cell' || kind === 'once') && entries.length > 0)
-      throw new LineError(place, `a ${kind} collection holds one value, but the file has a second one`)
+      throw new LineError(place, `a ${kind} collection holds one value at most, but the file has a second one`)
     if ('priority' in entry) checkPriority(place, entry['priority'])
     if ('index' in entry) lastIndex = checkIndex(place, entry['index'], lastIndex)
     const first = identity === undefined ? undefined : firstLineOf(place, entry[identity], client)

@@ -51,13 +51,13 @@ function* keyed(records: readonly FileRecord[], shape: EntryShape): Generator<Lo
   if (bare !== undefined && valueless !== undefined)
     throw new LineError(
       valueless,
-      `the field value is missing here, but line ${bare.line} has that field; give all entries the same fields`,
+      `the field "value" is missing here, but line ${bare.line} has that field; give all entries the same fields`,
     )
   for (const record of records) {
     const { key, priority, rest } = split(record, shape)
     const read = (name: string): unknown => valueAt(record, (record.value as Fields)[name])
     const [only] = rest
-    if (only === undefined && names.size < 2) throw new LineError(record, 'the field value is missing')
+    if (only === undefined && names.size < 2) throw new LineError(record, 'the field "value" is missing')
     const value = names.size < 2 ? read(only as string) : Object.fromEntries(rest.map((name) => [name, read(name)]))
     yield { place: record, entry: { ...(priority !== undefined && { priority: read(priority) }), key: read(key), value } }
   }
@@ -74,7 +74,7 @@ function split(
   if (key === undefined) throw new LineError(record, `the field ${shape.key} is missing; use --key to name the field that has the keys`)
   const isOrdered = shape.fields.includes('priority')
   const priority = isOrdered ? findName(names, 'priority') : undefined
-  if (isOrdered && priority === undefined) throw new LineError(record, 'the field priority is missing')
+  if (isOrdered && priority === undefined) throw new LineError(record, 'the field "priority" is missing')
   return { key, priority, rest: names.filter((name) => name !== key && name !== priority) }
 }
 

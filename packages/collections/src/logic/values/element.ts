@@ -54,7 +54,7 @@ export function elementOf<T>(datum: Datum<T> | undefined, part: Part = 'value', 
   if (typeof datum.encode === 'function' && typeof datum.decode === 'function') return ofCodec(datum)
   throw new MosaikError(
     'ERR_INVALID_OPTION',
-    'an element type must be a Standard Schema (zod, valibot, arktype …) or a codec with encode and decode',
+    'a key or value type is invalid: it must be a Standard Schema (zod, valibot, arktype …) or a codec with encode and decode',
   )
 }
 

@@ -190,7 +190,11 @@ export class CatalogState {
 
   #purge(): void {
     for (const entry of this.store.purge(this.#endpoint.clock.now())) {
-      this.#log.info('%s has not renewed its entry for %d ms and is removed from the catalog', entry.peerId, this.#config.purgeAfter)
+      this.#log.info(
+        '%s has not renewed its entry for %d ms and is removed from the catalog of known nodes',
+        entry.peerId,
+        this.#config.purgeAfter,
+      )
       this.onExpired(entry)
       this.commit({ type: 'departed', peerId: entry.peerId })
     }

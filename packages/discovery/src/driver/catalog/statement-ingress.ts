@@ -187,7 +187,7 @@ export class StatementIngress {
     if (!verifyHead(head)) return this.#invalid('signature')
     if (this.#contested === undefined) {
       this.#log.warn(
-        'a peer has an entry of this node that is %d ms newer than the current one: the clock was set back, or another node uses the same key',
+        'a peer holds a catalog entry (signed self-description) of this node that is %d ms newer than the current one: the clock was set back, or another node uses the same key',
         head.updatedAt - own.updatedAt,
       )
     }
@@ -204,7 +204,7 @@ export class StatementIngress {
     if (this.#warned.has(head.peerId) || !verifyHead(head) || !this.#warnOnce(head.peerId)) return
     const ahead = head.updatedAt - this.#endpoint.clock.now()
     this.#log.warn(
-      'refused the entry of %s, dated %d ms %s the clock of this node; check both clocks (allowed: %d ms ahead, %d ms behind)',
+      'refused the catalog entry (signed self-description) of %s, dated %d ms %s the clock of this node; check both clocks (allowed: %d ms ahead, %d ms behind)',
       head.peerId,
       Math.abs(Math.round(ahead)),
       ahead > 0 ? 'ahead of' : 'behind',

@@ -255,7 +255,7 @@ export class PeerFailureDetector {
       await sleep(endpoint.clock, Math.max(0, this.#refutedAt + REFUTE_PAUSE_MS - this.#now()), { signal })
       this.#isRefuting = false
       this.#refutedAt = this.#now()
-      log.info('a peer suspects that this node is unreachable; renewing the entry of this node to show that it is alive')
+      log.info('a peer suspects that this node is unreachable; this node renews its catalog entry to show that it is alive')
       state.changeOwn((own, now) => {
         own.renew(now)
         return true

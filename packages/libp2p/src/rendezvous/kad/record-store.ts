@@ -52,7 +52,7 @@ export function createRecordStore(limits: RecordStoreLimits, now: () => number):
 
   const put = (key: Key, value: Uint8Array): Key => {
     if (value.byteLength > limits.valueBytes)
-      throw new RangeError(`a DHT record may have at most ${limits.valueBytes} bytes, not ${value.byteLength}`)
+      throw new RangeError(`the DHT record is too large: it may have at most ${limits.valueBytes} bytes, not ${value.byteLength}`)
     const name = key.toString()
     const provider = name.slice(name.lastIndexOf('/') + 1)
     remove(name)

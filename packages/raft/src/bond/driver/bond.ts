@@ -241,7 +241,7 @@ export class PeerBond implements HeartbeatHost, ChannelOpenerHost {
     this.#transmitter.open(n)
     metrics.channels.add(1)
     this.#heartbeat.join(channel)
-    logger.debug('bonded with %s in %s', this.peerId, group.title)
+    logger.debug('the link (bond) with %s is ready for %s', this.peerId, group.title)
     const thrown = group.up({ peerId: this.peerId, since: clock.now() }, new Uint8Array(hello))
     // The group's `onUp` callback may have made this node leave the group, which closes the channel.
     if (!this.#channels.has(channel)) return
@@ -305,7 +305,13 @@ export class PeerBond implements HeartbeatHost, ChannelOpenerHost {
     this.#transmitter.close(n, false)
     if (!this.#isOver) this.#heartbeat.leave(channel)
     this.#context.metrics.groupEnded(reason.name)
-    this.#context.logger.debug('%s ended on the bond with %s: %s %s', group.title, this.peerId, reason.name, reason.detail ?? '')
+    this.#context.logger.debug(
+      '%s no longer uses the link (bond) with %s: %s %s',
+      group.title,
+      this.peerId,
+      reason.name,
+      reason.detail ?? '',
+    )
     if (!channel.isUp) return true
     this.#context.metrics.channels.add(-1)
     group.down(this.peerId, reason)

@@ -144,7 +144,7 @@ export class BondAcceptor {
   #refuse(link: Link, reason: CloseReason): void {
     if (link.ended === undefined) {
       this.#context.metrics.ended(reason.name)
-      this.#context.logger.debug('refused a bond from %s: %s %s', link.peerId, reason.name, reason.detail ?? '')
+      this.#context.logger.debug('refused a group link (bond) from %s: %s %s', link.peerId, reason.name, reason.detail ?? '')
     }
     void link.close(reason)
   }

@@ -131,7 +131,7 @@ export class LocalGroup {
       return undefined
     } catch (error) {
       if (!MosaikError.is(error, 'ERR_PROTOCOL'))
-        this.#logger.error('%s threw in a callback while handling an event on a bond: %o', this.title, error)
+        this.#logger.error('%s threw in a callback while handling an event on the link (bond) to a member: %o', this.title, error)
       return error ?? new Error('a callback threw null or undefined')
     }
   }

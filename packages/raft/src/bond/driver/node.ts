@@ -47,7 +47,7 @@ export class BondNode implements PeerStateHost, PeerFollower {
     this.#scope = createScope({
       onError: (error) => {
         if (!MosaikError.is(error, 'ERR_CLOSED'))
-          logger.error('watching the catalog failed, so bonds are no longer updated when peers change: %o', error)
+          logger.error('watching the catalog failed, so links to group members (bonds) are no longer updated when peers change: %o', error)
       },
     })
     this.#roster = createPeerRoster(context.discovery, this)
@@ -159,7 +159,7 @@ export class BondNode implements PeerStateHost, PeerFollower {
   }
 
   async close(): Promise<void> {
-    const closing = this.#scope.close(new MosaikError('ERR_CLOSED', 'the bonds of this node are closed'))
+    const closing = this.#scope.close(new MosaikError('ERR_CLOSED', 'this node has closed its links to group members (bonds)'))
     this.context.endpoint.unhandle(BOND_PROTOCOL)
     for (const { group } of [...this.#groups.values()]) void this.leave(group, CloseReasons.GracefulShutdown)
     await Promise.all([...this.peerStates.map((peerState) => peerState.close()), ...this.#leaving, closing])

@@ -327,7 +327,7 @@ export class PeerState implements BondHost {
   }
 
   onEnded(bond: PeerBond, reason: CloseReason): void {
-    this.#context.logger.debug('the bond with %s ended: %s %s', this.peerId, reason.name, reason.detail ?? '')
+    this.#context.logger.debug('the group link (bond) with %s ended: %s %s', this.peerId, reason.name, reason.detail ?? '')
     if (this.#bond !== bond) return
     this.#bond = undefined
     this.#origin = undefined
@@ -374,7 +374,7 @@ export class PeerState implements BondHost {
       this.#dial = undefined
       return this.#begin(result.link, dialled(dial, result.run))
     }
-    this.#context.logger.debug('cannot bond with %s: %s %s', this.peerId, result.failed.name, result.failed.detail ?? '')
+    this.#context.logger.debug('cannot open a group link (bond) to %s: %s %s', this.peerId, result.failed.name, result.failed.detail ?? '')
     const isUnknownToPeer = result.failed.code === CloseReasons.UnknownPeer.code
     if (isUnknownToPeer && !this.#hasSynced) {
       this.#hasSynced = true

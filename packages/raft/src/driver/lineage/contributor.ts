@@ -207,7 +207,7 @@ export class Contributor {
     await this.#catchUp(signal)
     if (!isDone() && !this.#isInLog(contribution) && (await env.background.run(merger.isChangedBy(contribution), signal))) {
       env.logger.info(
-        'this member is sending its state from lineage %s to be merged into the current lineage',
+        'this member is sending its state from an earlier Raft log (lineage %s) to be merged into the current one',
         contribution.lineages.join(', '),
       )
       while (!isDone()) await this.#send(contribution, signal)
@@ -348,7 +348,7 @@ export class Contributor {
       else if (this.#now - known.since < timeout) this.#waiting.set(id, known)
       else {
         env.logger.warn(
-          'abandoning a merge: %d pieces of the state of another lineage have arrived, but no member is sending the rest',
+          'abandoning a merge: %d parts of the state from another Raft log (lineage) of this group have arrived, but no member is sending the rest; those parts are dropped',
           pieces,
         )
         this.#context.incarnation?.runner.propose([

@@ -259,7 +259,7 @@ export class LineageMigration {
     if (this.#formerLineages.push(formerLineages) <= MAX_NAMED) return
     const lineage = this.#formerLineages.shift()?.line.at(-1)?.id
     logger.warn(
-      'this member has left more than %d lineages without reaching a leader; its unmerged writes from lineage %s are discarded',
+      'this member has left more than %d Raft logs (lineages) of the group without reaching a leader; its unmerged writes from the oldest, lineage %s, are discarded',
       MAX_NAMED,
       lineage,
     )
@@ -380,7 +380,10 @@ export class LineageMigration {
     env.metrics.count('raft.superseded', event.entries.length)
     view.events.publish(event)
     calls.supersede(
-      new MosaikError('ERR_SUPERSEDED', `lineage ${own.id} of this group was superseded by lineage ${by.id}`),
+      new MosaikError(
+        'ERR_SUPERSEDED',
+        `the outcome of the call is unknown: its Raft log (lineage ${own.id}) was superseded by lineage ${by.id} in a merge; read the merged state before you repeat the call`,
+      ),
       mayContainTest(state, held),
       contribution === 'pending',
     )
@@ -453,14 +456,16 @@ export class LineageMigration {
   #done(work: Promise<void>): void {
     work.catch((error: unknown) => {
       if (this.#context.ended === undefined)
-        this.#context.env.logger.warn('the writes of an ended lineage could not be carried over to the current lineage: %o', error)
+        this.#context.env.logger.warn('the writes of an ended Raft log (lineage) could not be carried over to the current one: %o', error)
     })
   }
 }
 
 function asFailure(cause: unknown): MosaikError {
   if (MosaikError.is(cause, 'ERR_GROUP_FAILED') || MosaikError.is(cause, 'ERR_STORAGE')) return cause
-  return new MosaikError('ERR_GROUP_FAILED', `this member could not join another lineage: ${String(cause)}`, { cause })
+  return new MosaikError('ERR_GROUP_FAILED', `this member could not switch to another Raft log (lineage) of the group: ${String(cause)}`, {
+    cause,
+  })
 }
 
 /**

@@ -108,7 +108,8 @@ export class Resubmission {
     this.#onDone.push(onDone)
     const ranges = [...before(this.#earlier?.ranges ?? [], isOlder ? proposals : []), ...before(covered, proposals)]
     this.#earlier = ranges.length === 0 ? undefined : { ranges, missing: Number.POSITIVE_INFINITY, since: 0, lookedAt: 0 }
-    if (proposals.length > 0) this.#context.env.logger.info('resubmitting %d batches of commands from an ended lineage', proposals.length)
+    if (proposals.length > 0)
+      this.#context.env.logger.info('resubmitting %d batches of commands from an ended Raft log (lineage)', proposals.length)
     if (!this.isBusy) this.#finish()
   }
 
@@ -122,7 +123,7 @@ export class Resubmission {
   close(): void {
     if (this.size > 0)
       this.#context.env.logger.warn(
-        'this member has stopped; %d batches of commands from an ended lineage may not have been applied',
+        'this member has stopped; %d batches of commands from an ended Raft log (lineage) may not have been applied in the current one',
         this.size,
       )
   }
@@ -144,7 +145,7 @@ export class Resubmission {
     const lost = before - this.size
     if (lost > 0)
       this.#context.env.logger.warn(
-        '%d batches of commands from an ended lineage are not resubmitted, since their client session %s has expired',
+        '%d batches of commands from an ended Raft log (lineage) are not resubmitted to the current one, since their client session %s has expired',
         lost,
         session,
       )
@@ -192,7 +193,7 @@ export class Resubmission {
     if (missing > 0 && now - earlier.since < EARLIER_TRIES * settings.forwardTimeout) return true
     if (missing > 0)
       logger.warn(
-        'up to %d commands of an ended lineage cannot be resubmitted, since no log holds them any more; see the "superseded" event',
+        'up to %d commands of an ended Raft log (lineage) cannot be resubmitted to the current one, since no log holds them any more; see the "superseded" event',
         missing,
       )
     this.#earlier = undefined

@@ -51,7 +51,7 @@ export class StampRepair {
     const saved = snapshots.adopt(rebuilt)
     applier.apply(entries, { isQuiet: true })
     env.logger.info(
-      'the snapshot at index %d lacked the metadata for merging lineages (stamps); this member has fetched it from a peer',
+      'the snapshot at index %d lacked the write ids (stamps) needed to merge a split group; this member has fetched them from a peer',
       index,
     )
     this.#context.incarnation?.writer.saving(saved)

@@ -399,7 +399,7 @@ export class SnapshotManager {
   }
 
   close(): void {
-    this.#aborter.abort(new MosaikError('ERR_CLOSED', 'this incarnation of the member has ended'))
+    this.#aborter.abort(new MosaikError('ERR_CLOSED', 'work on snapshots was cancelled because this member has stopped or is being reset'))
     this.#stopFetching()
     this.#partial = undefined
     this.#newest = undefined

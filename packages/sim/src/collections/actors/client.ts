@@ -108,7 +108,7 @@ function send({ handle }: CollectionRun, { method, args }: NumberedWrite, limits
  */
 async function reach(sim: CollectionsSim, run: CollectionRun, version: Version): Promise<void> {
   const giveUp = new AbortController()
-  void elapse(sim, REACH_MS).then(() => giveUp.abort(new Error('given up')))
+  void elapse(sim, REACH_MS).then(() => giveUp.abort(new Error('the simulated client gave up waiting for the version')))
   const told = (isThere: boolean): void => sim.notify((probe) => probe.onReached?.(version, isThere, run.read()))
   const work = run.handle.when.reaches(version, giveUp).then(
     () => told(true),

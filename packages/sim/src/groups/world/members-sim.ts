@@ -390,7 +390,7 @@ export abstract class MemberRun {
   protected onApplied(what: Pick<Applied, 'change' | 'reply' | 'chain'>, { index, offset, term }: ApplyContext): void {
     if (!this.isOpen && this.proc.state !== 'leaving') return
     if (this.isBroken) this.#hasThrown = true
-    if (this.#hasThrown) throw new Error('this machine is broken')
+    if (this.#hasThrown) throw new Error('simulated fault: the state machine throws')
     const entry = this.asked.log.at(index)
     if (entry === undefined || entry.term !== term) {
       const problem = `${this.name} applied change ${what.change.id} at index ${index} of term ${term}, but at that index its log has ${entry === undefined ? 'no entry' : `an entry of term ${entry.term}`}`

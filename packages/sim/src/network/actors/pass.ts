@@ -16,6 +16,6 @@ export const passValidator: TicketValidator = {
     if (text === 'never') return 'never'
     const expiresAt = Number(text)
     if (expiresAt > now) return expiresAt
-    throw new MosaikError('ERR_INVALID_TICKET', `the pass expired at ${text}`)
+    throw new MosaikError('ERR_INVALID_TICKET', `the simulated ticket expired at ${text}`)
   },
 }

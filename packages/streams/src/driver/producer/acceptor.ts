@@ -126,7 +126,7 @@ export class SubscriptionAcceptor {
     if (error instanceof Refusal && error.producer !== undefined) error.producer.rejected()
     if (link.ended === undefined) {
       this.#context.metrics.rejected.add()
-      this.#context.logger.debug('refused a subscription of %s: %s %s', link.peerId, reason.name, reason.detail ?? '')
+      this.#context.logger.debug('refused a subscription from %s: %s %s', link.peerId, reason.name, reason.detail ?? '')
     }
     void link.close(reason)
   }

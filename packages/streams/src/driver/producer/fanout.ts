@@ -256,7 +256,7 @@ export class Fanout {
   #encode(datum: unknown): Uint8Array {
     const bytes = this.#options.codec.encode(datum)
     if (bytes.length <= MAX_DATUM_BYTES) return bytes
-    throw new MosaikError('ERR_TOO_LARGE', `the encoded datum has ${bytes.length} bytes; at most ${MAX_DATUM_BYTES} can be sent`, { datum })
+    throw new MosaikError('ERR_TOO_LARGE', `the encoded item has ${bytes.length} bytes; at most ${MAX_DATUM_BYTES} can be sent`, { datum })
   }
 
   #overflow(datum: unknown): MosaikError {
