@@ -8,7 +8,7 @@ import { YoungMap } from '../../logic/young-map.ts'
  * Further signals are polled instead. A polled signal gets a listener only if a call is still waiting on it after
  * `MAX_POLLS` polls.
  */
-const MAX_LISTENERS = 500
+const MAX_LISTENERS = 100
 const PERIOD_MS = 100
 const POLL_MS = 1
 /**
