@@ -5,8 +5,9 @@ import { mayFail } from './presence.ts'
 
 const IN_FLIGHT = 32
 /**
- * Maximum number of old messages that one write removes from the chat history. Removal must keep up with the senders.
- * Each sender can have 32 messages pending, so this limit is enough for 16 senders at full speed.
+ * Maximum number of old messages that one write removes from the chat history. It must be large enough that old
+ * messages are removed as fast as new ones arrive. Each sender can have 32 messages pending, so 512 is enough for 16
+ * senders at full speed.
  */
 const REMOVED_AT_A_TIME = 512
 

@@ -153,8 +153,8 @@ class RoomNotifier {
 }
 
 /**
- * Picks out the new messages each time the chat history is read. To do so, it remembers the ids of the last `limit`
- * messages. If the history holds more messages than that, it remembers the ids of all of them.
+ * Picks out the new messages each time the chat history is read. To do so, it remembers the ids of all messages that
+ * are still in the history. It also keeps the ids of earlier messages, as long as the total does not exceed `limit`.
  */
 export class SeenMessages {
   readonly #ids = new Set<string>()

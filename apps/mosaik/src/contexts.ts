@@ -108,9 +108,9 @@ export interface ContextSource {
 
 /**
  * Returns the environment plus the variables of a saved context (a named set of connection flags).
- *
- * If `--context` or `MOSAIK_CONTEXT` selects a context, its variables override existing ones. Otherwise, if no flag or
- * variable names a network, the default context is used. In all other cases the saved contexts are not read.
+ * - If `--context` or `MOSAIK_CONTEXT` selects a context, that context is used. Its variables override existing ones.
+ * - Otherwise, if no flag or variable names a network, the default context is used.
+ * - In all other cases the saved contexts are not read, and the environment is returned unchanged.
  *
  * Throws `ERR_INVALID_OPTION` if the selected context does not exist or cannot be read.
  */
@@ -164,8 +164,8 @@ function namesNetwork(argv: readonly string[], env: Environment): boolean {
 }
 
 /**
- * Returns the value that the environment gives for a connection flag. Several variables can set the same flag, and all
- * of them are tried.
+ * Returns the value that the environment gives for a connection flag. The variable's name can have one of three
+ * prefixes. The first variable with a non-empty value is used.
  */
 function variableOf(env: Environment, flag: string): string | undefined {
   return ['MOSAIK_CLI_', 'MOSAIK_MOSAIK_', 'MOSAIK_'].map((prefix) => env[prefix + flag]).find(Boolean)

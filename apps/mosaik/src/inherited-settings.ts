@@ -21,9 +21,12 @@ const FLAGS: Readonly<Record<Setting, RegExp>> = {
 }
 
 /**
- * Returns which of the settings `listen`, `announce` and `secret` are inherited. A setting is inherited if it comes
- * from a variable that all Mosaik programs read, such as `MOSAIK_LISTEN`. It may then be meant for a service that runs
- * in the same environment. Settings from a flag, a saved context or a `MOSAIK_CLI_` variable are not inherited.
+ * Returns which of the settings `listen`, `announce` and `secret` are inherited, and so may not be meant for this
+ * program.
+ *
+ * A setting is inherited if it comes from an environment variable that all Mosaik programs read, such as
+ * `MOSAIK_LISTEN`. That variable may have been set for a service that runs in the same environment. A setting is not
+ * inherited if it comes from a flag, a saved context (a named set of flags) or a `MOSAIK_CLI_` variable.
  */
 export function inheritedSettings(argv: readonly string[], given: Environment, withContext: Environment): ReadonlySet<Setting> {
   const flags = argv.includes('--') ? argv.slice(0, argv.indexOf('--')) : argv
@@ -64,8 +67,10 @@ async function connect(run: Run, inherited: ReadonlySet<Setting>, overrides: Par
 }
 
 /**
- * Returns true if no running node uses the secret key from `MOSAIK_SECRET`. The check runs on a hidden node with a
- * fresh key, because two nodes with the same key would take over each other's connections.
+ * Returns true if no running node uses the secret key from `MOSAIK_SECRET`.
+ *
+ * To find out, it starts a temporary hidden node and looks for that key's peer id in the catalog. The temporary node
+ * gets a fresh key, because two nodes with the same key would take over each other's connections.
  */
 async function isIdentityFree({ options, signal }: Run): Promise<boolean> {
   const { networkId, secret } = options

@@ -94,9 +94,10 @@ export function connectionFlags(defaults: ConnectionDefaults = {}, json?: 'event
 }
 
 /**
- * Makes commander store a flag's value under the property `name`, instead of a property named after the flag. It is
- * used for flags that all programs share. A program may define its own flag with the same spelling, and the two values
- * must not overwrite each other.
+ * Makes commander store a flag's value under the property `name`, instead of a property named after the flag.
+ *
+ * This is for the flags that all programs share. A program may define its own flag with the same spelling, and the two
+ * values would otherwise overwrite each other.
  */
 function storedAs(name: keyof ConnectionOptions, option: Option): Option {
   return Object.assign(option, { attributeName: () => name })

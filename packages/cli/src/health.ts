@@ -11,9 +11,9 @@ export interface HealthServer {
 }
 
 /**
- * Serves `/metrics`, `/healthz` and `/readyz` as `healthHandler` does, but ignores the `Accept` header. Prometheus asks
- * for the OpenMetrics format by default. That format names counters differently, which would break dashboards made for
- * earlier releases.
+ * Serves `/metrics`, `/healthz` and `/readyz` as `healthHandler` does, but never in the OpenMetrics format. That format
+ * names counters differently, which would break dashboards made for earlier releases. Prometheus asks for it by
+ * default, so the server ignores the `Accept` header.
  */
 export async function serveHealth(at: HostAndPort, network: Network): Promise<HealthServer> {
   const handle = healthHandler(network)

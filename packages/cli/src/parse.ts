@@ -51,7 +51,7 @@ export interface Parsed<Line extends CommandLine> {
 
 /**
  * Parses a program's arguments. A flag that is not given is read from the environment variable
- * `MOSAIK_<PROGRAM>_<NAME>`, which is the same for all roles.
+ * `MOSAIK_<PROGRAM>_<NAME>`. All subcommands of the program read the same variable.
  *
  * @param argv the arguments after the program's name
  * @param configure called with commander's `Command` before parsing

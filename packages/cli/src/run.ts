@@ -11,9 +11,11 @@ import { printableLines } from './printable.ts'
 import { FAILED, watchForShutdown } from './shutdown.ts'
 
 /**
- * Time limits during shutdown, ms. `MAIN_GRACE_MS` is the time for `main` to finish, and `LEAVE_TIMEOUT_MS` is the time
- * for leaving the network. Both count from the request to stop. `MAIN_GRACE_AFTER_CLOSE_MS` is extra time for `main`
- * after the network has closed.
+ * Time limits during shutdown, ms:
+ * - `MAIN_GRACE_MS`: for `main` to finish, counted from the request to stop. After that, the network is closed even if
+ *   `main` is still running.
+ * - `LEAVE_TIMEOUT_MS`: for leaving the network, also counted from the request to stop.
+ * - `MAIN_GRACE_AFTER_CLOSE_MS`: extra time for `main` to finish after the network has closed.
  */
 const MAIN_GRACE_MS = 1_000
 const LEAVE_TIMEOUT_MS = 4_000
@@ -51,12 +53,14 @@ export interface Run<Own extends object = object> {
   /** A logger that writes to stderr, at the level set by `-q` and `-v`. */
   readonly logger: Logger
   /**
-   * Starts a node as the flags specify, serves its metrics, and emits the event `started`. The node is closed when
-   * `main` has finished. The node's `dataDir` comes from the environment variable `MOSAIK_DATA_DIR`. `overrides` take
-   * precedence over the flags; this includes `networkId` over `--network-id`.
+   * Starts a node, serves its metrics, and emits the event `started`. The node is closed when `main` has finished.
    *
-   * Commands with `isLocal` must not call this. Rejects with the errors of `createNetwork`, or if the metrics address
-   * cannot be bound.
+   * The node's options come from the flags, and its `dataDir` from the environment variable `MOSAIK_DATA_DIR`.
+   * `overrides` take precedence over the flags. For example, `overrides.networkId` replaces `--network-id`.
+   *
+   * A command that sets `isLocal` starts no node, and must not call this method.
+   *
+   * Rejects with the errors of `createNetwork`, or if the metrics address cannot be bound.
    */
   connect(
     overrides?: NetworkOptions & { readonly networkId?: string },

@@ -32,11 +32,11 @@ export const FAILED = 1
 const MAX_WAITING_BYTES = 2 ** 24
 
 /**
- * Installs the handlers that request a graceful stop: for SIGINT, SIGTERM, SIGHUP, and a closed or stalled stdout. A
+ * Installs handlers that request a graceful stop on SIGINT, SIGTERM or SIGHUP, and when stdout is closed or stalled. A
  * second SIGINT or SIGTERM exits immediately with code 1; a repeated SIGHUP does not.
  *
- * The handlers are never removed, because a late signal would otherwise replace the exit code. They do not keep the
- * process alive.
+ * The handlers are never removed. Without them, a signal that arrives just after the program has finished would kill
+ * the process and replace its exit code. The handlers do not keep the process alive.
  */
 export function watchForShutdown(): Shutdown {
   const controller = new AbortController()
@@ -81,8 +81,9 @@ export function watchForShutdown(): Shutdown {
       process.exitCode = code
       // Force the exit, because output that nobody reads would keep the process alive.
       if (reason === 'output-stalled') process.exit()
-      // Exit explicitly. During a natural exit, Node removes the signal handlers early, so a late signal could still
-      // change the exit code.
+      // Exit explicitly once the event loop is empty, instead of letting Node exit by itself. When Node exits by
+      // itself, it removes the signal handlers before the process ends. A signal that arrived in between would change
+      // the exit code.
       process.once('beforeExit', () => process.exit())
     },
   }

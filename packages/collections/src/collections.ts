@@ -24,13 +24,13 @@ export interface OpenOptions {
   /** The store for the collection's Raft log on this node. Overrides the `storage` option of the definition. */
   readonly storage?: LogStore
   /**
-   * This node's role in the collection's consensus. It is not part of the id.
+   * This node's role in the collection's Raft group. It is not part of the collection's id.
    *
    * - `normal`, the default for writers: the node may vote and lead.
    * - `observer`, the default for readers: the node never votes or leads.
    * - `{ reluctant: 3 }`: the node votes, but waits three times as long before it tries to lead.
    *
-   * If a node has several handles, the preference that is most willing to lead applies.
+   * If a node opens the collection several times, the preference that is most willing to lead applies.
    */
   readonly preference?: Preference
   /** How much of the collection's log this node keeps, as in `groups.join`. Not part of the id. */
@@ -262,8 +262,9 @@ const DEFINITION: OptionNames = optionNames<CollectionOptions & { capacity?: num
 })
 
 /**
- * The property names allowed in the second argument of `defineMap` and `definePriorityQueue`, which holds the types.
- * Callers often put an option there by mistake. The warning then tells them to move it to the third argument.
+ * The property names allowed in the second argument of `defineMap` and `definePriorityQueue`. That argument holds the
+ * types, but callers often put an option there by mistake. They then get a warning that tells them to move the option
+ * to the third argument.
  */
 const TYPES: OptionNames = optionNames<{ priority?: unknown; key?: unknown; value?: unknown }>(
   'an object of types',

@@ -29,9 +29,11 @@ import type {
  * Defines a replicated Map by its name and types. The name identifies the Map on all nodes, so define it once for all
  * programs that use it.
  *
- * A type is a Standard Schema (zod, valibot, arktype …) or a custom codec. A write that does not fit is refused before
- * it is sent. A value from another node that does not fit the schema is kept as it is, with a warning. Writes take a
- * schema's input, and reads return its output. Without types, any value that can be encoded is accepted.
+ * A type is a Standard Schema (zod, valibot, arktype …) or a custom codec. Without types, any value that can be encoded
+ * is accepted. With types:
+ * - Writes take a schema's input, and reads return its output.
+ * - A write that does not fit the type is refused before it is sent.
+ * - If another node writes a value that does not fit this node's schema, the value is kept as it is, with a warning.
  *
  * All `define…` functions throw `ERR_INVALID_OPTION` for invalid arguments.
  */

@@ -100,9 +100,11 @@ export function partsOf<Reader, Writer>(definition: Definition<Reader, Writer>):
 }
 
 /**
- * Returns the error for a `secret` or `requireTicket` option that was passed in the wrong place. A function such as
- * `defineMap` takes the collection's types as its second argument, and the options as its third. Other options in the
- * second argument only cause a warning, but ignoring these two would leave the collection unprotected.
+ * Returns the error for a `secret` or `requireTicket` option that was passed in the wrong place: in the second argument
+ * of a function such as `defineMap`. That argument is for the collection's types, and options belong in the third.
+ *
+ * Other misplaced options are ignored with a warning. These two cause an error, because ignoring them would leave the
+ * collection unprotected.
  */
 function misplaced(guard: string): MosaikError {
   return new MosaikError(

@@ -27,8 +27,9 @@ export interface DiscoveryOptions {
    * Addresses or peer ids of nodes through which to join the network, at most 64. Each is dialled at start-up, and
    * again whenever its node is missing from the catalog. An address that does not work is logged once, as a warning.
    *
-   * `host:port` means both TLS and QUIC. A DNS name without a peer id stands for all nodes at its addresses, and is
-   * resolved again every few seconds. This node's own address is skipped.
+   * - An address of the form `host:port` is dialled with both TLS and QUIC.
+   * - A DNS name without a peer id stands for all nodes at its addresses. It is resolved again every few seconds.
+   * - This node's own address is skipped.
    */
   bootstrap?: string | readonly string[]
   /** Initial tags of this node's entry, as in `addTags`. */
@@ -177,9 +178,12 @@ export interface Discovery extends AsyncDisposable {
   /** The underlying endpoint, for layers that are built on discovery. */
   readonly endpoint: Endpoint
   /**
-   * All known peers, as immutable snapshots. A new snapshot is published for each event-loop iteration with a change. A
-   * new round-trip time also counts as a change, so that conditions on round-trip times are checked again. On close,
-   * pending waits reject with `ERR_CLOSED`; the last snapshot stays readable.
+   * All known peers, as immutable snapshots.
+   *
+   * A new snapshot is published after a change, at most once per event-loop iteration. A new round-trip time to a peer
+   * counts as a change too, so that a wait whose condition depends on round-trip times is checked again.
+   *
+   * When discovery closes, pending waits reject with `ERR_CLOSED`. The last snapshot stays readable.
    */
   readonly catalog: Watch<Catalog>
   /** The value of the option `hidden`. */
@@ -212,12 +216,14 @@ export interface Discovery extends AsyncDisposable {
    */
   dial(...addresses: string[]): void
   /**
-   * Syncs catalogs in both directions with the node at an address, or with a peer by its id. Resolves after a sync that
-   * started after the call; concurrent callers share it.
+   * Syncs catalogs in both directions with another node. `address` is that node's address or peer id. Resolves after a
+   * sync that started after this call. Concurrent callers share one sync.
    *
-   * Rejects with `ERR_UNREACHABLE`, `ERR_DIFFERENT_NETWORK`, `ERR_TIMEOUT` (10 s for the connection and for each reply,
-   * 60 s in total), `ERR_PROTOCOL`, `ERR_INVALID_OPTION`, `ERR_CLOSED` or `ERR_CLOCK_SKEW`. The last means that the
-   * clocks are more than `maxTimeDrift` apart; the entries that both nodes accept have still been exchanged.
+   * Rejects with:
+   * - `ERR_TIMEOUT` if connecting or a single reply takes more than 10 s, or the whole sync more than 60 s.
+   * - `ERR_CLOCK_SKEW` if the two nodes' clocks are more than `maxTimeDrift` apart. The entries that both nodes accept
+   *   have still been exchanged.
+   * - `ERR_UNREACHABLE`, `ERR_DIFFERENT_NETWORK`, `ERR_PROTOCOL`, `ERR_INVALID_OPTION` or `ERR_CLOSED`.
    */
   syncWith(address: string, options?: WaitOptions): Promise<void>
   /**

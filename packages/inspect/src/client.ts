@@ -14,10 +14,12 @@ const REQUEST = new Uint8Array([0xa0]) // An empty CBOR map.
 /**
  * Requests a report from a node, given its peer id or one of its addresses. It also works for this node itself.
  *
- * Rejects with `ERR_UNREACHABLE`, `ERR_NOT_SERVED` (the node has an older version, or has inspection turned off),
- * `ERR_NOT_ALLOWED` (it requires a ticket that this node lacks), `ERR_BUSY` (it is serving too many requests),
- * `ERR_TIMEOUT` (after 10 s plus `measure`), `ERR_PROTOCOL`, `ERR_INVALID_OPTION`, `ERR_CLOSED`, or the signal's
- * reason.
+ * Rejects with:
+ * - `ERR_NOT_SERVED` if the node has an older version, or has inspection turned off;
+ * - `ERR_NOT_ALLOWED` if the node requires a ticket that this node lacks;
+ * - `ERR_BUSY` if the node is serving too many requests;
+ * - `ERR_TIMEOUT` after 10 s plus the duration of the `measure` option;
+ * - `ERR_UNREACHABLE`, `ERR_PROTOCOL`, `ERR_INVALID_OPTION`, `ERR_CLOSED`, or the signal's reason.
  */
 export async function inspect(network: Inspectable, node: string, options: InspectOptions = {}): Promise<NodeReport> {
   const { endpoint } = network.discovery

@@ -102,9 +102,9 @@ export interface ServiceHost {
    */
   upgrade(peer: PeerId, addresses: readonly string[], options?: WaitOptions & { readonly isEphemeral?: boolean }): Promise<void>
   /**
-   * Keeps connections to some peers open even without a successful handshake. This is for relays and DHT servers
-   * outside this network; `tolerated` returns true for them. Streams of Mosaik's protocols are still refused on these
-   * connections. Returns a function that ends the exemption.
+   * Keeps connections open to the peers for which `tolerated` returns true, even if Mosaik's handshake with them does
+   * not succeed. This is meant for relays and DHT servers outside this network. Streams of Mosaik's protocols are still
+   * refused on these connections. Returns a function that ends the exemption.
    */
   tolerate(tolerated: (peer: PeerId) => boolean): () => void
 }

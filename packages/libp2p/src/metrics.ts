@@ -41,8 +41,8 @@ export function networkMetrics(metrics: Metrics, labels: Labels): NetworkMetrics
 /**
  * Publishes the network's name as a metric until `closing` aborts.
  *
- * An application may use a network id as the name, so that nobody can guess it. The metric must not reveal such a name,
- * and shows only its first digits.
+ * If the name contains the network's id, the metric shows only the id's first digits. An application may use an id as
+ * the name so that nobody can guess it, and the metric must not reveal it.
  */
 export function publishNetworkName(metrics: Metrics, name: string, id: NetworkId, closing: AbortSignal): void {
   const scope = metricsScope(metrics)

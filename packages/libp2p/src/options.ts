@@ -35,16 +35,29 @@ export interface EndpointOptions {
   /** Identity of the endpoint. Default: a random key, so a new peer id at each start. */
   secretKey?: SecretKey
   /**
-   * Network secret: only nodes with a secret in common can connect. Pass a string or a byte array that contains at
-   * least 16 random bytes. During a rotation, pass a list of two secrets. `[secret, false]` also admits nodes without a
-   * secret. An empty or `undefined` value is an error. Default: none, so knowing the network's name is enough to join.
+   * Network secret: only nodes with a secret in common can connect. Default: none, so knowing the network's name is
+   * enough to join.
+   *
+   * The value can be:
+   * - One secret: a string or a byte array that contains at least 16 random bytes.
+   * - A list of two secrets, for use while the network changes from one secret to another.
+   * - `[secret, false]`, which also admits nodes without a secret.
+   *
+   * Passing an empty value or an explicit `undefined` is an error.
    */
   secret?: NetworkSecret
   /**
-   * Multiaddrs to listen on: QUIC (`/ip4/…/udp/…/quic-v1`), TLS (`/ip4/…/tcp/…/tls`), both TLS and libp2p's plain TCP
-   * (`/ip4/…/tcp/…`), Unix sockets (`/unix/%2Fpath`) or, for tests, memory (`/memory/name`). A port (`'4001'`) means
-   * QUIC, TCP and TLS on every interface, and `ip:port` the same on one interface. With an empty list the endpoint only
-   * dials. Default: QUIC and TLS on free ports of every IPv4 and IPv6 interface.
+   * Addresses to listen on. With an empty list, the endpoint only dials. Default: QUIC and TLS on free ports of every
+   * IPv4 and IPv6 interface.
+   *
+   * Each address has one of these forms:
+   * - `'4001'` (a port): QUIC, TCP and TLS on every interface.
+   * - `ip:port`: QUIC, TCP and TLS on one interface.
+   * - `/ip4/…/udp/…/quic-v1`: QUIC.
+   * - `/ip4/…/tcp/…/tls`: TLS.
+   * - `/ip4/…/tcp/…`: both TLS and libp2p's plain TCP.
+   * - `/unix/%2Fpath`: a Unix socket.
+   * - `/memory/name`: in memory, for tests.
    */
   listen?: readonly string[]
   /**

@@ -66,11 +66,11 @@ export class PeerRecords {
   }
 
   /**
-   * Asks for disconnected peers to be kept in libp2p's peer store, because a DHT reads their addresses from there.
-   * Returns a function that cancels the request.
+   * Keeps disconnected peers in libp2p's peer store, because a DHT reads their addresses from there. Returns a function
+   * that ends this.
    *
-   * Each peer is kept for the lifetime of a DHT provider record. After that, it is kept for as long as it is in the
-   * DHT's routing table, which `isRouted` checks.
+   * A disconnected peer is kept for at least the lifetime of a DHT provider record. After that, it is kept for as long
+   * as it is in the DHT's routing table, which `isRouted` checks.
    */
   retain(isRouted: IsRouted): () => void {
     this.#tables.add(isRouted)

@@ -17,9 +17,11 @@ const ENDPOINT_OPTIONS = ['secretKey', 'listen', 'announce', 'relay', 'mdns', 'z
 /**
  * Starts a node. Resolves as soon as the node is listening; it continues to discover peers in the background.
  *
- * Rejects with `ERR_INVALID_OPTION` for an invalid option or environment variable, and with `ERR_LISTEN` if an address
- * of `listen` cannot be bound. Rejects with `ERR_STORAGE` if `dataDir` cannot be used, or if other users can write to
- * the directory that `zeroConfig` uses. On abort, rejects with `signal.reason`.
+ * Rejects with:
+ * - `ERR_INVALID_OPTION` for an invalid option or environment variable;
+ * - `ERR_LISTEN` if an address of `listen` cannot be bound;
+ * - `ERR_STORAGE` if `dataDir` cannot be used, or if other users can write to the directory that `zeroConfig` uses;
+ * - `signal.reason` on abort.
  */
 export function createNetwork(name: string, options?: NetworkOptions): Promise<Network> {
   return ofNetwork(start(name, options))

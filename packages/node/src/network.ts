@@ -11,8 +11,9 @@ import { untilReady, whyNotReady } from './readiness.ts'
 import type { Network, NetworkOptions } from './types.ts'
 
 /**
- * Maximum time that `close` reserves for its last steps, ms. After the groups have closed, it still has to notify peers
- * and close connections. The reserve is a fifth of the close timeout, up to this value.
+ * Maximum time that `close` reserves for notifying peers and closing connections, ms. These steps come after the groups
+ * have closed, so the groups may not use up the whole close timeout. The reserve is a fifth of that timeout, up to this
+ * value.
  */
 const GOODBYE_MS = 1_000
 
@@ -32,8 +33,10 @@ export interface Lifecycle {
 }
 
 /**
- * Builds a network on an endpoint that you have created. (`createNetwork` does the same, but creates the endpoint
- * itself.) The network takes ownership of the endpoint, so `close` also closes the endpoint.
+ * Builds a network on an endpoint that you have created. `createNetwork` does the same, but creates the endpoint
+ * itself.
+ *
+ * On success, the network takes ownership of the endpoint, so closing the network also closes the endpoint.
  *
  * The call rejects if one of the network's layers, such as discovery, fails to start. On abort, it rejects with
  * `signal.reason`. In both cases you still own the endpoint.
@@ -54,9 +57,10 @@ export async function buildNetwork(endpoint: Endpoint, options: LayerOptions, li
     ended.abort(new MosaikError('ERR_CLOSED', 'the network was closed'))
     const { clock } = endpoint
     const deadlineAt = clock.monotonic() + timeoutMs
-    // Returns the time left until the deadline of `close`, in ms. Each step below waits at most this long. If the
-    // streams, collections or groups are still closing at the deadline, `close` goes on and shuts down discovery and
-    // the endpoint. That cuts off their connections.
+    // Returns the time left until the deadline of `close`, in ms. Each step below waits at most this long.
+    //
+    // So streams, collections or groups that are still closing at the deadline do not hold up the later steps.
+    // Discovery and the endpoint are then shut down anyway, which cuts off any connections still in use.
     const left = (): number => Math.max(1, deadlineAt - clock.monotonic())
     inspector[Symbol.dispose]()
     const leaving = [streams.close(), collections.close(), groups.close({ timeout: timeoutMs - Math.min(timeoutMs / 5, GOODBYE_MS) })]

@@ -46,9 +46,11 @@ export interface NetworkOptions {
    */
   secret?: NetworkSecret
   /**
-   * Directory in which the node stores its identity and the logs of its groups and collections. A group or collection
-   * with its own `storage` uses that instead. The directory is created if it is missing, and one process uses it at a
-   * time. Default, or `false`: none, so everything is in memory.
+   * Directory in which the node stores its identity and the logs of its groups and collections. By default, or with
+   * `false`, there is no such directory, and everything is kept in memory.
+   *
+   * The directory is created if it is missing. Only one process can use it at a time. A group or collection with its
+   * own `storage` keeps its log there instead.
    */
   dataDir?: string | false
   /**
@@ -90,9 +92,13 @@ export interface NetworkOptions {
    */
   mdns?: boolean
   /**
-   * Where to find peers by the network's name alone. `'machine'`: among the same user's processes on this machine,
-   * without any outside traffic. `'lan'`: also on the local network, by mDNS. `'internet'` or `true`: also in public
-   * DHTs. Default `'off'` or `false`. The variable `MOSAIK_ZERO_CONFIG` sets an upper limit.
+   * Where to look for peers using only the network's name:
+   * - `'off'` or `false` (the default): nowhere.
+   * - `'machine'`: among the same user's processes on this machine, without any outside traffic.
+   * - `'lan'`: also on the local network, by mDNS.
+   * - `'internet'` or `true`: also in public DHTs.
+   *
+   * The environment variable `MOSAIK_ZERO_CONFIG` limits how far the search may reach.
    */
   zeroConfig?: ZeroConfig
   /**
@@ -104,11 +110,13 @@ export interface NetworkOptions {
   streams?: StreamsOptions
   groups?: GroupsOptions
   /**
-   * Default `quorum` of this node's groups and collections: the number of members that must confirm every bootstrap,
-   * recovery, commit and strong read. If it is more than half of all members, a split group accepts writes on at most
-   * one side (in one lineage).
+   * Number of members that must confirm every bootstrap, recovery, commit and strong read, 1 to 255. Default: the
+   * environment variable `MOSAIK_QUORUM`, or 1.
    *
-   * The range is 1 to 255. Default: `MOSAIK_QUORUM`, or 1. `groups.quorum` overrides this option.
+   * Set it to more than half of all members to ensure that a split group accepts writes on at most one side (in one
+   * lineage).
+   *
+   * The value is the default `quorum` of this node's groups and collections. `groups.quorum` overrides it.
    */
   quorum?: number
   /**
@@ -163,10 +171,11 @@ export interface Network extends AsyncDisposable {
   /** Returns the reasons why the node is not ready, one sentence each. The list is empty while `isReady` is true. */
   whyNotReady(): readonly string[]
   /**
-   * Delivers the data already sent, leaves all groups, notifies the peers and releases all resources of this node.
-   * Pending calls reject with `ERR_CLOSED`. Takes at most `timeout` (default 5 s, at most 10 min), even if peers do not
-   * respond. Groups use that time to hand over leadership and state, so a large state needs a longer timeout.
-   * Idempotent.
+   * Closes this node: delivers the data already sent, leaves all groups, notifies the peers and releases all resources.
+   * Pending calls reject with `ERR_CLOSED`. Idempotent.
+   *
+   * Closing takes at most `timeout` (default 5 s, at most 10 min), even if peers do not respond. Groups use that time
+   * to hand over their leadership and state to the remaining members, so a large state needs a longer timeout.
    */
   close(options?: { readonly timeout?: Duration }): Promise<void>
 }

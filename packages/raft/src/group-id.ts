@@ -99,8 +99,11 @@ const HINT_BYTES = 8
 const utf8 = new TextEncoder()
 
 /**
- * Computes a group's id: blake3(secret) · consensus · machine · sync · the signature of each validator, where `a · b`
- * is blake3(a ‖ b). Nodes that differ in any input are in different groups. Throws `ERR_INVALID_OPTION`.
+ * Computes a group's id from its key and settings. Nodes that differ in any input are in different groups. Throws
+ * `ERR_INVALID_OPTION`.
+ *
+ * The id starts as blake3(secret). Each further input `x` then replaces it with blake3(id ‖ x), in this order: the
+ * consensus options, the state machine, the sync options, and the signature of each validator.
  */
 export function groupIdOf(parts: GroupIdParts): GroupId {
   let id: UniqueId = idFromBytes(blake3(secretOf(parts.key)))
@@ -112,9 +115,11 @@ export function groupIdOf(parts: GroupIdParts): GroupId {
 }
 
 /**
- * Returns a short public hash of the group key (the *hint*). It is the same for all groups with this key, whatever
- * their options, and does not reveal the key. A node that advertises the same hint with another group id is probably
- * misconfigured.
+ * Returns the *hint*: a short public hash of the group key, which does not reveal the key. Hints help to detect
+ * misconfigured nodes.
+ *
+ * A group's id depends on its key and its options, but its hint depends only on the key. So a node that advertises the
+ * same hint with a different group id has the right key, but probably the wrong options.
  */
 export function groupHint(key: GroupKey): Uint8Array {
   return blake3(utf8.encode('hint'), { key: secretOf(key), dkLen: HINT_BYTES })

@@ -52,8 +52,9 @@ export function groupKeyFrom(validator: TicketValidator): GroupKey {
 export function secretOf(key: GroupKey): Uint8Array {
   const secret = secrets.get(key)
   if (secret === undefined) {
-    // Give a specific error if another installed copy of this library, of any release, created the key. Such a key has
-    // the `~groupKey` property and is frozen. A mere clone of a key also has the property, but is not frozen.
+    // Give a specific error if the key was created by another installed copy of this library, of any release. Such a
+    // key has the `~groupKey` property and is frozen. The check for being frozen rules out a mere clone of a key, which
+    // has the property too.
     if (key?.['~groupKey'] && Object.isFrozen(key)) throw otherCopyError('the group key, or the collection definition that contains it,')
     throw new MosaikError('ERR_INVALID_OPTION', 'key must be made by groupKey(secret), randomGroupKey() or groupKeyFrom(validator)')
   }

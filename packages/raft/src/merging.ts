@@ -74,9 +74,10 @@ export type Steps<Result> = Generator<void, Result, void>
  * The methods that a state machine provides to merge the states of two lineages. Each entry of such a state carries a
  * *stamp*, the id of the write that created it.
  *
- * Every method must be deterministic. Members with the same entries and stamps must produce the same bytes. They must
- * also make the same calls, in the same order, to a `Coverage` (the set of writes that a state has seen). This holds
- * whether a member got its state by applying the log or by installing a snapshot.
+ * Every method must be deterministic. Suppose that two members have the same entries and stamps, whether from applying
+ * the log or from installing a snapshot. On both members, the methods must then:
+ * - produce the same bytes;
+ * - make the same calls, in the same order, to a `Coverage` (the set of writes that a state has seen).
  *
  * Internal: shared by Mosaik's packages; programs should not need it.
  *
@@ -84,35 +85,38 @@ export type Steps<Result> = Generator<void, Result, void>
  */
 export interface StateMerging<Command, Reply> {
   /**
-   * Applies a command, and marks each entry that it writes with a stamp. The stamp is the command's id, made of
-   * `session` and `number`. Once the state's entries have stamps, this method is called instead of the machine's own
-   * `apply`.
+   * Applies a command, and records on each entry that it writes which command wrote it. That record is called a stamp,
+   * and consists of the command's `session` and `number`. Once the state's entries have stamps, this method is called
+   * instead of the machine's own `apply`.
    *
    * The method must also update `coverage`, the set of writes that the state has seen, in this order:
    * 1. Add the command's own stamp.
    * 2. Add the stamps of any entries that the command removes or overwrites.
    *
-   * If the machine refuses the write, it must add nothing.
+   * If the machine refuses the write, the method must leave `coverage` unchanged.
    */
   apply(command: Command, context: ApplyContext, session: string, number: number, coverage: Coverage): Reply
   /**
-   * Gives every entry a new stamp: the id by which a merge recognizes a write. A stamp normally identifies the command
-   * that wrote the entry, but this method derives it from the entry's content. It is called when the group starts
-   * recording stamps, so that the existing entries get one too.
+   * Gives every existing entry a new stamp, derived from the entry's content. A stamp is the id by which a merge
+   * recognizes a write.
+   *
+   * The method is called when the group starts recording stamps. A stamp normally identifies the command that wrote the
+   * entry, but for the entries that exist at that point, the command is unknown.
    *
    * The group applies no commands until all steps of this method have finished.
    */
   restamp(): Steps<void>
   /**
    * Returns an immutable view of the stamps of all entries. An entry's stamp is the id of the write that stored it. The
-   * view covers exactly the entries that a snapshot would hold if it were taken now with the state machine's `source`
-   * method.
+   * view must match a snapshot: it covers exactly the entries that the state machine's `source` method would return
+   * now.
    */
   stamps(): SnapshotSource
   /**
-   * Returns a receiver that installs a snapshot, as the state machine's own `receiver` does. This one also restores
-   * each entry's stamp, the id of the write that stored it. The argument holds the snapshot items that `stamps()`
-   * produced for the same snapshot.
+   * Returns a receiver that installs a snapshot together with its stamps. An entry's stamp is the id of the write that
+   * stored it. Apart from restoring the stamps, the receiver works like the state machine's own `receiver`.
+   *
+   * The argument holds the items that `stamps()` produced for the same snapshot.
    */
   receiver(stamps: readonly SnapshotItem[]): SnapshotReceiver
   /**
@@ -122,19 +126,19 @@ export interface StateMerging<Command, Reply> {
    */
   records(): Iterable<Uint8Array>
   /**
-   * Makes a record smaller before it is sent to be merged into the current state. `record` comes from the `records()`
-   * method of the other state in the merge.
+   * Shrinks a record of another state before it is sent for merging into the current state. `record` comes from that
+   * other state's `records()` method.
    *
-   * The result omits each value that the current state already has. A value counts as present only if the same write
-   * stored it in both states, that is, if both entries have the same stamp (write id).
+   * The result omits each value that the current state already has. An equal value is not enough for that: the same
+   * write must have stored it in both states, so that both entries have the same stamp (write id).
    */
   abridge(record: Uint8Array): Uint8Array
   /**
    * Merges another state, encoded in `records`, into a copy of the current state. The records may lack values that the
    * current state already has (see `abridge`).
    *
-   * The returned generator does the work in steps, and makes the copy in its first step. Commands that are applied
-   * after that step are missing from the copy. So the caller may commit the result only if there were none.
+   * The returned generator does the work in steps, and makes the copy in its first step. The caller may commit the
+   * result only if no command has been applied since that step, because the copy would lack such a command.
    */
   merge(records: Iterable<Uint8Array>, coverages: MergeCoverages): Steps<PreparedMerge>
 }

@@ -16,8 +16,9 @@ import type { GroupKey } from './group-key.ts'
 import { CannotLead, encodeSteerRequest, MAX_STEER_BYTES, STEER_ACTIONS, STEER_PROTOCOL, steerProof } from './wire/steering.ts'
 
 /**
- * Maximum time to wait for a member to respond to a request for a leadership transfer or a recovery, ms. With the
- * default timing options, that operation times out sooner on the member itself, so the caller gets the member's error.
+ * Maximum time to wait for a member to respond to a request for a leadership transfer or a recovery, ms. It is longer
+ * than the member's own timeout for these operations, given the default timing options. The caller therefore gets the
+ * member's error, rather than a timeout of this wait.
  */
 const ANSWER_MS = 60_000
 
@@ -39,9 +40,12 @@ const STEER = optionNames<SteerOptions>('steerGroup', { member: true, group: tru
  * Asks a member to transfer leadership or to recover its group, and resolves when it has done so. The calling node need
  * not be in the group and needs no state machine. The member continues even if the caller stops waiting.
  *
- * Rejects with `ERR_NOT_ALLOWED` (wrong key, or a required ticket is missing), `ERR_NOT_FOUND` (the peer is not a
- * member), `ERR_NOT_SERVED` (the peer's version is too old), `ERR_UNREACHABLE`, `ERR_BUSY`, `ERR_TIMEOUT` (after 60 s
- * at most), `ERR_INVALID_OPTION`, or with the signal's reason.
+ * Rejects with:
+ * - `ERR_NOT_ALLOWED` if the key is wrong, or a required ticket is missing;
+ * - `ERR_NOT_FOUND` if the peer is not a member;
+ * - `ERR_NOT_SERVED` if the peer's version is too old;
+ * - `ERR_TIMEOUT` after 60 s at most;
+ * - `ERR_UNREACHABLE`, `ERR_BUSY`, `ERR_INVALID_OPTION`, or the signal's reason.
  */
 export async function steerGroup(endpoint: Endpoint, options: SteerOptions): Promise<void> {
   const { signal } = check.options('options', options)

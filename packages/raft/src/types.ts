@@ -103,10 +103,12 @@ export interface SnapshotSource {
    */
   items(from?: Uint8Array): Iterable<SnapshotItem>
   /**
-   * Optional fast path that avoids an allocation per item. Writes the first items of `items(from)` to the start of
-   * `target`: as many as fit, and at most `maxItems`. Each item is written as key length (u32, big-endian), value
-   * length (u32, big-endian), key and value. Returns the number of bytes written, and the key of the first item that
-   * was left out, if any.
+   * Optional faster form of `items(from)`, which avoids an allocation per item by writing the items into a buffer.
+   *
+   * It writes items to the start of `target`: as many as fit, and at most `maxItems`. Each item consists of key length
+   * (u32, big-endian), value length (u32, big-endian), key and value.
+   *
+   * Returns the number of bytes written (`length`), and the key of the first item that was left out, if any (`next`).
    */
   packItems?(from: Uint8Array, target: Uint8Array, maxItems: number): { readonly length: number; readonly next: Uint8Array | undefined }
 }
@@ -152,28 +154,30 @@ export interface JoinOptions {
     entries?: number
     bytes?: number
     /**
-     * Amount of old log entries to keep in the store, in bytes. Applies only with the option `resubmit`. If this
-     * member's lineage is merged into another one, the member proposes the commands of these entries again there. Older
-     * commands are not resubmitted.
+     * Amount of old log entries to keep in the store for the option `resubmit`, in bytes. Each entry counts as its size
+     * plus 128 bytes. Minimum 0, default 64 MiB. It has no effect without `resubmit`.
      *
-     * Each entry counts as its size plus 128 bytes. Minimum 0, default 64 MiB.
+     * If this member's lineage is merged into another one, the member proposes the commands of the kept entries again
+     * in that other lineage. Older commands are not resubmitted.
      */
     resubmitBytes?: number
   }
   /**
-   * Whether to keep this member's commands when its lineage (one history of the group) is merged into another one. If
-   * true, the member proposes those commands again in the other lineage, in their original order. Each command is
-   * applied once, even if several members resubmit it. The `superseded` event is emitted before the commands are
-   * resubmitted. Default false.
+   * Whether to keep this member's commands when its lineage (one history of the group) is merged into another one.
+   * Default false.
+   *
+   * If true, the member first emits the `superseded` event. It then proposes the commands again in the other lineage,
+   * in their original order. Each command is applied once, even if several members resubmit it.
    */
   resubmit?: boolean
   /**
-   * Number of members that must confirm the group's start and every recovery, commit and strong read. A majority of the
-   * voters is required as well. Learners count towards this number, observers do not.
+   * Number of members that must confirm the group's start, and every recovery, commit and strong read. Voters and
+   * learners count towards this number, but observers do not. A majority of the voters is required as well.
    *
-   * A high enough quorum ensures that only one lineage accepts writes. For that, take the largest number of members
-   * that ever run at once, and choose more than half of it. 1 to 255; default: the node's `quorum`, or 1. Not part of
-   * the group's id.
+   * A high enough quorum ensures that only one lineage accepts writes. For that, it must be more than half of the
+   * largest number of members that ever run at once. For example, choose 3 if at most 5 members run.
+   *
+   * 1 to 255; default: the node's `quorum`, or 1. Not part of the group's id.
    */
   quorum?: number
   /**
@@ -253,9 +257,11 @@ export interface GroupDescription extends GroupStatus {
 /** A change of leader or lineage that a member on this node has observed. */
 export interface GroupTransition {
   /**
-   * `elected`: a leader was elected. `founded`: this member has started a lineage without a parent. `recovered`: this
-   * member continues in a child lineage after the majority was lost. `merged`: this member has left its lineage for the
-   * one that survives a merge.
+   * The kind of change:
+   * - `elected`: a leader was elected.
+   * - `founded`: this member has started a new lineage, which does not continue an earlier one.
+   * - `recovered`: the group lost its majority, and this member continues the log in a new (child) lineage.
+   * - `merged`: two lineages have merged, and this member has left its own for the surviving one.
    */
   readonly type: 'elected' | 'founded' | 'recovered' | 'merged'
   readonly group: GroupId
@@ -274,8 +280,8 @@ export type GroupEvent =
   /**
    * This member has started or joined a lineage (one history of the group).
    *
-   * If `parent` is set, that earlier lineage has lost its majority, and the new lineage continues its log. The new
-   * lineage may then lack some writes: those that were stored only on the members that the parent has lost.
+   * If `parent` is set, the new lineage continues the log of that earlier lineage, which has lost its majority. The new
+   * lineage may lack some of the parent's writes: those that were stored only on the members that went missing.
    *
    * When a member restarts from its store, it emits this event once for each ancestor lineage that the store still
    * records, and then once for its own lineage.
@@ -301,9 +307,11 @@ export type GroupEvent =
       readonly directory?: string
     }
   /**
-   * Reports nodes of the group that are running but cut off from the leader. `peers` lists the nodes that still renew
-   * their catalog entries, but have had no bond (group connection) with the leader for 30 s. The leader emits this
-   * event whenever that list changes.
+   * Reports nodes of the group that are running but cut off from the leader. The leader emits this event whenever their
+   * list, `peers`, changes.
+   *
+   * A node is listed if it still renews its catalog entry, which shows that it is running, but has had no bond (group
+   * connection) with the leader for 30 s.
    *
    * Such nodes may form a separate lineage. Two lineages merge as soon as a member of one reaches a member of the
    * other.
@@ -369,16 +377,20 @@ export interface Group<Command, Query, Result, Reply> extends AsyncDisposable {
   events(options?: WaitOptions): AsyncIterable<GroupEvent>
   /**
    * Transfers leadership to `peer`, by default to the voter with the most up-to-date log. Any member may call this.
-   * Resolves when this node knows the new leader, and rejects with `ERR_TIMEOUT` after 15 s. `peer` may be a learner,
-   * since a learner may become a voter within that time. If `peer` is an observer, the call rejects at once with
-   * `ERR_INVALID_OPTION`.
+   * Resolves when this node knows the new leader, and rejects with `ERR_TIMEOUT` after 15 s.
+   *
+   * If `peer` is not a voter:
+   * - A learner is accepted, because it may become a voter within those 15 s.
+   * - An observer never leads, so the call rejects at once with `ERR_INVALID_OPTION`.
    */
   transferLeadership(peer?: PeerId): Promise<void>
   /**
-   * Declares that the missing voters will not return, even those with a log on disk. The remaining members continue in
-   * a child lineage, from the most advanced log among them. A write is lost if only the missing voters held it. If a
-   * missing voter does return, it merges with the group. Does nothing while there is a leader. Resolves when a leader
-   * is known, or rejects with `ERR_TIMEOUT`.
+   * Lets a group that has lost its majority continue without the missing voters. The call declares that they will not
+   * return, even those with a log on disk. It does nothing while there is a leader. Resolves when a leader is known, or
+   * rejects with `ERR_TIMEOUT`.
+   *
+   * The remaining members start a new history of the group (a child lineage) from the most advanced log among them. A
+   * write is lost if only the missing voters held it. If a missing voter does return, it merges with the group.
    */
   recover(): Promise<void>
   /**

@@ -2,8 +2,8 @@ import { GatheredCounts } from './gathered-counts.ts'
 import type { Violation } from './outcome.ts'
 
 /**
- * Defines an invariant. `rule` is the documented guarantee that it checks. `watch` creates its probe for one
- * simulation; a probe is a set of event callbacks.
+ * The definition of an invariant. `rule` is the documented guarantee that the invariant checks. `watch` is called for
+ * each simulation, and returns the event callbacks (the probe) that perform the check.
  */
 export interface InvariantSpec<Run, Probe> {
   readonly name: string

@@ -45,8 +45,8 @@ export interface ConsumerSettings {
 export interface StreamDefinitionParts {
   readonly codec: Codec<unknown>
   /**
-   * A variant of `codec` that does not copy bytes. `codec` copies the result of `encode` and the input of `decode`, for
-   * safety. The copies are skipped only if the user's codec sets `zeroCopy`; otherwise this is the same as `codec`.
+   * A variant of `codec` without its safety copies. `codec` copies the result of `encode` and the input of `decode`.
+   * This variant skips those copies if the user's codec sets `zeroCopy`. Otherwise it is the same as `codec`.
    *
    * Its `decode` may modify or keep its input, so pass it only bytes that nothing else uses.
    */

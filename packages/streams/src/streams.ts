@@ -161,8 +161,8 @@ class NodeStreams implements Streams, PeerFollower {
     // Close consumers first, so that local producers need not drain their queues for them.
     const consumers = [...this.#consumers].map((consumer) => consumer.close(CloseReasons.GracefulShutdown))
     for (const producer of this.#producers.values()) void producer.close()
-    // Closing producers may still be delivering their queued items. If the node's shutdown times out, discovery closes
-    // before they have finished. In that case, end their subscriptions at once.
+    // If discovery closes, end the subscriptions of the closing producers at once. That happens when the node's
+    // shutdown times out while they are still delivering their queued items.
     //
     // `until(() => false)` serves only to detect that discovery has closed: it never resolves, and it rejects on the
     // close.

@@ -104,8 +104,12 @@ export interface ProducerOptions<T> {
 
 /**
  * The filter rule for one field of a datum. It is either a value that the field must equal, or an object of operators:
- * `gt`, `gte`, `lt`, `lte` and `in`. Objects are compared deeply. Numbers and bigints are ordered numerically, and text
- * by UTF-16 code units. Other types never satisfy `gt`, `gte`, `lt` or `lte`, and a missing field satisfies no rule.
+ * `gt`, `gte`, `lt`, `lte` and `in`.
+ *
+ * - Objects are compared deeply.
+ * - `gt`, `gte`, `lt` and `lte` order numbers and bigints numerically, and text by UTF-16 code units. A field of any
+ *   other type never satisfies these four operators.
+ * - A missing field satisfies no rule.
  */
 export type Rule<V> = V | { gt?: V; gte?: V; lt?: V; lte?: V; in?: readonly V[] }
 /** A filter on data: every named field must satisfy its rule. The producer evaluates it. */
@@ -114,9 +118,10 @@ export type Criteria<T> = T extends object ? { [K in keyof T]?: Rule<T[K]> } : n
 /** Options of a consumer. */
 export interface ConsumerOptions<T> {
   /**
-   * Selects the producers to consume from. It is called before subscribing, and again whenever a producer's entry or
-   * round-trip time changes. Returning false or throwing ends the channel with `NotAllowed`. Default: every producer of
-   * the stream.
+   * Selects the producers to consume from. Default: every producer of the stream.
+   *
+   * The function is called before subscribing, and again whenever a producer's catalog entry or round-trip time
+   * changes. If it returns false or throws, the subscription to that producer ends with `NotAllowed`.
    */
   require?: (peer: PeerView) => boolean
   /**
@@ -258,9 +263,10 @@ export interface End extends AsyncDisposable {
    */
   condition(condition: PeerCondition): Watch<boolean>
   /**
-   * Closes the producer or consumer. A producer first delivers its queued data, for at most 2 s, and ends its
-   * subscriptions with 204 `GracefulShutdown`. A consumer discards unread data and ends them with 102 `Cancelled`.
-   * Resolves when the peers have closed their side. Idempotent, and never rejects.
+   * Closes the producer or consumer. Resolves when the peers have closed their side. Idempotent, and never rejects.
+   * - A producer first delivers its queued data, for at most 2 s. It ends its subscriptions with the close reason
+   *   `GracefulShutdown` (204).
+   * - A consumer discards unread data. It ends its subscriptions with `Cancelled` (102).
    */
   close(): Promise<void>
 }
@@ -285,9 +291,12 @@ export interface Producer<T, Input = never> extends End {
   /**
    * Waits until the producer is online and has room, then accepts the datum. Sends take effect in call order.
    *
-   * A rejected datum is not sent. An abort rejects with the signal's reason. The other errors carry `error.datum`:
-   * `ERR_INVALID_DATUM`, `ERR_TOO_LARGE` (over 16 MiB encoded), `ERR_OFFLINE` (65 536 sends or 256 MiB are already
-   * waiting) and `ERR_CLOSED`.
+   * If the call rejects, the datum is not sent. An abort rejects with the signal's reason. The other errors carry the
+   * datum in `error.datum`:
+   * - `ERR_INVALID_DATUM`
+   * - `ERR_TOO_LARGE`: the encoded datum exceeds 16 MiB.
+   * - `ERR_OFFLINE`: 65 536 sends or 256 MiB are already waiting.
+   * - `ERR_CLOSED`
    */
   send(datum: T | Input, options?: WaitOptions): Promise<void>
   /**

@@ -56,9 +56,11 @@ export interface ImageOptions extends WaitOptions {
   /** Public keys (RSA, PEM) that sign the repositories' indexes. Default: the distribution's. */
   repositoryKeys?: readonly string[]
   /**
-   * For Ubuntu only: the time of the archive snapshot to download packages from, like `20260301T030000Z`. URLs in
-   * `repositories` or in a lock file that point to Ubuntu's current archive are changed to point to this snapshot.
-   * Default: the last full hour, if the distribution's own repositories are used.
+   * For Ubuntu only: the time of the archive snapshot to download packages from, like `20260301T030000Z`. Default: the
+   * last full hour, if the distribution's own repositories are used.
+   *
+   * The snapshot also applies to the URLs in `repositories` and in a lock file. Any of them that points to Ubuntu's
+   * current archive is changed to point to the snapshot.
    */
   snapshot?: string
   /** Lock file that pins the packages; created if it does not exist. Default: `image.lock.json` in `output`. */
@@ -118,8 +120,10 @@ const VARIABLE = /^[A-Za-z_]\w*$/
 
 /**
  * Writes an image that boots a program as a TDX guest. The image consists of a kernel, an initrd, firmware, a launcher
- * for QEMU, and `measurements.json`. The same input results in the same bytes; `image.lock.json` pins the packages of a
- * distribution.
+ * for QEMU, and `measurements.json`.
+ *
+ * The build is reproducible: the same input results in the same bytes. If the image uses packages of a Linux
+ * distribution, the lock file `image.lock.json` pins them.
  *
  * Throws `ERR_INVALID_OPTION` for invalid options and files, and `ERR_UNREACHABLE` if a package cannot be downloaded.
  * Throws `ERR_PACKAGE` if a package is not signed as expected or does not match the lock file.

@@ -42,16 +42,16 @@ const OPTIONS = [
 ] as const satisfies readonly (keyof AttestOptions)[]
 
 /**
- * Obtains an attestation report (evidence) from the hardware, and publishes it as a ticket (a credential) in this
- * node's catalog entry. The ticket is renewed until the attestation is closed. A renewal does not interrupt peers that
- * accepted the previous ticket.
+ * Lets this node prove to its peers what it runs. The function obtains a hardware-signed report (evidence), and
+ * publishes it as a ticket (a credential) in this node's catalog entry. Rejects with `ERR_TEE_UNAVAILABLE` if the first
+ * evidence cannot be produced.
  *
- * Rejects if the first evidence cannot be produced (`ERR_TEE_UNAVAILABLE`). Later failures are logged, counted in the
- * metrics, and retried with increasing delays.
+ * The ticket is renewed until the returned attestation is closed. A renewal does not interrupt peers that accepted the
+ * previous ticket. A failed renewal is logged, counted in the metrics, and retried with increasing delays.
  *
- * A ticket may include collateral (the vendor's certificates and revocation lists). If the collateral is missing or
- * expires before the ticket, it is fetched again, with increasing delays. Once collateral that lasts longer arrives,
- * the ticket is replaced.
+ * A ticket may include collateral: the vendor's certificates and revocation lists, which peers need to verify the
+ * evidence. If the collateral is missing or expires before the ticket, it is fetched again, with increasing delays.
+ * Once collateral that lasts longer arrives, the ticket is replaced.
  */
 export async function attest(board: TicketBoard, options: AttestOptions): Promise<Attestation> {
   checkNames('options', options, OPTIONS)

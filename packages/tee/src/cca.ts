@@ -10,9 +10,11 @@ import type { CcaPolicy, CcaVerdict } from './types.ts'
 import { type CcaPlatform, readCcaToken } from './wire/cca-token.ts'
 
 /**
- * Verifies an Arm CCA attestation token. The token has two sets of claims: one about the platform, and one about the
- * realm (the confidential VM). A key from the policy must have signed the platform's claims. Those claims identify a
- * second key, which must have signed the realm's claims. Synchronous; makes no requests.
+ * Verifies an Arm CCA attestation token. Synchronous; makes no requests.
+ *
+ * The token has two signed sets of claims:
+ * 1. The claims about the platform must be signed by a key from the policy. They identify a second key.
+ * 2. The claims about the realm (the confidential VM) must be signed by that second key.
  *
  * Throws `ERR_ATTESTATION` whose value is a {@link TeeRefusal}, and `ERR_INVALID_OPTION` for options that cannot be
  * used.

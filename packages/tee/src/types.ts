@@ -236,8 +236,10 @@ export interface TdxPolicy {
    */
   readonly allow?: readonly TdxAllowance[]
   /**
-   * Ids of the Intel security advisories to tolerate. This option matters only when a platform is not up to date and
-   * `allow` accepts its patch status. Default: all advisories are tolerated.
+   * Ids of the Intel security advisories to tolerate. A platform that is affected by any other advisory is refused.
+   * Default: all advisories are tolerated.
+   *
+   * This option matters only for a platform that is not up to date, but whose patch status is listed in `allow`.
    */
   readonly advisories?: readonly string[]
   /**

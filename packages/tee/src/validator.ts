@@ -63,15 +63,17 @@ const MAX_POLICIES = 16
 const DAY = '1440m'
 
 /**
- * Creates a validator for attestation tickets. It accepts a ticket under three conditions: the ticket is bound to the
- * peer that presents it, the ticket is within its time limits, and a policy accepts the attested virtual machine.
+ * Creates a validator for attestation tickets. It accepts a ticket if all of these hold:
+ * - The ticket is bound to the peer that presents it.
+ * - The ticket is within its time limits.
+ * - At least one policy accepts the attested virtual machine.
  *
- * A refusal throws `ERR_INVALID_TICKET` whose value is a {@link TeeRefusal}. If several policies refuse, the first
- * policy's refusal is reported.
+ * Otherwise the validator throws `ERR_INVALID_TICKET`, whose value is a {@link TeeRefusal}. If several policies refuse,
+ * the first policy's refusal is reported.
  *
- * The validator's `signature` (a fingerprint of its options) becomes part of a group's id. It depends on all options
- * except `collateral` and `metrics`. The order within lists does not affect it, so equal policies result in the same
- * group id.
+ * The options affect the id of a group that uses the validator, because that id includes the validator's `signature`, a
+ * fingerprint of the options. The fingerprint ignores `collateral`, `metrics` and the order within lists. Equal
+ * policies therefore result in the same group id.
  *
  * Throws `ERR_INVALID_OPTION` for invalid or unknown options.
  */

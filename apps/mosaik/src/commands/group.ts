@@ -74,8 +74,9 @@ export const group: ProgramCommand<GroupFlags> = {
  * Finds a group by its name or by a prefix of its id. Throws `ERR_NOT_FOUND`, or `ERR_INVALID_OPTION` if several match.
  */
 export function groupCalled(name: string, { groups, collections }: Overview): GroupState {
-  // Also look for a collection with this name. Nodes do not report the name of a collection that has a secret.
-  // `isCalled` still finds such a collection, because it derives the id from the name and compares ids.
+  // `name` may also be the name of a collection, so find the groups of such collections too. Comparing group names
+  // would miss a collection that has a secret, because nodes do not report its name. `isCalled` finds it anyway: it
+  // derives the id from `name` and compares ids.
   const held = new Set(collections.filter((each) => isCalled(each, name)).map(({ group: id }) => id))
   const named = groups.filter((each) => each.name === name || held.has(each.id))
   const found = named.length > 0 ? named : groups.filter(({ id }) => name.length >= 4 && id.startsWith(name))

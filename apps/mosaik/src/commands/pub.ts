@@ -107,11 +107,10 @@ const KNOWN_MS = 5_000
 /**
  * Maximum time to wait for subscriptions that may or may not come, ms.
  *
- * Before publishing, the command waits for the stream's consumers to subscribe. It learns of the consumers from the
- * nodes' status reports. But the reports do not tell it exactly how many subscriptions to expect, for two reasons:
- * - `mosaik sub` does not list its consumer in a status report.
- * - Consumers on the same node share a subscription if their `where` filters are equal, and otherwise make separate
- *   ones.
+ * Before publishing, the command waits for the stream's consumers to subscribe. The nodes' status reports list the
+ * consumers, but do not tell exactly how many subscriptions to expect:
+ * - There may be more, because `mosaik sub` does not list its consumer in a status report.
+ * - There may be fewer, because consumers on the same node share one subscription if their `where` filters are equal.
  */
 const UNKNOWN_MS = 1_000
 const POLL_MS = 10

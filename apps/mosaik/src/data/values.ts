@@ -146,8 +146,11 @@ function dateFrom(text: string | null): Date {
 const SAMPLE = 100
 
 /**
- * Converts a command-line argument to a value: JSON if it parses, otherwise text. If all existing values (`others`) are
- * text, an argument such as `7` is text too. Throws `ERR_INVALID_DATUM`.
+ * Converts a command-line argument to a value. The argument is read as JSON if it parses, and otherwise as text. Throws
+ * `ERR_INVALID_DATUM`.
+ *
+ * `others` holds the values that already exist. If all of them are text, the argument is read as text too. For example,
+ * `7` then becomes the string "7" and not a number.
  */
 export function valueOf(word: string, others: Iterable<unknown> = []): unknown {
   const value = jsonOr(word)

@@ -47,9 +47,9 @@ export function groupAdvice(group: GroupState, now: number): readonly string[] {
 /**
  * Returns the members that the operator should restart. The result always includes the unreachable voters.
  *
- * If the group has too few voters, the result also includes unreachable members that the group has already removed.
- * Among these, the most recently lost ones are chosen first. A member that was lost earlier has been replaced since, so
- * it is not the cause of the shortage.
+ * If the group has too few voters, the result also includes unreachable members that the group has already removed. It
+ * prefers the most recently lost ones, because they are the cause of the shortage. Members that were lost earlier have
+ * been replaced since.
  */
 function missingVoters({ health, members, voters }: GroupState): readonly MemberState[] {
   const away = members.filter(({ isReachable }) => !isReachable)

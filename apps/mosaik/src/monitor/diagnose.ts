@@ -16,8 +16,8 @@ export interface Finding {
 const MAX_DRIFT_MS = 10_000
 const NOTABLE_DRIFT_MS = 2_000
 /**
- * Thresholds for reporting low disk space. `problem` and `warning` give the free fraction of the disk below which each
- * verdict applies. Free space below `bytes` is a problem on a disk of any size.
+ * Thresholds for reporting low disk space. A disk gets a warning if its free fraction is below `warning`. It counts as
+ * a problem if that fraction is below `problem`, or if fewer than `bytes` bytes are free.
  */
 const FULL = { problem: 0.03, warning: 0.1, bytes: 256 * 1024 ** 2 }
 const WARNINGS = 3

@@ -29,9 +29,10 @@ export interface MonitorOptions {
 
 export interface RefreshOptions extends WaitOptions {
   /**
-   * Duration over which each polled node measures its rates (such as items per second), in ms, from 100 to 10 000. By
-   * default, the nodes do not measure. The monitor then calculates the rates from the difference to the previous
-   * polling round, if there was one.
+   * Time for which each polled node measures its own rates (such as items per second), in ms, from 100 to 10 000.
+   *
+   * If omitted, the nodes do not measure. The monitor then calculates each node's rates by comparing its new report
+   * with its report from the previous polling round, if there is one.
    */
   readonly measure?: number
   /**

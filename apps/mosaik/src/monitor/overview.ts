@@ -53,12 +53,14 @@ function nodeState(observedNode: ObservedNode, nameOf: NameOf): NodeState {
 const DETECTION_MS = 10_000
 
 /**
- * Maps each unreachable node to the node that has replaced it, if any. A restarted process usually has a new peer id,
- * and the catalog keeps the old id for minutes. Without this mapping, a restart would look like one lost node and one
- * unrelated new node.
+ * Maps each unreachable node to the node that has replaced it, if any. This lets the overview show a restart as one
+ * event, instead of one lost node and one unrelated new node. The two look unrelated because a restarted process
+ * usually has a new peer id, while the catalog keeps the old id for minutes.
  *
- * A replacement must run the same program, and must have started after the old node was lost. It replaces only one
- * node. An unreachable node that is still a voter of some group never counts as replaced.
+ * The rules are:
+ * - A replacement must run the same program, and must have started after the old node was lost.
+ * - One node can replace only one other node.
+ * - An unreachable node that is still a voter of some group never counts as replaced.
  */
 export function findReplacements(
   observed: readonly ObservedNode[],
@@ -90,12 +92,12 @@ function startOf({ startedAt, drift = 0 }: ObservedNode): number {
 }
 
 /**
- * Returns whether `other` started late enough to be the replacement of the unreachable node `lost`. It must have
- * started after both of these times:
- * - `DETECTION_MS` before `lost` was marked unreachable. A failure is detected with a delay, so a replacement may start
- *   before that mark.
- * - The midpoint of `lost`'s uptime. If `lost` ran only briefly, nodes that started together with it would otherwise
- *   count as replacements.
+ * Returns whether `other` started late enough to be the replacement of the unreachable node `lost`. Both of these must
+ * hold:
+ * - `other` started at most `DETECTION_MS` before `lost` was marked unreachable. It may start before that mark, because
+ *   a failure is detected with a delay.
+ * - `other` started after the midpoint of `lost`'s uptime. If `lost` ran only briefly, the first rule alone would
+ *   accept nodes that started together with it.
  */
 function startedAfterLoss(lost: ObservedNode, other: ObservedNode): boolean {
   const { startedAt, unreachableSince = 0 } = lost

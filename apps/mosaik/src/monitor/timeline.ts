@@ -86,9 +86,10 @@ function nodeFacts(reported: readonly Fact<NodeEventReport>[]): readonly Fact[] 
       const last = facts.at(-1)
       const isSame = last?.event.type === type && report.at - last.at <= SAME_EVENT_MS
       if (isSame) for (const witness of report.witnesses) last.witnesses.add(witness)
-      // Keep a `joined` event only if it is the first event since the peer started. Drop all events after the peer's
-      // `left` event, because they are stale. For example, a node that missed the graceful departure may still report
-      // the peer as lost.
+      // Keep the event, except in two cases:
+      // - It is a `joined` event, but not the first event since the peer started.
+      // - It comes after the peer's `left` event, and is therefore stale. For example, a node that missed the graceful
+      //   departure may still report the peer as lost.
       else if (last === undefined || (type !== 'joined' && last.event.type !== 'left')) facts.push(report)
     }
     return facts
@@ -145,8 +146,8 @@ function combined(events: readonly Unworded[]): readonly Unworded[] {
 }
 
 /**
- * Whether the event `first` already lists the group of the second event. If the second event has no group, returns
- * whether `first` already lists that event's node.
+ * Whether two events concern the same group: `first` already lists the second event's group. If the second event has no
+ * group, the same test is made with its node instead.
  */
 function overlap(first: Unworded, { groups: [group], nodes: [node] }: Unworded): boolean {
   return group === undefined ? first.nodes.some(({ peerId }) => peerId === node?.peerId) : first.groups.some(({ id }) => id === group.id)

@@ -143,11 +143,13 @@ const once: Changes<OnceWriter<unknown>> = {
 /**
  * Implements the web page's edits of a priority queue.
  *
- * Some edits are allowed only if a key is absent, or if an entry's priority is unchanged. The queue's
- * `compareExchangeValue` cannot check that, because it compares only values. Such an edit therefore checks the
- * condition itself, before it writes:
- * 1. It makes a write that changes nothing. When that write returns, this node's replica is up to date.
+ * Some edits have a condition: the key must be absent, or the entry's priority must be unchanged. The queue's
+ * `compareExchangeValue` compares only values, so it cannot check these conditions. Such an edit takes three steps
+ * instead:
+ * 1. It calls `compareExchangeValue` to replace a value with itself. That changes nothing, but once the call returns,
+ *    this node's replica is up to date.
  * 2. It checks the condition on that replica.
+ * 3. If the condition holds, it makes the real write.
  */
 const queue: Changes<Queue> = {
   typed: ['priority', 'key', 'value'],
@@ -197,7 +199,7 @@ function isQueued(handle: Queue, { priority, key, value }: Fields): boolean {
 }
 
 async function indexOf(handle: VecWriter<unknown>, { index, value }: Fields): Promise<number> {
-  await handle.truncate(Number.MAX_SAFE_INTEGER) // This write changes nothing. It is made because this node's replica is up to date once a write has returned.
+  await handle.truncate(Number.MAX_SAFE_INTEGER) // Bring this node's replica up to date with a write that changes nothing. Once a write has returned, the replica is current.
   return typeof index === 'number' && isEqual(handle.get(index), value) ? index : changed()
 }
 

@@ -85,7 +85,7 @@ function liveView(out: NodeJS.WriteStream, err: NodeJS.WritableStream): DemoView
   }
   /**
    * Prints the text `above`, which stays on screen, and redraws the status display below it. Uses a single write to
-   * prevent flicker. One column and one row stay free for the cursor.
+   * prevent flicker. The status display leaves the terminal's last column and last row free for the cursor.
    */
   const draw = (above = ''): void => {
     clearTimeout(timer)

@@ -4,8 +4,8 @@ import type { TraderInstruction } from './types.ts'
 const NAME = /^[\w.:@/-]{1,64}$/
 
 /**
- * Returns the value if it is a valid instruction (an order or a cancel). Unknown fields are ignored. Otherwise throws
- * `ERR_INVALID_ORDER`. The message names the first invalid field, its value and the allowed values.
+ * Returns the value if it is a valid instruction (an order or a cancel), and otherwise throws `ERR_INVALID_ORDER`. The
+ * message names the first invalid field, its value and the allowed values. Unknown fields are ignored.
  */
 export function checkInstruction(value: unknown): TraderInstruction {
   if (typeof value !== 'object' || value === null) throw mistake('an instruction', value, 'an object')

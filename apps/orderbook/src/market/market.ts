@@ -151,8 +151,8 @@ function emptyTally(): AccountTotals {
 export class OpenOrders {
   #bySequence = new Map<number, Resting>()
   /**
-   * One more than the highest sequence number ever added. It lets `add` detect an order whose number is lower than an
-   * earlier one's. The insertion order of `#bySequence` is then no longer ascending, so `add` sets `#isInOrder` to
+   * One more than the highest sequence number ever added. `add` uses it to detect an order that arrives out of
+   * sequence. `#bySequence` then no longer iterates in ascending order, which `add` records by setting `#isInOrder` to
    * false.
    */
   #next = 0

@@ -55,11 +55,10 @@ export function placeOfKey(key: Uint8Array): OrderPlace {
 }
 
 /**
- * Brings a key to the fixed length `LONGEST`, the maximum length of any key. A shorter key is padded with zeros, and a
- * longer one is truncated.
+ * Converts the key at which an iteration over a snapshot starts to the fixed length `LONGEST`, the maximum length of
+ * any key. A shorter key is padded with zeros, and a longer one is truncated.
  *
- * It is used for the key at which an iteration over a snapshot starts. The conversion skips nothing: the iteration
- * still finds every key at or after the original one.
+ * An iteration that starts at the converted key still finds every key at or after the original one.
  */
 export function padKey(key: Uint8Array): Uint8Array {
   const full = new Uint8Array(LONGEST)

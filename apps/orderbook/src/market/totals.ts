@@ -6,8 +6,8 @@ export interface TradingTotals {
   readonly instructions: number
   readonly orders: number
   /**
-   * Number of open orders. The next two fields count the completely filled orders and the cancelled orders. The
-   * cancelled count also equals the number of successful cancel instructions, because each removes one order.
+   * Numbers of orders that are open, completely filled, and cancelled. Each successful cancel instruction removes one
+   * order, so `ordersCancelled` is also the number of those instructions.
    */
   readonly ordersOpen: number
   readonly ordersFilled: number

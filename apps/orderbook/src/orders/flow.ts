@@ -20,8 +20,9 @@ const CANCELS = 0.16
 /** Number of a trader's newest orders that are candidates for a cancel. */
 const REMEMBERED = 64
 /**
- * Controls the random offset in a generated order's price. The offset has a geometric distribution with this parameter,
- * so its mean is 5 ticks. It lowers a buy price and raises a sell price, which makes an immediate trade less likely.
+ * Parameter of the geometric distribution from which a generated order's price offset is drawn. With this value, the
+ * mean offset is 5 ticks. The offset lowers a buy price and raises a sell price, which makes an immediate trade less
+ * likely.
  */
 const NEARER = 1 / 6
 /**
@@ -38,19 +39,21 @@ const EAGER = 2
 const LOTS = [1, 2, 3, 5, 8, 13, 20, 30, 50] as const
 
 /**
- * Generates an endless sequence of one trader's instructions (orders and cancels).
+ * Generates an endless sequence of one trader's instructions (orders and cancels). The function `flow` merges the
+ * sequences of all traders into one.
  *
- * Traders do not depend on each other, so each sequence can be generated on a separate machine. The function `flow`
- * merges these same sequences into one. A seed gives the same sequence on every machine, because only integers and
- * comparisons of uniform random numbers are used.
+ * Each trader's sequence can be generated on a separate machine, because traders do not depend on each other. A seed
+ * gives the same sequence on every machine, because the generator uses only integers and comparisons of uniform random
+ * numbers.
  *
- * - In each logical ms, an instruction arrives with probability 1 / interval (Poisson arrivals).
+ * The instructions follow this model:
+ * - In each logical ms, an instruction arrives with probability 1 / `interval` (Poisson arrivals).
  * - 16 % of instructions cancel one of the trader's newest 64 uncancelled orders, chosen uniformly. That order may
  *   already be filled.
- * - The rest are orders with a uniformly chosen pair and side. A buy price starts 2 ticks above the mid price, and is
- *   then lowered by a random number of ticks (geometric, with mean 5). A sell price mirrors this. About 30 % of orders
- *   trade at once.
- * - The mid price of each pair is a random walk; see `MidPrice`.
+ * - The rest are orders with a uniformly chosen pair and side. About 30 % of them trade at once.
+ * - Each pair has a mid price, which follows a random walk; see `MidPrice`.
+ * - A buy price starts 2 ticks above the mid price, and is then lowered by a random number of ticks (geometric, with
+ *   mean 5). A sell price starts 2 ticks below, and is raised in the same way.
  * - The quantity is a value of `LOTS`, plus a random amount below that value.
  */
 export function* traderFlow({ seed, pairs, interval = 200 }: FlowOptions, trader: string): Generator<FlowStep, never, undefined> {

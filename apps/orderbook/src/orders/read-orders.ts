@@ -37,12 +37,12 @@ export interface ReadOrder {
 }
 
 /**
- * Streams the instructions of a file in order. The file is read as JSON if its name or first line indicates that, and
- * otherwise as CSV. Each trader's instructions are renumbered to close gaps; see `Numbering`. Data from a pipe is read
- * as it arrives.
+ * Streams the instructions of a file in order. Data from a pipe is read as it arrives. The file is read as JSON if its
+ * name or first line indicates that, and otherwise as CSV. Each trader's instructions are renumbered to close gaps in
+ * their sequence numbers; see `Numbering`.
  *
- * Throws `BadLineError`, file system errors and `AbortError`. With `onBad: 'skip'`, a bad line throws only if it makes
- * the rest of the file unreadable, as a missing header does.
+ * Throws `BadLineError`, file system errors and `AbortError`. With `onBad: 'skip'`, a bad line is skipped instead. It
+ * still throws if it makes the rest of the file unreadable, as a missing header does.
  */
 export async function* readOrders(file: string, options: ReadOptions = {}): AsyncGenerator<ReadOrder, void, undefined> {
   const numbering = new Numbering()

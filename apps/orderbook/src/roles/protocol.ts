@@ -36,9 +36,9 @@ export interface TraderStanding extends TraderProgress {
 export interface Report {
   readonly client: string
   /**
-   * The progress of individual traders. One trader process can act for several traders. The list covers each trader for
-   * which that process has recently sent either an instruction (an order or a cancel) or a request for the trader's
-   * next sequence number.
+   * The progress of each trader that the receiving process has recently acted for. One trader process can act for
+   * several traders. It acts for a trader by sending one of its orders or cancels, or by asking for its next sequence
+   * number.
    */
   readonly standings: readonly TraderStanding[]
   /**

@@ -59,12 +59,11 @@ export class OrderSender {
    */
   #takers = ''
   /**
-   * The last gap (missing instruction) that the leader reported, kept so that each gap causes only one resend. The
-   * leader reports the same gap again for every batch that was already in flight, and this sender ignores those
-   * repeats.
+   * The leader's last report of a gap, that is, of a missing instruction. It is stored as the JSON of the report's
+   * `standings`, which hold the sequence numbers that the leader expected.
    *
-   * The gap is stored as the JSON of the report's `standings`, which hold the sequence numbers that the leader
-   * expected.
+   * The leader repeats such a report for every batch that was already in flight. This sender ignores a report that
+   * equals the stored one, so that each gap causes only one resend.
    */
   #gap = ''
 

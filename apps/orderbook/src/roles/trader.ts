@@ -33,9 +33,11 @@ const STATUS_MS = 500
  * An instruction is skipped if the market already has one with the same trader and sequence number. A skipped
  * instruction still counts in the returned totals.
  *
- * Rejects with `ERR_TIMEOUT` after 60 s of waiting without any acknowledgement. Rejects with `ERR_TRADER_LIMIT` if the
- * market cannot take another trader, and with the signal's reason on abort. If `options.source` throws, rejects with
- * its error once all earlier instructions are acknowledged.
+ * Rejects with:
+ * - `ERR_TIMEOUT` after 60 s of waiting without any acknowledgement;
+ * - `ERR_TRADER_LIMIT` if the market cannot take another trader;
+ * - the error that `options.source` throws, but only once all earlier instructions are acknowledged;
+ * - the signal's reason on abort.
  */
 export async function runTrader(options: TraderOptions): Promise<TraderTotals> {
   const { network, source, rate = Number.POSITIVE_INFINITY, signal, emit, onSend = () => {} } = options

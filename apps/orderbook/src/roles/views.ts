@@ -22,8 +22,9 @@ export interface UpdateViewsOptions {
 
 const EVERY_MS = 100
 /**
- * Maximum number of traders for which one update round compares the views with the order book, to find outdated
- * entries. A view is a collection derived from the order book, such as the traders' positions.
+ * Maximum number of traders that one update round checks for outdated entries in the views. A view is a collection
+ * derived from the order book, such as the traders' positions. The round compares each of these traders' entries with
+ * the order book.
  */
 const TRADERS = 256
 /** Maximum number of open orders listed per trader. */

@@ -36,9 +36,10 @@ const UNCLOSED = 'a quote is not closed'
 const MISMATCHED = 'the quotes do not match; inside a quoted cell, write each quote as ""'
 
 /**
- * Parses CSV (RFC 4180) as a stream, in linear time. It differs from the csv-parse package in two ways. It returns a
- * row as soon as the row's line ends, which is needed for reading from a pipe. And it continues after an error: an
- * unclosed quote invalidates only its own line, and the following lines are parsed again.
+ * Parses CSV (RFC 4180) as a stream, in linear time. It differs from the csv-parse package in two ways:
+ * - It returns a row as soon as the row's line ends, which is needed for reading from a pipe.
+ * - It continues after an error. An unclosed quote invalidates only its own line, and the following lines are parsed
+ *   again as rows of their own.
  */
 export class CsvParser {
   readonly #dialect: Dialect
@@ -89,11 +90,11 @@ export class CsvParser {
       if (this.#state === 'skip') continue
       const offset = this.#text.length + i
       const isMismatched = !this.#step(code, offset)
-      // Detect an unclosed quote early. Such a quote can make one row swallow the following lines. So reject a row that
-      // spans several lines once it has twice as many separators (`#cuts`) as the header has cells (`width`).
+      // Detect an unclosed quote early, because it makes one row swallow the following lines. A row that spans several
+      // lines is rejected once it has twice as many separators (`#cuts`) as the header has cells (`width`).
       //
-      // This keeps parsing fast. When such a row is rejected, the parser goes back to the row's second line and
-      // continues from there. The earlier the rejection, the fewer lines are parsed again.
+      // After a rejection, the parser goes back to the row's second line and parses the swallowed lines again.
+      // Rejecting early keeps that repeated work small.
       if (!isMismatched && offset < maxLine && (this.#breaks === 0 || this.#cuts.length < 2 * width)) continue
       return this.#fail(piece, i, isMismatched ? MISMATCHED : `the row has more than ${maxLine} characters`)
     }
@@ -136,15 +137,17 @@ export class CsvParser {
       from = cut + 1
     }
     this.#reset(this.#breaks + 1)
-    // Check for a stray quote inside an unquoted cell. Such a quote is normally just text, as in `12" pipe`. The row is
-    // reported as having an unclosed quote only if it has both an odd number of quotes and the wrong number of cells.
+    // Decide whether a quote inside an unquoted cell makes the row invalid. Such a quote is normally just text, as in
+    // `12" pipe`. The row is reported as having an unclosed quote only if it has both an odd number of quotes and the
+    // wrong number of cells.
     const isStray = cells.length !== (this.#dialect.width ?? cells.length) && text.split('"').length % 2 === 0
     return { line, text, cells: isStray ? invalidRecord(UNCLOSED) : cells, isEnded: lineEnd !== '' }
   }
 
   /**
-   * Returns true if an unclosed quote seems to have merged later rows into the current row. Two signs must both be
-   * present. The row has the wrong number of cells. And one of its later lines has enough cells to be a row itself.
+   * Returns true if an unclosed quote seems to have pulled later rows into the current row. Both of these must hold:
+   * - The current row has the wrong number of cells.
+   * - One of its lines after the first has enough cells to be a row by itself.
    */
   #hasSwallowedRows(): boolean {
     const { separator, width } = this.#dialect

@@ -70,8 +70,8 @@ function wholeCharacters(bytes: Buffer, encoding: Encoding | undefined): number 
   const lead = bytes[last] ?? 0
   const isCut = lead >= 0xc0 && last + sequenceLength(lead) > bytes.length
   if (!isCut) return bytes.length
-  // Return the bytes before the incomplete character, which starts at `last`. If that is only one byte and the encoding
-  // is still unknown, return nothing instead. Detecting UTF-16 needs the first two bytes together.
+  // The incomplete character starts at `last`, so `last` bytes are ready to decode. But hold back a single byte while
+  // the encoding is still unknown, because detecting UTF-16 needs the first two bytes together.
   return encoding === undefined && last === 1 ? 0 : last
 }
 

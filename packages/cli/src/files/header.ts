@@ -7,12 +7,12 @@ import type { TextStream } from './text.ts'
 const SEPARATORS = [',', ';', '\t', '|']
 const DECLARATION = /^\s*"?sep=(.)"?[\s,;]*$/i
 /**
- * Threshold for telling a title row from a faulty header. A CSV file may have title rows above its header, so the
- * search for the header normally skips rows that lack a required column.
+ * Number of cells from which a row is too full to be a title.
  *
- * In two cases, such a row is too full to be a title, and the search fails instead:
- * - The row names at least this many of the required columns. The error says that the header is incomplete.
- * - The row names fewer of them, but has at least this many non-empty cells. The error says that the header is missing.
+ * A CSV file may have title rows above its header. The search for the header therefore skips a row that lacks a
+ * required column. But if the row is too full to be a title, the search fails with one of two errors:
+ * - The header is incomplete, if the row names at least this many of the required columns.
+ * - Otherwise, the header is missing, if the row has at least this many non-empty cells.
  */
 const ENOUGH = 4
 const MAX_TITLES = 20
@@ -136,9 +136,10 @@ async function firstHeader(peek: Peek, declared: string | undefined): Promise<He
 /**
  * Counts the title rows that spreadsheets often put above a table. A title row has one non-empty cell.
  *
- * Returns 0 unless both of these conditions hold:
- * - The last title row ends in empty cells, or is followed by a blank line.
- * - The next two rows each have several non-empty cells.
+ * A table with a single column has such rows too. So the rows count as titles only if both of these conditions hold;
+ * otherwise the result is 0:
+ * - The last of them ends in empty cells, or is followed by a blank line.
+ * - The two rows after it each have several non-empty cells.
  */
 async function countTitles(peek: Peek): Promise<number> {
   const isWide = async (index: number): Promise<boolean> => (await peek(index)).some((reading) => filledIn(reading) > 1)

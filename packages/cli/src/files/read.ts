@@ -19,9 +19,12 @@ const JSON_LINES_NAME = /\.(?:jsonl|ndjson)$/i
 const JSON_NAME = /\.json$/i
 
 /**
- * Yields the records of a file of any size, in order. The file is read as JSON if its name or first line indicates
- * that, and otherwise as a table. Records from a pipe are yielded as they arrive; `-` means standard input. Throws file
- * system errors, `ERR_TOO_LARGE` above `maxBytes`, and `AbortError`.
+ * Yields the records of a file of any size, in order. The file name `-` means standard input. Records from a pipe are
+ * yielded as they arrive.
+ *
+ * The file is read as JSON if its name or its first line indicates JSON. Otherwise it is read as a table.
+ *
+ * Throws `ERR_TOO_LARGE` if the file exceeds `maxBytes`. Also throws file system errors and `AbortError`.
  */
 export async function* readRecords(file: string, rules: RecordRules = {}): AsyncGenerator<FileRecord, void, undefined> {
   const { maxLine = MAX_LINE, keepArrays = false, onFormat } = rules
@@ -50,12 +53,12 @@ async function hasValuePerLine(file: string, first: string, stream: TextStream):
   const isNamedSo = JSON_LINES_NAME.test(file)
   const isCut = first.length >= MAX_START
   if (!first.startsWith('[')) return isCut ? !JSON_NAME.test(file) : isJson(first) || !(CONTINUED.test(first) || JSON_NAME.test(file))
-  // Decide how to read a file that starts with an array of objects. Normally each object in the array is one record, so
-  // the file is not read line by line. That holds even if more arrays follow, as in paginated output. The file name
-  // need not end in `.json`, because programs write such arrays under any name.
-  //
-  // The exception is a file whose name indicates JSON Lines (`isNamedSo`). There, each line may be one record that
-  // happens to be an array.
+  // Decide how to read a file that starts with an array of objects (`hasObjects`).
+  // - Normally each object in the array is one record, so the file is not read line by line. That holds even if more
+  //   arrays follow, as in paginated output. It also holds if the name does not end in `.json`, because programs write
+  //   such arrays under any name.
+  // - If the file's name indicates JSON Lines (`isNamedSo`), each line may instead be one record that happens to be an
+  //   array. The checks below decide that.
   const hasObjects = /^\[\s*(?:\{|\]|$)/.test(first)
   if (hasObjects && !isNamedSo) return false
   if (isCut) return isNamedSo && !hasObjects

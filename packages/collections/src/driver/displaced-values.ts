@@ -68,9 +68,9 @@ export class DisplacedLog {
     const shown = this.#isProtected ? [] : displaced.slice(-MAX_SHOWN).map((copy) => textsOf(copy()))
     const { count = 0, latest = [] } = this.summary ?? {}
     this.summary = { count: count + displaced.length, latest: [...latest, ...shown].slice(-MAX_SHOWN) }
-    // Put the keys on the warning's second line, so that they stay private. Other nodes can read the first line of a
-    // warning through the inspect service, even if this node is configured to hide names. They never see the second
-    // line.
+    // Put the keys on the warning's second line, so that they stay private. Through the inspect service, other nodes
+    // can read the first line of a warning, but never the second. They can read the first line even if this node is
+    // configured to hide names.
     const keys = shown.flatMap(({ key }) => key ?? [])
     this.#logger.warn(
       'collection %s: a merge displaced %d of its values: members that could not reach each other made conflicting writes, and these values lost. The `reset` event of changes() lists them; set `quorum` to prevent conflicting writes%s',

@@ -124,9 +124,10 @@ export class CollectionReplica<State> {
     for (;;) {
       await this.until(() => compare() !== 'ahead', wait)
       if (compare() === 'reached') return
-      // The wanted version seems to belong to a lineage that this replica will never reach. That may be a false alarm:
-      // the replica may have just switched to a child lineage, which continues the old one. The event that links the
-      // child to its parent arrives slightly after the switch. Wait for that event, then compare again.
+      // The wanted version seems to belong to a lineage that this replica will never reach, but that may be a false
+      // alarm. The replica may have just switched to a child lineage, which continues the old one. It learns that the
+      // two are related from an event that arrives slightly after the switch. So wait for that event, then compare
+      // again.
       await sleep(this.#init.clock, 0, wait)
       if (compare() === 'never') throw superseded(version, this.version)
     }
@@ -151,7 +152,7 @@ export class CollectionReplica<State> {
   }
 
   #onApplied(write: () => AppliedWrite, { index }: ApplyContext): void {
-    if (index <= this.group.position.value.index) return // Skip a write that was already published as a change. This happens when a member rebuilds its state from a snapshot, to add the metadata that merges need. It then replays the later log entries, and so applies their writes a second time.
+    if (index <= this.group.position.value.index) return // Skip a write that is being applied for the second time, because it has already been published as a change. Writes are applied again when a member rebuilds its state from a snapshot, to add the metadata that merges need, and then replays the later log entries.
     this.#publishReset()
     const lineage = this.group.lineage ?? NO_LINEAGE
     this.#changes.publish(() => ({ type: 'write', version: { lineage, index }, ...write() }))

@@ -1,20 +1,20 @@
 import { MosaikError } from '@mosaik/core'
 
 /**
- * A map from an error to the text that members reply with when that error makes them refuse a command. The text is
- * fixed, because the reply must be identical on every member. An error that is not in the map uses its own message as
- * that text.
+ * The refusal text for each error. When an error makes the members refuse a command, they reply with this text. It is a
+ * fixed text, because the reply must be identical on every member. For an error that is not in this map, they reply
+ * with the error's own message.
  */
 const codes = new WeakMap<object, string>()
 
 /**
  * Creates an `ERR_INVALID_DATUM` error.
  *
- * If such an error occurs while a replicated command is applied, the members refuse the command, and reply with the
- * text `refusal`. That text defaults to `message`.
+ * `refusal` matters only if the error can occur while a replicated command is applied. The members then refuse the
+ * command, and reply with this text. It defaults to `message`.
  *
- * The reply must be identical on every member, even if they run different releases. So if the error can occur while a
- * command is applied, pass one of the fixed texts in `REFUSALS` as `refusal`.
+ * That reply must be identical on every member, even if they run different releases. So for such an error, pass one of
+ * the fixed texts in `REFUSALS`.
  */
 export function invalidDatum(message: string, datum: unknown, refusal: string = message): MosaikError {
   const error = new MosaikError('ERR_INVALID_DATUM', message, { datum })

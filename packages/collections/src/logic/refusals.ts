@@ -1,9 +1,11 @@
 /**
- * The texts with which members refuse a command. Never change them. They are sent in replies, which are part of the
- * replicated state, so members of every release must produce the same bytes. For better wording, change the error
- * messages that callers see instead.
+ * The texts with which members refuse a command. Never change them. To improve the wording, change the error messages
+ * that callers see instead.
  *
- * The same rule applies to the error message of `decodeCanonical`, which is the refusal text for malformed bytes.
+ * The texts are sent in replies, and replies are part of the replicated state. Members of every release must therefore
+ * produce the same bytes.
+ *
+ * The error message of `decodeCanonical` must not change either, because it is the refusal text for malformed bytes.
  */
 export const REFUSALS = {
   method: 'what was sent has no method of this collection',

@@ -58,9 +58,12 @@ export type CollectionKind = 'map' | 'vec' | 'set' | 'cell' | 'once' | 'priority
 /**
  * The state machine of one replica of a collection.
  *
- * For invalid arguments, its command codec throws `ERR_INVALID_DATUM` before the command is sent. If a malformed
- * command arrives anyway, the machine replies with `refused` and does not throw. Applying a command never depends on
- * the application's schemas, which may differ between members.
+ * Invalid commands are caught in two places:
+ * - On the sender, the machine's command codec throws `ERR_INVALID_DATUM` for invalid arguments, so the command is not
+ *   sent.
+ * - If a malformed command arrives anyway, the machine does not throw, but replies with `refused`.
+ *
+ * Applying a command never depends on the application's schemas, because they may differ between members.
  */
 export interface CollectionMachine<State> extends MergingStateMachine<CollectionCommand, unknown, unknown, CollectionReply> {
   readonly kind: CollectionKind
@@ -98,8 +101,10 @@ export interface PriorityQueueTypes<P, K, V> extends MapTypes<K, V> {
 }
 
 /**
- * The readable state of a Map. It iterates in the order of the keys' bytes: text by UTF-8, numbers by value. Write
- * methods: `insert(key, value)`, `extend(entries)`, `remove(key)`, `removeMany(keys)`,
+ * The readable state of a Map. It iterates in the order of the keys' encoded bytes. Text keys are thus ordered by their
+ * UTF-8 bytes, and numbers by value.
+ *
+ * Write methods: `insert(key, value)`, `extend(entries)`, `remove(key)`, `removeMany(keys)`,
  * `compareExchange(key, expected, next)`, `clear()`.
  */
 export interface MapState<K, V> extends ReadonlyMap<K, V> {

@@ -69,12 +69,11 @@ export interface CollectionConditions {
   /**
    * Resolves when this replica includes every write up to `version`.
    *
-   * `version` may come from an earlier lineage (an earlier history of the group). The call then resolves only if the
-   * current lineage has inherited the earlier one's log at least up to the version's index.
-   *
-   * The call rejects with `ERR_SUPERSEDED` in two cases:
-   * - The current lineage has not inherited the log up to that index.
-   * - The version's lineage was absorbed by another lineage in a merge.
+   * `version` may come from an earlier lineage (an earlier history of the group). The outcome then depends on what
+   * became of that lineage:
+   * - If the current lineage has inherited its log at least up to the version's index, the call resolves as usual.
+   * - If the current lineage has not inherited that much, the call rejects with `ERR_SUPERSEDED`.
+   * - If it was absorbed by another lineage in a merge, the call also rejects with `ERR_SUPERSEDED`.
    */
   reaches(version: Version | Committed<unknown> | Write<unknown>, options?: WaitOptions): Promise<void>
 }

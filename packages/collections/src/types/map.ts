@@ -10,8 +10,8 @@ export interface MapReader<K, V> extends Collection<ReadonlyMap<K, V>, MapChange
  * A replicated Map that can be written. Each write resolves once it has been applied on this node. Writing `undefined`
  * fails with `ERR_INVALID_DATUM`.
  *
- * `K` and `V` are the types that the key and value schemas output. A schema may accept a different type than it
- * outputs. `KeyInput` and `ValueInput` are those accepted types, and writes take them too.
+ * A schema may accept one type and output another, for example accept a string and output a Date. `K` and `V` are the
+ * output types of the key and value schemas. `KeyInput` and `ValueInput` are their input types. Writes accept both.
  */
 export interface MapWriter<K, V, KeyInput = never, ValueInput = never> extends MapReader<K, V> {
   /** Sets a key's value. Returns the previous one. */

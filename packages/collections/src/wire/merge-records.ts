@@ -126,9 +126,10 @@ class RecordReader {
   }
 
   /**
-   * Advances past the next key or value, and returns the position after it. A record stores all keys and values back to
-   * back in one byte string, and their lengths in a separate list of integers. The next integer in that list is the
-   * number of bytes to skip.
+   * Advances past the next key or value, and returns the position after it.
+   *
+   * A record stores all keys and values back to back in one byte string, and their lengths in a separate list of
+   * integers. So this method reads the next integer from that list, and skips that many bytes.
    */
   #skipBytes(): number {
     return (this.#bytesRead += this.#integer(this.#bytes.length - this.#bytesRead))

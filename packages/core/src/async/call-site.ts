@@ -2,9 +2,9 @@ import { MosaikError } from '../check/error.ts'
 
 const CALLED = '\n  called\n'
 /**
- * Maximum number of stack traces that are captured in one burst of calls into Mosaik. A burst consists of the calls
- * made before the microtask queue next runs. Each capture takes several microseconds, so further calls in the burst get
- * no trace.
+ * Maximum number of stack traces that are captured in one burst of calls into Mosaik. Further calls in the burst get no
+ * trace, because each capture takes several microseconds. A burst consists of the calls made before the microtask queue
+ * next runs.
  *
  * After a burst with more calls than this, the next burst captures only one trace. That keeps the cost low for a
  * program that makes many calls in a loop.
@@ -34,9 +34,10 @@ function endStretch(): void {
  * Records where the application called the function `entry`, so that `located` can add that stack trace to a later
  * error. V8 itself includes the caller in an asynchronous stack trace only if the call is awaited.
  *
- * Capturing a trace is slow, so it is limited within a burst: the calls that are made before the microtask queue next
- * runs. Only the first 8 calls of a burst capture a trace, and the rest return undefined. After a burst of more than 8
- * calls, the limit for the next burst is 1.
+ * Capturing a trace is slow, so the function may skip it and return undefined. It counts the calls in each burst, which
+ * lasts until the microtask queue next runs:
+ * - Normally the first 8 calls of a burst capture a trace.
+ * - If the previous burst had more than 8 calls, only the first call does.
  *
  * Internal: shared by Mosaik's packages; programs should not need it.
  *
@@ -54,8 +55,9 @@ export function callSite(entry: (...args: never[]) => unknown): CallSite | undef
  * Makes a `MosaikError` show where the application made the failed call. Appends that call's stack trace, `site`, to
  * the error's stack and returns the error.
  *
- * One error may reject many calls, so only the first call site is appended. An error that was created within the call
- * already shows the caller, and is left unchanged.
+ * The error is left unchanged in two cases:
+ * - A call site has already been appended to it. That happens when one error rejects many calls.
+ * - It was created within the call, so its stack already shows the caller.
  *
  * Internal: shared by Mosaik's packages; programs should not need it.
  *

@@ -1,11 +1,12 @@
 import { MosaikError } from '../check/error.ts'
 
 /**
- * Returns a function that marks a promise so that a forgotten `await` causes an error. Marking a promise takes 0.1 µs.
+ * Makes a forgotten `await` cause an error. Returns a function that marks a promise for this purpose, which takes 0.1
+ * µs.
  *
- * `names` lists properties of the value that the promise resolves with. Reading one of them on the promise itself
- * throws `ERR_NOT_AWAITED` instead of returning undefined. `what` is the name of the call that returned the promise,
- * for the error message.
+ * `names` lists properties of the value that the promise resolves with. Reading one of them on a marked promise throws
+ * `ERR_NOT_AWAITED`, instead of returning undefined. `what` is the name of the call that returned the promise, for the
+ * error message.
  *
  * Internal: shared by Mosaik's packages; programs should not need it.
  *

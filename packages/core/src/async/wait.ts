@@ -28,10 +28,10 @@ export function abortable<T>(promise: Promise<T>, signal: AbortSignal | undefine
 }
 
 /**
- * Awaits the promise `wait`, and makes its timeout error say what was being waited for. `missing()` returns that
- * description. It is appended to the error's message if `signal` is an `AbortSignal.timeout` and fires.
+ * Awaits the promise `wait`, and makes its timeout error say what was being waited for. If `signal` is an
+ * `AbortSignal.timeout` and fires, the text that `missing()` returns is appended to the error's message.
  *
- * The error remains the same object as `signal.reason`, because callers compare the two.
+ * The error is modified rather than replaced, because callers check whether it is the same object as `signal.reason`.
  *
  * Internal: shared by Mosaik's packages; programs should not need it.
  *
@@ -47,8 +47,9 @@ export async function explained<T>(wait: Promise<T>, signal: AbortSignal | undef
 }
 
 function explain(error: unknown, missing: () => string): void {
-  // Extend only the message of a timeout error, and only once. Waits that share a signal also share its error. An own
-  // `message` property shows that another wait has already extended the message.
+  // Extend only the message of a timeout error, and only once. Several waits may share a signal, and then all get the
+  // same error object. A `DOMException` normally inherits its `message` property, so an own one means that another wait
+  // has already extended it.
   if (!(error instanceof DOMException) || error.name !== 'TimeoutError' || Object.hasOwn(error, 'message')) return
   Object.defineProperty(error, 'message', { value: `${error.message}: ${missing()}`, configurable: true, writable: true })
 }

@@ -34,11 +34,14 @@ const scratch = Buffer.allocUnsafeSlow(2_048)
 const scratchView = new DataView(scratch.buffer)
 
 /**
- * Decodes canonical CBOR strictly. Throws `ERR_PROTOCOL` for any bytes that `canonical` would not have written: headers
- * that are longer than necessary, unsorted or duplicate keys, indefinite lengths, unknown tags or trailing bytes. Equal
- * values therefore have equal bytes, even if a peer wrote them. Time and memory are bounded by the input's length.
+ * Decodes canonical CBOR strictly: it accepts only bytes that `canonical` would have written. Equal values therefore
+ * have equal bytes, even if a peer wrote them.
  *
- * Decoded objects are plain and never have a `__proto__` property. Byte strings are copies.
+ * Throws `ERR_PROTOCOL` for anything else: headers that are longer than necessary, unsorted or duplicate keys,
+ * indefinite lengths, unknown tags or trailing bytes.
+ *
+ * Decoded objects are plain and never have a `__proto__` property. Byte strings are copies. Time and memory are bounded
+ * by the input's length.
  */
 export function decodeCanonical(bytes: Uint8Array, limits: CanonicalLimits = {}): CanonicalValue {
   const reader = new Reader(bytes, limits.depth ?? CANONICAL_DEPTH)

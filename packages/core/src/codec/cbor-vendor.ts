@@ -7,9 +7,10 @@ import { Decoder, Encoder, Tag } from 'cbor-x'
 /** Size of the block that cbor-x writes into. When the block is full, cbor-x allocates another of the same size. */
 const BLOCK_BYTES = 8192
 
-// No message may depend on an earlier one, so never enable an option here that shares state between messages. For the
-// same reason, the encoder and decoder are separate instances. Otherwise a received message could define records
-// (cbor-x's shared object layouts) that affect later messages.
+// No message may depend on an earlier one, so never enable an option here that shares state between messages.
+//
+// For the same reason, the encoder and the decoder are separate instances. A received message can define records, which
+// are object layouts that cbor-x remembers. With a single instance, those records could affect later messages.
 const encoder = new Encoder({ useRecords: false, variableMapSize: true, tagUint8Array: false, mapsAsObjects: true })
 const decoder = new Decoder({ useRecords: false, mapsAsObjects: true, copyBuffers: true })
 const { useBuffer } = encoder as unknown as { useBuffer(buffer: Uint8Array): void }

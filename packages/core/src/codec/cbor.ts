@@ -12,12 +12,13 @@ import { scanCbor } from './scan.ts'
 /** Options of `cbor`. */
 export interface CborOptions {
   /**
-   * Reads and writes exactly as release 0.1.0 did. Use it for bytes stored with that release, and for state that must
-   * be identical on 0.1.0 and newer members. Default: false.
+   * Whether to read and write exactly as release 0.1.0 did. Use it for bytes stored with that release, and for state
+   * that must be identical on 0.1.0 and newer members. Default: false.
    *
-   * In this mode, 64-bit integers from 2³² to 2⁵³ decode as bigints. The codec also accepts some values that it
-   * normally rejects because they do not decode to what was encoded: `Headers`, strings with a lone surrogate, and
-   * objects whose content is lost in encoding.
+   * This mode differs from the normal one in two ways:
+   * - 64-bit integers from 2³² to 2⁵³ decode as bigints.
+   * - It accepts `Headers`, strings with a lone surrogate, and objects whose content is lost in encoding. The normal
+   *   mode rejects these values, because they do not decode to what was encoded.
    */
   readonly compatible?: boolean
 }
@@ -41,9 +42,12 @@ const LIMITS = { depth: 64 }
  *
  * An error from `encode` gives the path: `cannot be sent: value.total is a Promise`.
  *
- * `encode` returns a plain `Uint8Array` that is never modified afterwards. As with `Buffer.from`, small results share
- * blocks of 8 KiB, so never transfer `bytes.buffer`, and use `bytes.slice()` if you keep only a few of many results for
- * long. The result of `decode` shares no memory with its input.
+ * The result of `decode` shares no memory with its input. `encode` returns a plain `Uint8Array` that is never modified
+ * afterwards. As with `Buffer.from`, small results of `encode` share blocks of 8 KiB. This has two consequences:
+ *
+ * - Never transfer `bytes.buffer`, because other results may lie in it.
+ * - A result keeps its whole block in memory. If you keep only a few of many results for long, copy them with
+ *   `bytes.slice()`.
  */
 export function cbor<T>({ compatible = false }: CborOptions = {}): Codec<T> {
   return (compatible ? first : current) as Codec<T>

@@ -14,9 +14,10 @@ export interface Codec<T> {
   /**
    * Whether streams may use this codec's bytes without copying them, which is faster. Default false.
    *
-   * If true, the codec must allow for the following:
-   * - The bytes that `encode` returns must never change afterwards.
-   * - The input of `decode` is a view into a network buffer. `decode` may still modify or return that view.
+   * If true, the bytes that `encode` returns must never change afterwards.
+   *
+   * In addition, `decode` then receives a view into a network buffer. It may still modify or return that view, but must
+   * allow for two things:
    * - The view may start at any offset, so it may be misaligned for a typed array such as `Float32Array`.
    * - Keeping the view keeps the whole buffer in memory. That buffer typically has 64 KiB and includes other traffic.
    */

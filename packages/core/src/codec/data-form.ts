@@ -28,12 +28,15 @@ export function checkPropertyName(name: string): void {
 }
 
 /**
- * Normalizes an object for encoding; all encoders use this function. The object may be of any class or JavaScript
- * realm. The result is an array, Map, Set, Date, `Uint8Array`, typed array or plain object of this realm. Nested values
- * are not converted.
+ * Converts an object to one of the forms that the encoders support: an array, Map, Set, Date, `Uint8Array`, typed array
+ * or plain object. All encoders use this function. It does not convert nested values.
  *
- * Other iterables become arrays, and class instances become plain objects with their own enumerable properties. Throws
- * `NotData` for objects whose content would be lost, and for keyed collections other than Maps, such as `Headers`.
+ * - An iterable of any other type becomes an array.
+ * - A class instance becomes a plain object with the instance's own enumerable properties.
+ * - The object may come from another JavaScript realm. The result always belongs to this realm.
+ *
+ * Throws `NotData` for objects whose content would be lost, and for keyed collections other than Maps, such as
+ * `Headers`.
  */
 export function dataForm(value: object): object {
   if (isPlain(value)) return { ...value } // plain objects are the most common case, so they are checked early

@@ -15,16 +15,16 @@ const uncopied = new WeakSet<object>()
 /**
  * Returns the codec for a {@link Datum}:
  *
- * - If `datum` is undefined, the result is CBOR without validation.
- * - If `datum` is a codec, the result is a wrapper that copies input and output bytes and converts errors.
+ * - If `datum` is undefined or the default codec `cbor()`, the result is CBOR without validation.
+ * - If `datum` is another codec, the result is a wrapper that copies input and output bytes and converts errors.
  * - If `datum` is a schema, the result is CBOR with validation in both directions. `encode` sends the given value, and
  *   `decode` returns the schema's output.
+ * - For anything else, `datumCodec` throws `ERR_INVALID_OPTION`.
  *
- * `general` is the CBOR codec to use. It is also used if `datum` is the default codec `cbor()`.
+ * `general` is the codec to use wherever the result is CBOR.
  *
  * The returned codec throws `ERR_INVALID_DATUM` for invalid input, with the value or the undecodable bytes in
- * `error.datum`. It throws `ERR_INVALID_OPTION` on first use if the schema returns a Promise. `datumCodec` itself
- * throws `ERR_INVALID_OPTION` if `datum` is neither a schema nor a codec.
+ * `error.datum`. It throws `ERR_INVALID_OPTION` on first use if the schema returns a Promise.
  */
 export function datumCodec<T>(datum?: Datum<T>, general: Codec<unknown> = cbor()): Codec<T> {
   if (datum === undefined || datum === cbor()) return general as Codec<T>

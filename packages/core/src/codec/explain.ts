@@ -15,9 +15,11 @@ const MAX_STEPS = 64
 const NAME = /^[\p{ID_Start}$_][\p{ID_Continue}$]*$/u
 
 /**
- * Builds the `ERR_INVALID_DATUM` error for a value that could not be encoded. In the message
- * `cannot be sent: value.total is a Promise`, `what` is `cannot be sent` and `name` is `value`. `encode` is the encoder
- * that failed, and `cause` is the error that it threw.
+ * Builds the `ERR_INVALID_DATUM` error for a value that could not be encoded. `encode` is the encoder that failed, and
+ * `cause` is the error that it threw.
+ *
+ * `what` starts the error message, and `name` is what the message calls the value. For example, `what` =
+ * `cannot be sent` and `name` = `value` may give `cannot be sent: value.total is a Promise`.
  */
 export function refusal(what: string, name: string, value: unknown, encode: (value: unknown) => unknown, cause: unknown): MosaikError {
   const message = `${what}: ${explain(value, name, encode)}`

@@ -1,6 +1,6 @@
 /**
- * Smallest integer that needs CBOR's 64-bit form. An encoder writes a smaller number in a shorter form. So a smaller
- * integer in the 64-bit form must have been a bigint.
+ * Smallest integer that needs CBOR's 64-bit form. Encoders write smaller numbers in a shorter form. If a smaller
+ * integer arrives in the 64-bit form anyway, its sender must have meant a bigint.
  */
 const LEAST = 2n ** 32n
 
@@ -15,9 +15,11 @@ export function mayBeNumber(value: bigint): boolean {
 }
 
 /**
- * Returns a copy of the CBOR bytes in which ambiguous 64-bit integers are rewritten as 64-bit floats, so that they
- * decode as numbers instead of bigints. An integer is ambiguous if its sender may have meant either a number or a
- * bigint (see `mayBeNumber`). `places` lists the offsets of all 64-bit integers in `bytes`.
+ * Returns a copy of the CBOR bytes in which ambiguous 64-bit integers decode as numbers instead of bigints. An integer
+ * is ambiguous if its sender may have meant either type (see `mayBeNumber`). The function rewrites each such integer as
+ * a 64-bit float.
+ *
+ * `places` lists the offsets of all 64-bit integers in `bytes`.
  */
 export function withNumbers(bytes: Uint8Array, places: readonly number[]): Uint8Array {
   const copy = new Uint8Array(bytes)

@@ -29,8 +29,8 @@ export interface SlabAllocator {
    * skipped only in two cases, in which little memory is wasted:
    *
    * - `bytes` is large and fills its whole buffer.
-   * - `bytes` is small, its buffer has at most 16 KiB, and at least half of that buffer will probably be passed to this
-   *   method. The estimate is the number of bytes that were passed from the previous buffer.
+   * - `bytes` is small, its buffer has at most 16 KiB, and callers are expected to keep at least half of that buffer
+   *   anyway. The method assumes that they will adopt as many bytes from this buffer as they did from the previous one.
    */
   adopt(bytes: Uint8Array): Uint8Array
 }
@@ -87,8 +87,10 @@ class Slabs implements SlabAllocator {
       // buffer, or copies.
       //
       // A view saves copying, but keeps the whole buffer in memory. So use views only if callers are likely to keep at
-      // least half of the buffer. Assume that they will keep as many bytes from this buffer as they did from the
-      // previous one (`#runBytes`). With this rule, the memory held is at most twice the bytes that callers keep.
+      // least half of the buffer. The memory held is then at most twice the bytes that callers keep.
+      //
+      // To estimate how many bytes callers will keep, use the number that they kept from the previous buffer
+      // (`#runBytes`).
       this.#isDense = 2 * this.#runBytes >= byteLength
       this.#source = buffer
       this.#runBytes = 0

@@ -15,11 +15,12 @@ const utf8 = new TextEncoder()
 const latin1 = new TextDecoder('latin1')
 
 /**
- * Returns the id for a name. A string of exactly 64 hex digits, in either case, is the id itself. Any other string is
- * hashed: the id is the blake3 hash of its UTF-8 bytes, without trimming or case folding. Every string is accepted.
+ * Returns the id for a name. Every string is accepted:
+ * - A string of exactly 64 hex digits, in either letter case, is taken as the id itself.
+ * - For any other string, the id is the blake3 hash of its UTF-8 bytes, without trimming or case folding.
  *
- * A `Uint8Array` is treated as the bytes of such a string, so 32 raw bytes are hashed too. Use `idFromBytes` to avoid
- * that.
+ * A `Uint8Array` is treated as the bytes of a name, and follows the same rules. So the 32 raw bytes of an id are
+ * hashed, and give a different id. Use `idFromBytes` to convert them without hashing.
  */
 export function uniqueId(input: string | Uint8Array): UniqueId {
   if (typeof input === 'string') {

@@ -22,8 +22,8 @@ const keys = new Map<string, KeyObject>()
 
 /**
  * Cache of recently verified signatures, oldest first. Verification is the main cost of handling a signed message, and
- * the cache avoids repeating it. The same message often reaches a node by several routes, and also reaches every other
- * node that runs in this process.
+ * the same signature often has to be checked several times. A message can reach one node by several routes, and it can
+ * reach several nodes that run in this process.
  */
 const verified = new Set<string>()
 

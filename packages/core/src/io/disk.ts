@@ -25,9 +25,11 @@ export interface Disk {
    */
   open(path: string, mode: 'create' | 'read' | 'write'): Promise<DiskFile>
   /**
-   * Atomically moves a file, replacing any file at `to`, which may be in another directory of the same file system.
-   * After a crash the file is at one of the two paths. The move is durable after `syncDirectory` of both directories;
-   * sync the directory of `to` first.
+   * Atomically moves a file, replacing any file at `to`. The destination may be in another directory of the same file
+   * system. After a crash, the file is at one of the two paths.
+   *
+   * To make the move durable, call `syncDirectory` first for the directory of `to`, and then for the directory of
+   * `from`.
    */
   rename(from: string, to: string): Promise<void>
   /**
@@ -88,8 +90,8 @@ export interface DiskLock {
    * Checks that the lock is still held and that no other program has tampered with the files. Rejects if the lock was
    * lost, or if a checked file has been deleted, moved or replaced since an earlier call.
    *
-   * The check covers the lock file, its directory, and the files `paths` in that directory. If `paths` is empty, it
-   * covers only the directory.
+   * The lock file's directory is always checked. Unless `paths` is empty, the lock file and the files in `paths` are
+   * checked too. Those files are in the same directory.
    *
    * A disk that other programs cannot change may omit this method.
    */

@@ -31,15 +31,17 @@ const OPTIONS: readonly string[] = [
 
 /**
  * Creates a validator for JWT tickets. It accepts a token that is signed by one of `keys`, names the presenting peer as
- * its subject, is currently valid, and has the required claims.
+ * its subject, is currently valid, and has the required claims. For any other token, the validator throws an
+ * `ERR_INVALID_TICKET` whose `value` is a {@link JwtRefusal}.
  *
- * A rejection throws an `ERR_INVALID_TICKET` whose `value` is a {@link JwtRefusal}. Nothing in a token is trusted
- * before its signature is verified: `alg` only selects among the configured keys, and `typ`, `kid`, `jku`, `jwk` and
- * `x5u` are ignored. If a JSON member is repeated, the last one counts, as in `JSON.parse`.
+ * Nothing in a token is trusted before its signature is verified. The header field `alg` only selects among the
+ * configured keys, and `typ`, `kid`, `jku`, `jwk` and `x5u` are ignored. If a token's JSON repeats a field, the last
+ * one counts, as in `JSON.parse`.
  *
- * The validator's `signature` property is a hash of all its options. Two validators have the same hash exactly if they
- * are configured alike; the order of keys and list items does not matter. With an `HS…` key, only holders of that key
- * can compute the hash, so the validator's `secret` property is true.
+ * The validator's `signature` property is unrelated to a token's signature: it is a hash of all the options. Two
+ * validators have the same hash exactly if they are configured alike; the order of keys and list items does not matter.
+ * If a key is a shared secret (an `HS…` algorithm), only holders of that key can compute the hash. The validator's
+ * `secret` property is then true.
  *
  * The options are copied. Throws `ERR_INVALID_OPTION` for a malformed key, an invalid option or an unknown option name.
  */
@@ -137,9 +139,10 @@ function checkPolicy(options: Omit<JwtValidatorOptions, 'keys'>): Policy {
 }
 
 /**
- * Validates an option that is a list of strings, and returns the strings sorted and without duplicates. The validator's
- * configuration is hashed, and sorting keeps the caller's order from affecting that hash. Rejects an empty list,
- * because no token could match it.
+ * Validates an option that is a list of strings. Rejects an empty list, because no token could match it.
+ *
+ * Returns the strings sorted and without duplicates. The validator's configuration is hashed, and the order in which
+ * the caller lists the strings must not affect that hash.
  */
 function checkTexts(name: string, texts: readonly string[] | undefined): readonly string[] | undefined {
   if (texts === undefined) return undefined

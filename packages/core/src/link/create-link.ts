@@ -47,9 +47,11 @@ class StreamLink implements Link {
   readonly #inbox: LinkInbox
   readonly #windowBytes: number
   /**
-   * Size in bytes of the flow-control window that this side has granted to the peer. It limits how much the peer may
-   * send that this side has not consumed yet. It starts at `INITIAL_CREDIT_BYTES`, and grows to `windowBytes` with this
-   * side's first credit frame.
+   * Size of the flow-control window that this side has granted to the peer, in bytes. The peer may send at most this
+   * much beyond what this side has consumed.
+   *
+   * The window starts at `INITIAL_CREDIT_BYTES`. It grows to `windowBytes` when this side sends its first credit frame
+   * (a frame that allows the peer to send more).
    */
   #grantedWindow = INITIAL_CREDIT_BYTES
   /**

@@ -18,14 +18,14 @@ const MAX_CLOSE_REST_BYTES = 5 + MAX_CLOSE_NAME_BYTES + MAX_CLOSE_DETAIL_BYTES
 /** Initial buffer size for a frame that spans several chunks. The buffer grows further only as data arrives. */
 const FIRST_ALLOCATION_BYTES = 4096
 /**
- * Threshold for keeping a received payload without copying it.
+ * Threshold for keeping a received payload without copying it: the chunk that holds the payload must fill at least
+ * `1 / DENSE_SHARE` of its underlying buffer.
  *
  * A payload is a view into a received chunk, which may itself be a view into a larger buffer. Keeping the payload keeps
- * that whole buffer in memory. To limit the waste, a payload is kept uncopied only if its chunk fills at least
- * `1 / DENSE_SHARE` of the buffer.
+ * that whole buffer in memory, which is wasteful if the chunk is only a small part of it.
  *
- * For comparison, Node reads TLS records of up to 16 KiB into shared buffers of 64 KiB, so a full record fills a
- * quarter.
+ * For example, Node reads TLS records of up to 16 KiB into shared buffers of 64 KiB. A full record fills a quarter of
+ * its buffer, so its payloads need no copy.
  */
 const DENSE_SHARE = 8
 
@@ -35,8 +35,8 @@ export interface LinkFrameHandler {
    * Called with each message. `mayKeep` is true if the handler may keep `payload` without copying it. That requires two
    * things:
    * - The payload's memory is never reused.
-   * - The received chunk fills enough of its underlying buffer (see `DENSE_SHARE`). Keeping a payload keeps that whole
-   *   buffer alive, which would waste memory if the buffer were mostly unused.
+   * - Keeping the payload does not waste much memory. A kept payload keeps its whole underlying buffer alive, so the
+   *   received chunk must fill enough of that buffer (see `DENSE_SHARE`).
    */
   onMessage(payload: Uint8Array, mayKeep: boolean): void
   onCredit(bytes: number): void

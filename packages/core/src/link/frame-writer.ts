@@ -10,9 +10,8 @@ const SMALLEST_SLAB_BYTES = 1024
  */
 const FULL_SLAB_BYTES = BATCH_BYTES + 256
 /**
- * Size in bytes below which a batch of frames counts as small. It matters when the write buffer runs out of room in the
- * middle of a batch. A small batch is copied to a new buffer, and keeps growing there. Any other batch is finished as
- * it is.
+ * Size in bytes below which an unfinished batch of frames is moved to a new buffer when the current write buffer runs
+ * out of room. The batch then keeps growing there. A batch of at least this size is finished as it is instead.
  */
 const SMALL_BATCH_BYTES = BATCH_BYTES / 4
 /** If a write buffer (slab) fills up after fewer than this many batches of frames, the next buffer is made larger. */
@@ -49,8 +48,8 @@ class Slab {
   /**
    * Marks this buffer as full, so that it is freed once nothing uses it any more.
    *
-   * Frames that are still being sent may lie in this buffer: `lend` hands them out in batches, without copying. The
-   * buffer is freed when the `done` function of every such batch has been called.
+   * `lend` hands out batches of frames from this buffer without copying them, and some of them may still be being sent.
+   * A batch stops using the buffer when its `done` function is called.
    */
   retire(): void {
     this.#full = true
@@ -93,9 +92,8 @@ export class LinkFrameWriter {
   #start = 0
   #end = 0
   /**
-   * Size of the next buffer to allocate, in bytes. It depends on `#served`, the number of batches of frames that the
-   * current buffer has held. The size grows if a buffer fills up after only a few batches, and shrinks if it lasts for
-   * many.
+   * Size of the next buffer to allocate, in bytes. It grows if a buffer fills up after only a few batches of frames,
+   * and shrinks if a buffer lasts for many. `#served` counts the batches that the current buffer has held.
    */
   #slabBytes = SMALLEST_SLAB_BYTES
   #served = 0

@@ -76,11 +76,10 @@ export interface Link {
    * With `borrow` (default false), a message is valid only until the handler returns. This lets the link reuse one
    * buffer, of at most 1 MiB, to assemble messages that arrive in several chunks.
    *
-   * The handler's second argument, `mayKeep`, is true if the handler may keep the message without copying it. That
-   * promises two things:
+   * If the handler's second argument, `mayKeep`, is true, the handler may keep the message without copying it:
    * - The message stays valid, even with `borrow`.
-   * - Keeping it wastes little memory. A message keeps its underlying buffer alive, but at least an eighth of that
-   *   buffer is data of this link.
+   * - Keeping it wastes little memory. The message may be a view of a larger buffer, which then stays in memory too.
+   *   But at least an eighth of that buffer is data of this link.
    */
   onMessage(handler: (message: Uint8Array, mayKeep?: boolean) => void, options?: { readonly borrow?: boolean }): void
   /**

@@ -10,8 +10,8 @@ import { CHUNK_BYTES } from './link.ts'
  * Maximum number of bytes that are encoded into frames while the stream is blocked by backpressure. Further messages
  * wait unencoded in a queue.
  *
- * The limit keeps control frames from being delayed for long. Frames are sent in the order in which they were encoded.
- * A new control frame must therefore wait behind the encoded messages, but overtakes the queued ones.
+ * Frames are sent in the order in which they were encoded. A new control frame therefore overtakes the queued messages,
+ * but must wait behind the encoded ones. The limit keeps that wait short.
  */
 const ENCODE_AHEAD_BYTES = 4 * BATCH_BYTES
 

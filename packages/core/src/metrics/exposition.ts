@@ -16,11 +16,11 @@ export function prometheusText(families: ReadonlyMap<string, Family>): string {
 }
 
 /**
- * Renders OpenMetrics 1.0. The output also passes `promtool check metrics`, which parses only the older Prometheus
- * format 0.0.4.
+ * Renders OpenMetrics 1.0, in a form that also passes `promtool check metrics`. That tool parses only the older
+ * Prometheus format 0.0.4.
  *
- * OpenMetrics normally declares a counter as `x`, but names its samples `x_total`. Because the names differ, promtool
- * would find no help text for the samples. Info series have the same problem. So the output makes two adjustments:
+ * OpenMetrics normally declares a counter as `x`, but names its samples `x_total`. promtool would treat these as two
+ * metrics, and find no help text for `x_total`. Info series have the same problem. So the output makes two adjustments:
  * - A counter is declared as `x_total` and has no TYPE line, which both formats allow.
  * - An info series is written as a gauge.
  */
@@ -52,9 +52,10 @@ function openMetricsName({ name, kind }: Family, families: ReadonlyMap<string, F
 }
 
 /**
- * Returns true if the histogram's sum can only grow, because it records no negative values. For any other histogram,
- * OpenMetrics forbids the `_sum` sample. `_count` must then be left out too, because it may appear only together with
- * `_sum`.
+ * Returns true if the histogram's sum can only grow, because it records no negative values.
+ *
+ * Only such a histogram may have the `_sum` and `_count` samples in OpenMetrics. The format forbids `_sum` for any
+ * other histogram, and allows `_count` only together with `_sum`.
  */
 function isSumMonotonic({ family, sum }: Series): boolean {
   return sum >= 0 && (family.buckets[0] ?? 0) >= 0

@@ -137,9 +137,11 @@ export interface Endpoint extends AsyncDisposable {
    * Opens a stream to a peer. `to` is an address, with or without `/p2p/<id>`, or a bare peer id. For a bare peer id,
    * the endpoint must already know an address, from a connection or from `learn`.
    *
-   * Rejects with `ERR_UNREACHABLE` (no response, a different peer, or an unsupported protocol),
-   * `ERR_DIFFERENT_NETWORK`, `ERR_TIMEOUT` (after 10 s by default), `ERR_INVALID_OPTION` (`to` is not an address) or
-   * `ERR_CLOSED`.
+   * Rejects with:
+   * - `ERR_UNREACHABLE` if nothing responds, a different peer responds, or the protocol is not supported;
+   * - `ERR_TIMEOUT`, after 10 s by default;
+   * - `ERR_INVALID_OPTION` if `to` is not an address;
+   * - `ERR_DIFFERENT_NETWORK` or `ERR_CLOSED`.
    */
   open(to: string, protocol: string, options?: WaitOptions): Promise<ByteStream>
   /** Opens a verified connection unless there already is one, and returns the peer's id. Rejects like `open`. */
@@ -149,8 +151,10 @@ export interface Endpoint extends AsyncDisposable {
    * results have the same form as the input: `shop:4001` gives `10.0.0.1:4001` and so on.
    *
    * Rejects with `ERR_UNREACHABLE` (the name has no address), `ERR_TIMEOUT` (the resolver failed or took 10 s),
-   * `ERR_INVALID_OPTION` or `ERR_CLOSED`. If an endpoint lacks this method, discovery treats each name as a single
-   * peer.
+   * `ERR_INVALID_OPTION` or `ERR_CLOSED`.
+   *
+   * The method is optional. Without it, discovery cannot find the several nodes that one DNS name may stand for, and
+   * treats each name as a single peer.
    */
   resolve?(address: string, options?: WaitOptions): Promise<readonly string[]>
   /** Returns true if this endpoint listens at `address`, which must contain an IP address and no peer id. */

@@ -90,12 +90,14 @@ export function isSecretMismatch(error: unknown): boolean {
 }
 
 /**
- * Builds the `secret` option from `MOSAIK_NETWORK_SECRET` (`current`) and `MOSAIK_PREVIOUS_NETWORK_SECRET`
- * (`previous`), or from the equivalent flags. Returns undefined if neither is set. If `previous` is `none`, nodes
- * without a secret are admitted too. An empty `previous` is ignored.
+ * Builds the `secret` option from two texts. `current` comes from `MOSAIK_NETWORK_SECRET`, and `previous` from
+ * `MOSAIK_PREVIOUS_NETWORK_SECRET`, or from the equivalent flags.
+ * - If neither is set, returns undefined.
+ * - If `previous` is `none`, nodes without a secret are admitted too.
+ * - If `previous` is empty, it is ignored.
  *
- * Throws `ERR_INVALID_OPTION` if `current` is empty or `none`, or if only `previous` is set. These cases suggest that
- * the secret is missing by mistake, and the node must not then start a network that admits everyone.
+ * Throws `ERR_INVALID_OPTION` if `current` is empty or `none`, or if only `previous` is set. In these cases the secret
+ * is probably missing by mistake, and starting without it would admit everyone to the network.
  *
  * Internal: shared by Mosaik's packages; programs should not need it.
  *

@@ -4,9 +4,10 @@ import { stat } from 'node:fs/promises'
 /** Resolution of file timestamps: a directory can change twice within this time and keep the same timestamp. */
 const TIMESTAMP_MS = 50
 /**
- * Maximum time for which `verify` may skip checking the files, ms. To save work, `verify` skips the check while the
- * directory's timestamp is unchanged. A very coarse timestamp can hide a change, so after this time the files are
- * checked anyway.
+ * Maximum time for which `verify` may skip checking the files, ms.
+ *
+ * To save work, `verify` skips the check while the directory's timestamp is unchanged. But a very coarse timestamp can
+ * hide a change, so after this time the files are checked anyway.
  */
 const RECHECK_MS = 1_000
 

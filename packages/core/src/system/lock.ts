@@ -16,13 +16,14 @@ const SQLITE_BUSY = 5
 const RENEW_MS = 1_000
 
 /**
- * Locks `path` exclusively. It takes two locks, and the kernel releases both when the process exits:
- * 1. A POSIX record lock. It also keeps out processes that run in other containers, on other hosts, or with an earlier
- *    release of Mosaik. However, POSIX drops it whenever this process closes any descriptor of the file, for example
+ * Locks `path` exclusively. It takes two locks, because neither is enough alone:
+ * 1. A POSIX record lock. This is the lock that keeps out processes in other containers, on other hosts, or with an
+ *    earlier release of Mosaik. But POSIX drops it whenever this process closes any descriptor of the file, for example
  *    during a backup. It is therefore re-acquired periodically.
- * 2. A second lock (see `takeKernelLock`), which protects the file while the record lock is dropped.
+ * 2. A second lock (see `takeKernelLock`), which protects the file until the record lock has been re-acquired.
  *
- * The file `<path>.holder` names the locking process, for error messages.
+ * The kernel releases both locks when the process exits. The file `<path>.holder` names the locking process, for error
+ * messages.
  */
 export async function lock(path: string): Promise<DiskLock> {
   const holderPath = `${path}.holder`
@@ -67,8 +68,9 @@ export async function lock(path: string): Promise<DiskLock> {
  * 1. Start a query and never finish it. That makes SQLite keep a shared lock on the file.
  * 2. Run an empty exclusive transaction. It fails if another connection also has a shared lock, which means that
  *    someone else has already taken the file.
- * 3. Repeat that transaction periodically, to renew the lock. At the end of each transaction, SQLite asks the kernel
- *    for the shared lock again, without releasing it first.
+ * 3. Repeat that transaction periodically, because POSIX drops the lock whenever this process closes any descriptor of
+ *    the file. The transaction restores the lock: when it ends, SQLite asks the kernel for the shared lock again,
+ *    without releasing it first.
  */
 async function takeRecordLock(path: string): Promise<Disposable | undefined> {
   const { DatabaseSync } = await import('node:sqlite')
@@ -91,7 +93,7 @@ async function takeRecordLock(path: string): Promise<Disposable | undefined> {
     return {
       [Symbol.dispose]: () => {
         clearInterval(renewal)
-        query.return?.() // Release the lock, by ending the SQLite query that holds it. This line also keeps `query` referenced while the lock is held, so that it is not garbage-collected earlier.
+        query.return?.() // Release the lock by ending the SQLite query that holds it. This reference to `query` also keeps the query from being garbage-collected while the lock is held.
         opened.close()
       },
     }
@@ -120,8 +122,9 @@ const NO_LOCK: AsyncDisposable = { [Symbol.asyncDispose]: async () => {} }
  * The backup is needed because a process loses its record lock as soon as it closes any descriptor of the file. The
  * second lock lasts until its own descriptor is closed.
  *
- * Windows needs no second lock, because its record locks are tied to a handle. If the system refuses this kind of lock,
- * as a sandbox may, only the record lock applies.
+ * In two cases the function succeeds without taking a lock, so that only the record lock applies:
+ * - On Windows. Its record locks are tied to a handle, and need no backup.
+ * - If the system refuses this kind of lock, as a sandbox may.
  */
 async function takeKernelLock(path: string): Promise<AsyncDisposable | undefined> {
   try {
@@ -142,9 +145,10 @@ async function bindName(path: string): Promise<AsyncDisposable> {
   const name = `\0mosaik-lock-${hash('sha256', `${dev} ${ino} ${basename(path)}`)}`.padEnd(ADDRESS_BYTES, '-')
   const server = createServer((socket) => socket.destroy()).unref()
   await new Promise<void>((resolve, reject) => {
-    // `exclusive` is needed for the socket to work as a lock: without it, the workers of a Node cluster would all share
-    // one socket. The error listener stays attached after the socket is bound, so that a later failure to accept a
-    // connection does not crash the process.
+    // Without `exclusive`, the workers of a Node cluster would all share one socket, and it would not work as a lock.
+    //
+    // The error listener stays attached after the socket is bound, so that a later failure to accept a connection does
+    // not crash the process.
     server.on('error', reject).listen({ path: name, exclusive: true }, resolve)
   })
   return { [Symbol.asyncDispose]: async () => void server.close() }

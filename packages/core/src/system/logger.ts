@@ -7,9 +7,12 @@ import type { Logger } from '../log/logger.ts'
  * The default logger. It writes each warning and error to stderr as one line. The `DEBUG` environment variable enables
  * more output by namespace, as in libp2p.
  *
- * Each component has four namespaces: its name (info), and that name with `:trace` (debug), `:warn` or `:error`.
- * `DEBUG=mosaik:*` shows everything except traces, which must be named explicitly:
- * `DEBUG='mosaik:discovery*,mosaik:*:trace'`. `DEBUG='-mosaik:*'` also silences warnings and errors.
+ * Each component has one namespace per log level. For example, discovery uses `mosaik:discovery` for info. It appends
+ * `:trace` to that name for debug messages, `:warn` for warnings and `:error` for errors.
+ *
+ * - `DEBUG=mosaik:*` shows everything except debug messages.
+ * - To see debug messages, name `:trace` explicitly, as in `DEBUG='mosaik:discovery*,mosaik:*:trace'`.
+ * - `DEBUG='-mosaik:*'` silences everything, even warnings and errors.
  */
 export const systemLogger: Logger = namespaceLogger('mosaik')
 

@@ -3,8 +3,10 @@ import { readFileSync, readlinkSync } from 'node:fs'
 import type { LocalProcesses } from '../net/endpoint.ts'
 
 /**
- * A process id has three parts: a hash of the boot id and pid namespace, the pid (u32), and the start time in clock
- * ticks (u64). This is the length of the hash.
+ * Length in bytes of the hash with which a process id starts. A process id has three parts:
+ * 1. a hash of the boot id and the pid namespace;
+ * 2. the pid (u32);
+ * 3. the start time in clock ticks (u64).
  */
 const SCOPE_BYTES = 16
 const ID_BYTES = SCOPE_BYTES + 4 + 8

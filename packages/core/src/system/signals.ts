@@ -36,8 +36,8 @@ let first: StopRequest | undefined
 /**
  * Runs the shutdown function `task` at the first SIGINT or SIGTERM. Returns a function that unregisters it.
  *
- * The process exits when all registered tasks have finished. However, it keeps running if the program has its own
- * listener for that signal. The task's argument `willExit` tells it which case applies.
+ * Normally, the process exits when all registered tasks have finished. If the program has its own listener for that
+ * signal, the process keeps running instead, and the task's argument `willExit` is false.
  *
  * A task that rejects sets the exit code to 1. A second signal exits immediately with code 1.
  *

@@ -66,11 +66,11 @@ export function createTicketCache({ capacity = CAPACITY }: TicketCacheOptions = 
 }
 
 /**
- * Checks that each validator accepts at least one of a peer's tickets. Returns the time at which the peer's admission
- * expires, or `'never'` if there are no validators.
+ * Checks that each validator accepts at least one of a peer's tickets. Returns the time until which that stays true, or
+ * `'never'` if there are no validators.
  *
- * A validator stays satisfied until all the tickets that it accepted have expired. The admission expires as soon as one
- * validator is no longer satisfied.
+ * For example, validator A accepts tickets that expire at 10:00 and 12:00, and validator B accepts one that expires at
+ * 11:00. The result is 11:00, because from then on B has no valid ticket.
  *
  * Throws `ERR_INVALID_TICKET` if a validator accepts none of the tickets. The message lists the reasons, and
  * `error.cause` is the first one.

@@ -62,9 +62,8 @@ export class DiscoveryNode {
     const antiEntropy = new AntiEntropy(node, this.#syncer, neighbours)
     this.connector = new Connector(node, neighbours)
     this.pinger = new RttPinger(node)
-    // `new Announcer` throws if discovery is already running on this endpoint. The announcer joins a gossip topic,
-    // which fails if the other instance has already joined that topic. No component created above joins a topic, so
-    // this is where the conflict shows.
+    // `new Announcer` throws if discovery is already running on this endpoint. It is the first component that joins a
+    // gossip topic, and joining fails if the running instance has already joined that topic.
     this.#announcer = new Announcer(node)
     this.#failureDetector = new PeerFailureDetector(node, neighbours)
     this.#rendezvousClient = new RendezvousClient(node, this.connector)

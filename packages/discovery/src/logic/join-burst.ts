@@ -11,9 +11,11 @@ const QUIET_MS = 500
 const LONGEST_MS = 15_000
 
 /**
- * Detects that many peers are joining at once, so that catalog syncs can be deferred until the burst is over. A sync is
- * wasteful during such a burst, because no two nodes have the same catalog. To find the differences, each sync would
- * have to list a whole catalog. It would then transfer entries that gossip is already delivering.
+ * Detects that many peers are joining at once, so that catalog syncs can be deferred until the burst is over.
+ *
+ * A sync is wasteful during such a burst, for two reasons:
+ * - No two nodes have the same catalog, so each sync would have to list a whole catalog to find the differences.
+ * - The sync would then transfer entries that gossip is already delivering.
  */
 export class JoinBurst {
   readonly #quietMs: number

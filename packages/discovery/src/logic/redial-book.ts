@@ -20,9 +20,12 @@ export interface RedialTargets {
 type AddressesByPeer = Map<string, readonly string[]>
 
 /**
- * Remembers the addresses to redial when peers are missing. Bootstrap addresses are kept forever. It also keeps the
- * last known addresses of the most recently reached or expired peers. The addresses outlive the catalog entries, so the
- * halves of a long partition can still reconnect.
+ * Remembers the addresses to redial when peers are missing. It holds:
+ * - the bootstrap addresses, forever;
+ * - the last known addresses of the peers that were most recently reached, or whose catalog entries have most recently
+ *   expired.
+ *
+ * The addresses outlive the catalog entries, so the halves of a long partition can still reconnect.
  */
 export class RedialBook {
   readonly #bootstrap: readonly string[]
@@ -48,11 +51,11 @@ export class RedialBook {
   }
 
   /**
-   * Records that a peer has been a gossip neighbour, so that it is later redialled as a known peer.
+   * Records that a peer has been a gossip neighbour of this node.
    *
-   * When a peer's catalog entry expires, its addresses are kept in one of two lists. A former neighbour goes to
-   * `#known`, the peers that this node was connected to. Without this record, it would go to `#heardOf`, the peers that
-   * this node has only seen in the catalog.
+   * This matters when the peer's catalog entry expires, and its addresses are saved for redialling. A former neighbour
+   * is saved in `#known`, the peers that this node was connected to. Other peers go to `#heardOf`, the peers that this
+   * node has only seen in the catalog.
    */
   neighbourAdded(peer: PeerId): void {
     this.#pastNeighbours.delete(peer)

@@ -1,9 +1,10 @@
 import type { PeerId } from '@mosaik/core'
 
 /**
- * Number of connections at which a node stops adding neighbours. Nodes are arranged in a ring by their hashed peer ids,
- * and a node always connects to the next peer on that ring. It dials extra neighbours only while it has fewer
- * connections than this.
+ * Number of connections at which a node stops dialling extra neighbours.
+ *
+ * Nodes are arranged in a ring by their hashed peer ids. A node always connects to the next peer on that ring, whatever
+ * its number of connections. Any further neighbours are the extra ones.
  */
 const ENOUGH = 4
 /**
@@ -14,8 +15,10 @@ const MANY = 5
 const RING = 2 ** 32
 const POSITION_DIGITS = 8
 /**
- * Minimum distance between this node and a far neighbour, in either direction on the ring of hashed peer ids. A far
- * neighbour is a distant peer that this node connects to, so that gossip needs fewer hops.
+ * Minimum distance on the ring between this node and a far neighbour, in either direction.
+ *
+ * Nodes are arranged in a ring by their hashed peer ids. Besides nearby peers, a node connects to some distant ones,
+ * its far neighbours, so that gossip needs fewer hops.
  */
 const NEAR = RING / 16
 
@@ -31,12 +34,13 @@ export interface RingPeer {
 /**
  * Chooses the peers that a node stays connected to, so that gossip reaches all nodes without a full mesh.
  *
- * Nodes are placed on a ring by their hashed peer ids. A node always chooses the next peer on the ring, which is enough
- * to connect all nodes. While it has few connections, it also chooses the peer after that, and one or two far peers.
- * The distances to the far peers differ for each node, which keeps paths short (a small-world graph).
+ * Nodes are placed on a ring by their hashed peer ids. A node chooses:
+ * - Always: the next peer on the ring. That is enough to connect all nodes.
+ * - While it has few connections: also the peer after that, and one or two far peers. The distances to the far peers
+ *   differ for each node, which keeps paths short (a small-world graph).
  *
- * Every connection costs heartbeats. So all existing connections count towards the decision whether a node has few,
- * including those opened by peers or for streams. An idle node ends up with four or five connections.
+ * All of the node's connections count here, even those opened by peers or for streams, because every connection costs
+ * heartbeats. An idle node ends up with four or five connections.
  *
  * Peers for which `avoid` is true were recently unreachable and are skipped.
  */

@@ -12,8 +12,8 @@ const PEERS_AT_FULL_RATE = 5
 const RENEWALS_PER_LIFETIME = 2
 /**
  * Number of nodes that renew their catalog entries at the same moment. In a large network, renewals are grouped into
- * time slots, and this is the number of nodes per slot. Every node verifies the signature of each renewed entry, so a
- * larger number would cause a noticeable pause on all nodes.
+ * time slots, each with this many nodes. The number is small because every node verifies the signature of each renewed
+ * entry. Many renewals at once would cause a noticeable pause on all nodes.
  */
 const RENEWALS_PER_SLOT = 8
 
@@ -32,13 +32,16 @@ export function renewAfter(interval: number, purgeAfter: number, peers: number):
 }
 
 /**
- * Returns the wall-clock time, in ms, at which this node should next renew its catalog entry. `updatedAt` is the time
- * of the entry's last update. Returns undefined in a small network, where renewals have no fixed times.
+ * Returns the wall-clock time, in ms, at which this node should next renew its catalog entry. Returns undefined in a
+ * small network, where renewals have no fixed times.
  *
- * In a large network, every entry is renewed twice within `purgeAfter`, the time after which an entry expires. The
- * period between two renewals is divided into time slots, and up to 8 nodes share a slot. These nodes renew at the same
- * moment, so an idle process that receives their entries wakes only once. `position`, from 0 to 1, selects this node's
- * slot.
+ * In a large network, nodes renew in groups, so that an idle process wakes only once to receive the entries of a whole
+ * group:
+ * - An entry expires after `purgeAfter`, and is renewed twice within that time.
+ * - The period between two renewals is divided into time slots.
+ * - Up to 8 nodes share a slot, and renew at the same moment.
+ *
+ * `position`, from 0 to 1, selects this node's slot. `updatedAt` is the time of the entry's last update.
  */
 export function nextRenewalSlot(
   updatedAt: number,

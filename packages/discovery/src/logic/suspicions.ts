@@ -7,13 +7,15 @@ export const REFUTATION_MS = 2000
  * Maximum number of suspicions (reports that a peer is unreachable) that a node remembers. That is enough for one per
  * peer of a full catalog.
  *
- * Each suspicion refers to one version of the suspected peer's catalog entry. Above the limit, the node first evicts
- * suspicions that refer to a version which is not in its own catalog. After those, it evicts the oldest suspicions.
+ * Above the limit, the node evicts suspicions in this order:
+ * 1. Those that do not match its own catalog. Each suspicion names one version of the suspected peer's catalog entry,
+ *    and the node may not have that version.
+ * 2. The oldest ones.
  */
 const MAX_SUSPICIONS = 16_384
 /**
- * A suspicion refers to one version of the suspect's entry, and may arrive before that version does. This is how long
- * the suspicion then waits for the version, in ms.
+ * How long a suspicion waits for the catalog entry that it refers to, in ms. A suspicion is a report that a peer is
+ * unreachable. It names one version of that peer's entry, and may reach this node before that version does.
  */
 const EARLY_MS = 10 * 60_000
 
@@ -51,16 +53,16 @@ export interface ReportedSuspicion extends Suspicion {
  *
  * - `news`: the suspicion is new and must be forwarded.
  * - `early`: it names a version that this node has not received yet. It is kept until that version arrives.
- * - `void`: it is ignored, for one of two reasons. It is already known. Or it names a version other than the current
- *   one, while a suspicion about the current version is already stored.
+ * - `void`: it is ignored, because it is already known. A suspicion about any version but the current one is also
+ *   ignored if one about the current version is already stored.
  */
 export type SuspicionOutcome = 'news' | 'early' | 'void'
 
 interface Held extends Suspicion {
   /**
-   * Monotonic time since which this suspicion (a report that a peer is unreachable) has been known. It includes the
-   * time for which the neighbour that sent the report had already known of it. For example, if the neighbour had known
-   * for 2 s, this value is 2 s before the report arrived.
+   * Monotonic time since which this suspicion (a report that a peer is unreachable) has been known. If a neighbour sent
+   * the report, the time is backdated by how long that neighbour had already known of it. For example, if the neighbour
+   * had known for 2 s, this value is 2 s before the report arrived.
    */
   readonly receivedAt: number
   /** Monotonic time at which the suspicion is confirmed, unless the peer refutes it first. */
@@ -98,12 +100,12 @@ export class Suspicions {
   }
 
   /**
-   * Updates the suspicion against a peer, if there is one, when a new version of that peer's catalog entry arrives. A
-   * suspicion is a report that the peer is unreachable, and it refers to one version of the peer's entry.
-   * - If the suspicion refers to the new version, it has merely reached this node before the entry did. It takes effect
+   * Called when a new version of a peer's catalog entry arrives. Updates the suspicion against that peer, if there is
+   * one. A suspicion is a report that the peer is unreachable, and it refers to one version of the peer's entry.
+   * - If it refers to the new version, the suspicion has merely reached this node before the entry did. It takes effect
    *   now. The method returns true, and the caller must forward the suspicion.
-   * - If the suspicion refers to any other version, the new entry counts as proof that the peer is alive. The suspicion
-   *   is dropped.
+   * - If it refers to any other version, the new entry counts as proof that the peer is alive. The suspicion is
+   *   dropped.
    */
   arrived(key: string): boolean {
     const held = this.#held.get(key)
@@ -121,9 +123,11 @@ export class Suspicions {
   }
 
   /**
-   * Removes suspicions (reports that a peer is unreachable) that have waited too long for the peer's catalog entry. A
-   * suspicion refers to one version of that entry, and may arrive before the version does. It is removed if the version
-   * has not arrived within `EARLY_MS`.
+   * Removes the suspicions that have waited too long for a matching catalog entry.
+   *
+   * A suspicion is a report that a peer is unreachable. It refers to one version of that peer's catalog entry, and it
+   * may reach this node before that version does. It is then kept, and waits up to `EARLY_MS` for the version to
+   * arrive.
    */
   prune(now: number): void {
     for (const held of this.#held.values()) if (now - held.dueAt > EARLY_MS && !this.#isCurrent(held)) this.#held.delete(held.key)
@@ -137,8 +141,9 @@ export class Suspicions {
   }
 
   /**
-   * Returns the report that a peer is unreachable (a suspicion), if the peer did not refute it in time. Returns
-   * undefined if the report is not about the peer's latest catalog entry.
+   * Returns the confirmed suspicion against a peer, or undefined if there is none. A suspicion is a report that the
+   * peer is unreachable. It is confirmed if the peer did not refute it in time. It counts only while it is about the
+   * peer's latest catalog entry.
    */
   confirmed(key: string): Suspicion | undefined {
     const held = this.#held.get(key)

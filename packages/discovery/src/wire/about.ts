@@ -4,9 +4,10 @@ import { aboutOf, MAX_KIND, aboutText } from '../logic/catalog/about.ts'
 import type { About, ReadableName } from '../types.ts'
 
 /**
- * The ticket class under which a node publishes its label, versions and names (`About`) in its catalog entry. A ticket
- * is normally a credential. It is used here because nodes of release 0.1.0 refuse entries with new fields, but accept
- * any ticket.
+ * The ticket class under which a node publishes its label, versions and names (`About`) in its catalog entry.
+ *
+ * A ticket is normally a credential, and this information is not. It is packed into a ticket for compatibility: nodes
+ * of release 0.1.0 refuse an entry with a new field, but accept any ticket.
  */
 export const ABOUT: UniqueId = uniqueId('mosaik/about')
 
@@ -20,8 +21,8 @@ interface Named {
  * the form of a ticket (see `ABOUT`).
  *
  * The ticket's data is `{ label, version, mosaik, streams: [name | null, …], groups: [[kind, name] | null, …] }`. The
- * two lists contain no ids. Instead, the n-th name belongs to the n-th of the entry's stream ids or group ids, in
- * sorted order.
+ * two lists contain no ids, so their elements are matched to ids by position. For example, `streams[0]` is the name of
+ * the stream whose id sorts first among the entry's stream ids.
  */
 export function aboutTicket(about: About, { streams, groups }: Named): Ticket {
   const inOrder = (ids: ReadonlySet<UniqueId>, form: (name: ReadableName) => CanonicalValue): CanonicalValue[] => {

@@ -23,12 +23,13 @@ const HINT_BYTES = 8
 const NO_HINT = '0'.repeat(2 * HINT_BYTES)
 
 /**
- * Encodes a catalog entry's content as `[addresses, tags, streams, groups, [[class, data], …]]`. The last list holds
- * the tickets, sorted by id. `tags`, `streams` and `groups` are each one byte string, which holds their ids in
- * ascending order.
+ * Encodes a catalog entry's content as `[addresses, tags, streams, groups, tickets]`.
+ * - `tags`, `streams` and `groups` are each one byte string, which holds the ids in ascending order.
+ * - `tickets` is a list of `[class, data]` pairs, sorted by ticket id.
  *
- * A group may have a hint: 8 bytes derived from its key, which help to detect mismatched configurations. If any group
- * has one, a sixth item holds the hints in the order of `groups`, with 8 zero bytes for a group without a hint.
+ * A sixth item follows if any group has a hint. A hint is 8 bytes derived from the group's key, and helps to detect
+ * mismatched configurations. The item holds the hints in the order of `groups`, with 8 zero bytes for a group without a
+ * hint.
  */
 export function encodeDetails(details: Details): EncodedDetails {
   const tickets = [...details.tickets, ...aboutIfItFits(details)].sort(byId)

@@ -26,9 +26,12 @@ export type SyncMessage =
    */
   | { readonly type: 'buckets'; readonly now: number; readonly hashes: Uint8Array | null }
   /**
-   * Lists what the node that started the sync has in the parts of the catalog that differ. A catalog is divided into
-   * buckets, and `differing` names the buckets whose hashes differ between the two nodes. Each item summarizes a peer's
-   * entry, or its departure (a notice that it has left).
+   * A summary of the parts of the catalog that differ between the two nodes. It is sent by the node that started the
+   * sync.
+   *
+   * A catalog is divided into buckets, and `differing` names the buckets whose hashes differ. `items` describes what
+   * the sender has in those buckets. Each item stands for one peer's entry, or for its departure (a notice that it has
+   * left).
    */
   | { readonly type: 'summary'; readonly differing: readonly number[]; readonly items: readonly SummaryItem[] }
   /**
@@ -116,8 +119,11 @@ function splitBuckets(value: unknown): number[] {
 }
 
 /**
- * Encodes each summary item as: hashed peer id (16 bytes), `startedAt` and `updatedAt` (8 bytes each, big-endian), the
- * first 8 bytes of the version's id, and the first 8 bytes of the content digest.
+ * Encodes the summary items one after another. Each consists of:
+ * - the hashed peer id (16 bytes);
+ * - `startedAt` and `updatedAt` (8 bytes each, big-endian);
+ * - the first 8 bytes of the version's id;
+ * - the first 8 bytes of the content digest.
  */
 function joinItems(items: readonly SummaryItem[]): Uint8Array {
   const bytes = new Uint8Array(items.length * ITEM_BYTES)

@@ -29,8 +29,9 @@ async function followCatalog(discovery: Discovery, history: EventHistory, signal
     if (event.type === 'departed') history.removed(event.peerId, clock.monotonic(), clock.now())
     else if (event.type !== 'lagged') history.updated(event.entry, clock.monotonic())
     else {
-      // This reader has fallen behind and missed events. Catch up by comparing with the current catalog. Subscribe
-      // again first, to discard the buffered events, which are older than that catalog.
+      // This reader has fallen behind and missed events. Catch up in two steps:
+      // 1. Subscribe again. That discards the buffered events, which are older than the current catalog.
+      // 2. Compare the history with the current catalog, to find the changes that were missed.
       void events.return?.()
       events = discovery.events({ signal })[Symbol.asyncIterator]()
       compare()

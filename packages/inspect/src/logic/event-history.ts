@@ -20,16 +20,17 @@ export const VISITOR_TAG = 'mosaik-visitor'
 const MAX_PER_TOPIC = 64
 export const MAX_HISTORY: number = 3 * MAX_PER_TOPIC
 /**
- * Age at which a catalog entry expires with the default `purgeAfter`, in ms. An entry that is removed at this age or
- * later has presumably expired, which means that its node never announced its departure. The node is then recorded as
- * `lost` rather than `left`.
+ * Age at which a catalog entry expires with the default `purgeAfter`, in ms. It is used to tell why an entry was
+ * removed. An entry of at least this age has presumably expired, which means that its node never announced its
+ * departure. The node is then recorded as `lost` rather than `left`.
  */
 const EXPIRED_MS = 300_000
 /**
- * Maximum expected delay between a restarted node connecting and its new catalog entry arriving, in ms.
+ * Time within which a restarted node's new catalog entry is expected to arrive after the node has connected, in ms.
  *
- * Only the new entry reveals the restart. Until it arrives, the old process seems to have come back, so the history
- * records a `returned` event. If the new entry arrives within this time, that event is removed again.
+ * When a lost node connects again, the history records a `returned` event, as if the old process had come back. Only
+ * the new entry reveals that the node has restarted instead. If that entry arrives within this time, the `returned`
+ * event is removed again.
  */
 const ENTRY_MS = 5_000
 
@@ -111,9 +112,10 @@ export class EventHistory {
   /**
    * Corrects the event history when a peer that appeared to be up turns out to have restarted. `run` is the catalog
    * entry of the peer's old process. There are two cases:
-   * - The history has a recent `returned` event, which says that the old process is reachable again. That event is
-   *   wrong, and is removed: it was the new process that had connected, before its catalog entry arrived.
-   * - Otherwise, nobody noticed that the old process had stopped. A `lost` event is recorded for it now.
+   * - The new process connected before its catalog entry arrived. This node mistook it for the old process, and has
+   *   recently recorded a `returned` event. That event is removed.
+   * - Otherwise, this node did not notice that the old process had stopped. A `lost` event is recorded for that process
+   *   now.
    */
   #restarted(run: PeerEntry, now: number): void {
     const { nodes } = this.#topics

@@ -65,10 +65,11 @@ export interface Ack {
   readonly proof: UniqueId
   readonly incarnation: string
   /**
-   * Sequence number of the latest hello frame that the sender of this ack has sent in its own dials.
-   *
-   * It is needed when two nodes dial each other at once. If B accepts A's connection, B gives up its own dials, but
-   * their hellos may still reach A. A therefore ignores B's hellos up to this number.
+   * Sequence number of the latest hello frame that the sender of this ack has itself sent as a dialer. It is needed
+   * when two nodes dial each other at once:
+   * 1. B accepts A's connection with this ack, and gives up its own dials to A.
+   * 2. The hellos of those abandoned dials may still reach A.
+   * 3. A recognizes them because their numbers are at most `crossing`, and ignores them.
    */
   readonly crossing: number
 }

@@ -64,11 +64,11 @@ const MISMATCHES = {
 const OTHER_NETWORK: HelloRefusal = { reason: CloseReasons.DifferentNetwork, label: 'network', detail: CloseReasons.DifferentNetwork.name }
 
 export function createHelloExchange({ id, networkId, secrets, keys }: HelloExchangeInit, incarnation: string): HelloExchange {
-  // The first frame of a connection (the hello) contains a proof that its sender knows the network id. A node that
-  // requires a network secret computes that proof from `closedId` instead of from the network id.
+  // `closedId` shuts out older releases that do not support network secrets.
   //
-  // This deliberately shuts out older releases that do not support secrets: they cannot verify such a proof, and so
-  // refuse the connection.
+  // The first frame of a connection (the hello) contains a proof that its sender knows the network id. A node that
+  // requires a secret computes that proof from `closedId` instead. An older release cannot verify such a proof, and so
+  // refuses the connection.
   const closedId = deriveId(networkId, 'closed')
   const fields = (proof: UniqueId): AckFields => ({ version: CONTROL_VERSION, proof, incarnation })
   const provesName = (network: UniqueId, peer: PeerId, proof: UniqueId): boolean =>

@@ -66,11 +66,11 @@ const MAX_UNVERIFIED = 512
 export const GOODBYE_MS = 1500
 
 /**
- * Time for which this node remembers the incarnation ids of a disconnected peer, in ms. A peer picks a new incarnation
- * id at each start, and never uses an old one again.
+ * How long this node remembers the incarnation ids of a disconnected peer, in ms. It uses them to detect two running
+ * nodes that share a secret key, and therefore a peer id.
  *
- * The remembered ids reveal two running nodes that share a secret key, and so a peer id. Such nodes look like one peer
- * that keeps reconnecting with an old incarnation id.
+ * A node picks a new incarnation id at each start, and never uses an old one again. So if a peer keeps reconnecting
+ * with an old incarnation id, it is really two nodes.
  */
 const INCARNATION_RETENTION_MS = 60_000
 
@@ -322,8 +322,9 @@ export class ConnectionManager {
    * Starts Mosaik's handshake on a connection that this node has dialled: opens the control stream, and sends the hello
    * frame on it.
    *
-   * The peer may use the control stream to list ports on which it accepts TLS. This node then dials those ports before
-   * it sends the hello. If such a TLS connection succeeds, it replaces `conn`, and no hello is sent on `conn`.
+   * Before the hello is sent, the peer may use the control stream to offer ports on which it accepts TLS. This node
+   * then dials those ports first. If such a dial succeeds, the TLS connection replaces `conn`, and no hello is sent on
+   * `conn`.
    */
   async #sendHello(conn: PeerConnection, { attempt, upgrade }: Dialled): Promise<void> {
     const { selector } = this.#init
@@ -458,8 +459,8 @@ export class ConnectionManager {
    */
   #keepForeign(conn: PeerConnection, error: MosaikError): boolean {
     if (!this.#isTolerated(conn)) return false
-    // If this node requires a network secret, keep the connection only if this node dialled the relay or DHT server
-    // itself. Never keep an inbound connection that has failed the handshake.
+    // If this node requires a network secret, do not keep an inbound connection that has failed the handshake. Such a
+    // node keeps only the connections that it has dialled to the relay or DHT server itself.
     if (!this.#init.secrets.isOpen && conn.connection.direction === 'inbound') return false
     for (const other of this.#conns.values()) if (other.peer === conn.peer && other.state === 'foreign') return false
     conn.state = 'foreign'

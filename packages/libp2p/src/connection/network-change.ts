@@ -21,9 +21,11 @@ const SLEPT_MS = 2000
 const PROBE_PROTOCOL = '/mosaik/probe/1.0'
 
 /**
- * Detects dead connections after the machine has lost an IP address or has slept, sooner than missed heartbeats would.
- * It probes every connection and closes those that do not respond. A connection whose local address has been replaced
- * is closed at once. Returns a function that stops watching.
+ * Detects dead connections after the machine has lost an IP address or has slept. Missed heartbeats would reveal them
+ * too, but later. Returns a function that stops watching.
+ *
+ * After either event, every connection is probed, and closed if it does not respond. A connection whose local IP
+ * address has been replaced by another is closed without waiting for a response.
  */
 export function watchNetworkChanges(
   { clock, logger, metrics, conns }: HeartbeatInit,

@@ -34,11 +34,11 @@ export interface GateInit {
  * libp2p service learns of the connection.
  */
 export function gateConnection(connection: Connection, init: GateInit): void {
-  // `isOpen` means that this node also admits peers without a network secret. Such a node never restricts the streams
-  // that a peer opens.
+  // If this node also admits peers without a network secret (`isOpen`), it never restricts the streams that a peer
+  // opens.
   //
-  // However, a peer that this node has dialled may require a secret. That peer would refuse streams that are opened
-  // before the handshake has ended. So on an outbound connection, this node still delays its own streams until then.
+  // It still delays its own streams on a connection that it has dialled, until the handshake has ended. The dialled
+  // peer may require a secret, and would then refuse any stream that is opened earlier.
   if (init.isOpen && connection.direction === 'inbound') return
   gateOutboundStreams(connection, init)
   if (init.isOpen) return
@@ -72,8 +72,8 @@ function gateOutboundStreams(connection: Connection, { connections, isOpen }: Ga
 function restrictProtocols(connection: Connection, { connections }: GateInit): void {
   const isServed = (protocol: string): boolean => {
     if (connections.peerConnectionOf(connection)?.isProven === true) return true
-    // Make one exception to requiring the handshake. A peer may ask which address this node sees it connecting from,
-    // provided that the peer has passed the handshake on another connection.
+    // Allow one more protocol without the handshake: the one with which a peer asks which address this node sees it
+    // connecting from. The peer must, however, have passed the handshake on another connection.
     if (protocol === OBSERVED_ADDRESS_PROTOCOL) return connections.current(connection.remotePeer.toString() as PeerId) !== undefined
     return HANDSHAKE.includes(protocol)
   }

@@ -18,9 +18,7 @@ import { NEAR_MS } from '../transport/tls/transport.ts'
 const TLS_DIAL_MS = 1000
 /** Time for which a TLS address is skipped after it has failed, ms. */
 const FAILED_ADDRESS_MS = 60_000
-/**
- * Time for which this node avoids TCP to a peer, ms. It starts when a TCP connection to that peer stops carrying data.
- */
+/** How long this node avoids TCP to a peer after a TCP connection to that peer has stopped carrying data, in ms. */
 const AVOID_TCP_MS = 3_600_000
 const MAX_REMEMBERED = 1024
 
@@ -32,8 +30,10 @@ export interface TransportSelectorInit {
 }
 
 /**
- * Chooses between QUIC and TLS over TCP. A new connection within a machine or a private network is switched to TLS
- * before Mosaik's handshake, and back to QUIC if TCP fails.
+ * Chooses between two transports: QUIC, and TLS over TCP.
+ *
+ * TLS is preferred for a peer on the same machine or in a private network. A new connection to such a peer is switched
+ * to TLS before Mosaik's handshake. If TCP fails, the connection is switched back to QUIC.
  */
 export class TransportSelector {
   readonly #init: TransportSelectorInit
@@ -117,8 +117,10 @@ export class TransportSelector {
   }
 
   /**
-   * Closes a stalled TLS connection if TCP seems to be blocked: a QUIC probe of the peer succeeds, and then a TCP probe
-   * fails. If the whole path is down for a moment, the QUIC probe fails too, and the connection is kept.
+   * Closes a stalled TLS connection if only TCP seems to be blocked.
+   *
+   * The method probes the peer over QUIC and then over TCP. It closes the connection if the QUIC probe succeeds and the
+   * TCP probe fails. If the QUIC probe fails, the whole path may just be down for a moment, so the connection is kept.
    */
   async #leaveIfBlocked(connection: TlsConnection): Promise<void> {
     const peer = connection.remotePeer.toString() as PeerId

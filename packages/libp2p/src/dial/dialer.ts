@@ -115,8 +115,10 @@ export class Dialer {
   }
 
   /**
-   * Returns a peer's addresses. They come from the address book, from local discovery (which gets `DISCOVERY_WAIT_MS`
-   * to find the peer), or from a DHT lookup. The list may be empty if the peer has connected in the meantime.
+   * Finds a peer's addresses. It looks in the address book, and otherwise waits for local discovery or a DHT lookup to
+   * find the peer. Local discovery is given `DISCOVERY_WAIT_MS` for that.
+   *
+   * If the peer connects in the meantime, the search ends early, and the returned list may be empty.
    */
   async #find(peer: PeerId, signal: AbortSignal): Promise<readonly string[]> {
     const { book, clock, connections, searchedPlaces, seek } = this.#init
@@ -191,9 +193,10 @@ export class Dialer {
   #race(addresses: readonly string[], peer: PeerId | undefined, signal: AbortSignal, upgrade?: Upgrade): HappyEyeballs {
     const { clock, connections, selector } = this.#init
     const attempt = (address: string, either: AbortSignal): Promise<PeerConnection> => this.#attempt(address, peer, either, upgrade)
-    // If the peer connects to this node while the dial is running, that inbound connection can serve as the dial's
-    // result. This does not apply while an existing connection is being replaced (an upgrade), because the old
-    // connection would be taken as the result.
+    // If the peer connects to this node while the dial is running, use that inbound connection as the dial's result.
+    //
+    // Do not do so while an existing connection to the peer is being replaced (an upgrade). The peer is then already
+    // connected, so the dial would end at once with the very connection that it should replace.
     const mayArrive = peer !== undefined && !connections.isUpgrading(peer)
     const arrival = (either: AbortSignal): Promise<PeerConnection> => connections.whenVerified(peer!, either)
     const race = new HappyEyeballs(
@@ -226,8 +229,8 @@ export class Dialer {
       // - The dial is an upgrade, which replaces an existing connection. The peer may already have switched to the new
       //   connection and closed the old one, although its confirmation (the ack frame) has not arrived here yet.
       const isUnwanted = upgrade === undefined && connections.current(found as PeerId)?.connection !== connection
-      // Keep the connection open if the caller timed out during a TLS handshake that several dials can share. The next
-      // caller can then reuse the connection.
+      // Other dials to the same peer may be sharing this TLS handshake. If the caller merely timed out during such a
+      // handshake, keep the connection open, so that the next caller can reuse it.
       const isAwaited = isSharedHandshake(target) && isTimeout(signal.reason)
       if (signal.aborted && isUnwanted && !isAwaited) connections.abandon(connection, error as Error)
       throw error

@@ -101,10 +101,10 @@ export async function askDns<Answer>(ask: (resolver: Resolver) => Promise<Answer
 }
 
 /**
- * Checks that a DNS server responds, by querying the name in `address`, and rejects if none does.
+ * Checks that a DNS server responds, by querying the name in `address`. Rejects if none does.
  *
- * Call this before `dns.lookup`. If no server responds, `dns.lookup` keeps the process alive until it times out,
- * because it cannot be cancelled. The query in this function can be cancelled.
+ * Call this before `dns.lookup`, which cannot be cancelled. If no server responds, `dns.lookup` would keep the process
+ * alive until its timeout. This function detects that case first, with a query that can be cancelled.
  */
 export async function dnsAnswers(address: Multiaddr, signal?: AbortSignal): Promise<void> {
   const [{ name: kind, value: name = '' } = { name: '' }] = address.getComponents()

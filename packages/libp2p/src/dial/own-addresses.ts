@@ -78,7 +78,8 @@ export function watchAddresses(node: Libp2pNode, options: ResolvedOptions, clock
     watch,
     online,
     announce: (source, addresses) => {
-      // Relays and peers supply some of these addresses, and one malformed address would invalidate this node's entry.
+      // Drop malformed addresses. Some addresses come from relays and peers, and a single malformed one would make this
+      // node's whole catalog entry invalid.
       const valid = addresses.filter((address) => isAddress(address) && dialableOf([address]).length > 0)
       if (valid.length < addresses.length)
         logger.info(
@@ -127,9 +128,9 @@ const reachesOut = (address: string): boolean => ['public', 'relay'].includes(di
  * @param listen the option `listen`
  */
 export function isOwnAddress(address: string, bound: readonly string[], listen: readonly string[]): boolean {
-  // `bound` lists only the addresses of interfaces, but a listener on 0.0.0.0 also accepts connections to every address
-  // in 127.0.0.0/8. Treat all of those as this node's own. This matters on Debian, which resolves a machine's own name
-  // to 127.0.1.1.
+  // If this node listens on 0.0.0.0, treat every address in 127.0.0.0/8 as its own. Such a listener accepts connections
+  // to all of them, but `bound` lists only the addresses of interfaces. This matters on Debian, which resolves a
+  // machine's own name to 127.0.1.1.
   const isOnWildcard = (each: string): boolean =>
     each.startsWith('/ip4/127.') && listen.includes(each.replace(/^\/ip4\/[^/]+/, '/ip4/0.0.0.0'))
   return dialAddresses(address).some((each) => bound.includes(each) || isOnWildcard(each))

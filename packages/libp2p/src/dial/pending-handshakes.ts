@@ -11,8 +11,11 @@ import { hostOf, isNearTls } from './logic/dial-order.ts'
  */
 export const BUSY_PEER_MS = 60_000
 /**
- * Number of pending handshakes above which an abandoned handshake is cancelled. A handshake is abandoned when all dials
- * that waited for it have timed out. Up to this limit it keeps running, so that the next dial can reuse it.
+ * Limit on the number of pending handshakes, which decides whether abandoned ones keep running. A handshake is
+ * abandoned when all dials that waited for it have timed out.
+ *
+ * Up to this limit, an abandoned handshake keeps running, so that the next dial can reuse it. Above the limit, it is
+ * cancelled.
  */
 export const MAX_PENDING = 256
 
@@ -49,15 +52,16 @@ interface Handshake {
 }
 
 /**
- * Avoids overloading a busy peer with repeated TLS handshakes. All dials to the same TLS address share one handshake.
- * The sharing lasts until the peer has replied to Mosaik's first frame on the connection (the hello).
+ * Avoids overloading a busy peer with repeated TLS handshakes:
+ * - All dials to the same TLS address share one handshake.
+ * - The handshake keeps running after its callers have timed out, and the next caller reuses it.
+ * - Dials to the same host over other transports wait for it.
  *
- * This applies only to addresses on this machine or in a private network. There, TCP either connects within 250 ms or
- * fails. So a handshake that takes longer usually means that the peer is busy, and a second handshake would only add to
- * its load.
+ * These rules hold until the peer has replied to Mosaik's first frame on the connection (the hello).
  *
- * A handshake therefore keeps running after its callers have timed out, and the next caller reuses it. Dials to the
- * same host over other transports also wait for that handshake.
+ * They apply only to addresses on this machine or in a private network. There, TCP either connects within 250 ms or
+ * fails. A handshake that takes longer usually means that the peer is busy, and a second one would only add to its
+ * load.
  */
 export class PendingHandshakes {
   readonly #init: PendingHandshakesInit
@@ -66,9 +70,12 @@ export class PendingHandshakes {
   /**
    * Addresses for which each dial starts its own TLS handshake, instead of sharing one with other dials.
    *
-   * A shared handshake keeps running after its callers have timed out, in case the peer is merely busy. If it then
-   * fails anyway, the wait was useless, and the address is added here. That can happen if a proxy accepts TCP
-   * connections for a peer that is reachable only over QUIC.
+   * An address is added when sharing has only wasted time:
+   * 1. The callers of a shared handshake time out.
+   * 2. The handshake keeps running, in case the peer is merely busy.
+   * 3. The handshake fails anyway.
+   *
+   * That can happen if a proxy accepts TCP connections for a peer that is reachable only over QUIC.
    */
   readonly #unresponsive = new Set<string>()
   readonly #unresponsiveExpiry: Expiry<string>
@@ -134,11 +141,10 @@ export class PendingHandshakes {
     }
     const onEnd = (): void => {
       this.#forget(address, handshake)
-      // Resolve the promise on which other dials to this peer are waiting, but only in the next event-loop iteration.
-      // Those dials use other transports, and were held back until this handshake ended.
+      // Release the dials to this peer over other transports, which were held back until this handshake ended.
       //
-      // If the handshake has succeeded, the peer is connected, and the code that started those dials cancels them. The
-      // delay lets it do so before they begin.
+      // Do so only in the next event-loop iteration. If the handshake has succeeded, the peer is connected, and the
+      // code that started those dials is about to cancel them. The delay lets it cancel them before they begin.
       clock.turn(resolve)
     }
     void connection.then(hello).catch(onFailure).then(onEnd)

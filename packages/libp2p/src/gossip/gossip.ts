@@ -37,8 +37,10 @@ const MAX_BUFFERED_BYTES = 16 * MAX_GOSSIP_BYTES
  */
 const FLOOD_PENALTY = 0.05
 /**
- * Factor that converts a peer's penalty to its gossipsub score. With a score below 0, the peer is pruned from the mesh.
- * Below -80 (8 rejected messages), all its messages are ignored.
+ * Factor that converts a peer's penalty to its gossipsub score. For example, each rejected message adds a penalty of 1,
+ * so 8 of them give a score of -80.
+ *
+ * A peer with a score below 0 is pruned from the mesh. Below -80, all its messages are ignored.
  */
 const POINTS_PER_PENALTY = -10
 
@@ -64,9 +66,12 @@ export interface GossipPart {
 }
 
 /**
- * Starts gossipsub. Its router is loaded when the first peer connects. Messages are anonymous (`StrictNoSign`) and
- * identified by the hash of their topic and content, so a message that is published twice is sent once. A payload whose
- * author matters carries its own signature.
+ * Starts gossipsub. Its router is loaded when the first peer connects.
+ *
+ * Gossip messages are anonymous (`StrictNoSign`). If the author of a payload matters, the payload must carry its own
+ * signature.
+ *
+ * A message's id is the hash of its topic and content. A message that is published twice is therefore sent only once.
  */
 export async function createGossip(host: ServiceHost): Promise<GossipPart> {
   const gossip = new GossipOverRouter(host)

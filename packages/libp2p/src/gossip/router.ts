@@ -12,17 +12,19 @@ export const QUIET_MS = 10_000
  */
 const SETTLING_MS = 30_000
 /**
- * Number of messages between two heartbeats above which the router counts as busy, and keeps the short heartbeat
- * interval (`BUSY_MS`). The router empties its message caches only on a heartbeat. With heavy traffic and a long
- * interval, those caches would grow large.
+ * Maximum number of messages between two heartbeats at which the router may use the long heartbeat interval. With more
+ * messages, it keeps the short interval (`BUSY_MS`).
+ *
+ * The router empties its message caches only on a heartbeat. With heavy traffic and a long interval, those caches would
+ * grow large.
  */
 const FEW_MESSAGES = 64
 
 /**
- * Chooses the interval of the gossip router's heartbeat. An idle node gets a long interval, which saves CPU time.
+ * Chooses the interval of the gossipsub router's heartbeat. An idle node gets a long interval, which saves CPU time.
  *
- * A long interval is safe when every subscriber is in the mesh. The router needs no heartbeat to forward messages, or
- * to add a newly joined peer to the mesh.
+ * A long interval is safe when every subscriber is in the gossipsub mesh. The router then forwards messages to all of
+ * them without waiting for a heartbeat. It also needs no heartbeat to add a newly joined peer to the mesh.
  */
 export class HeartbeatSchedule {
   #changedAt: number
@@ -44,9 +46,9 @@ export class HeartbeatSchedule {
   /**
    * Returns the time until the next gossipsub heartbeat, in ms. Called at each heartbeat.
    *
-   * Heartbeats normally speed up when there are messages, because peers outside the mesh learn of a message only from a
-   * heartbeat's IHAVE announcement. `isMeshComplete` is true if every subscriber is in the mesh, and so receives
-   * messages directly. Heartbeats then stay slow as long as there are only a few messages.
+   * Normally, any message makes the heartbeats speed up, because peers outside the mesh learn of a message only from a
+   * heartbeat's IHAVE announcement. `isMeshComplete` is true if every subscriber is in the mesh. No peer depends on
+   * those announcements then, so heartbeats speed up only if there are more than a few messages.
    */
   next(now: number, isMeshComplete: boolean): number {
     const messages = this.#messages
@@ -64,9 +66,9 @@ const MAX_RPC_BYTES = 16 * MAX_GOSSIP_BYTES
 /**
  * Gossipsub's mesh degrees. A node looks for 4 to 6 mesh peers itself, so dense networks keep a sparse mesh.
  *
- * However, a node lets up to 256 peers graft it (`Dhi`), instead of the usual 12. This is for a star topology: the hub
- * keeps all other nodes in its mesh, and pushes messages to them at once. With a limit of 12, a hub with 30 peers would
- * leave most of them waiting seconds for IHAVE gossip.
+ * However, a node accepts up to 256 peers that ask to join its mesh (`Dhi`), instead of the usual 12. This lets the hub
+ * of a star topology keep all other nodes in its mesh, and push messages to them at once. With a limit of 12, most of a
+ * hub's 30 peers would learn of a message only seconds later, from IHAVE gossip.
  */
 const MESH = { D: 6, Dlo: 4, Dhi: 256, Dscore: 4, Dout: 2, Dlazy: 6 } as const
 
@@ -107,10 +109,12 @@ export async function createRouter(
       maxPeerInfos: 0,
     },
     tagMeshPeers: false,
-    // A peer's gossipsub score consists only of penalties. Some come from Mosaik (`score`). The others come from the
-    // router, for broken IWANT promises and for grafts during a prune backoff. The IP colocation penalty is off,
-    // because many nodes behind one address are normal. Rewards are off, because they need steady traffic to be
-    // meaningful.
+    // A peer's gossipsub score consists only of penalties, from two sources:
+    // - Mosaik's own penalties (`score`).
+    // - The router's penalties, for broken IWANT promises and for grafts during a prune backoff.
+    //
+    // The IP colocation penalty is off, because many nodes behind one address are normal. Rewards are off, because they
+    // need steady traffic to be meaningful.
     scoreParams: { appSpecificScore: score, appSpecificWeight: 1, IPColocationFactorWeight: 0, decayInterval: 30_000, retainScore: 60_000 },
     scoreThresholds: { gossipThreshold: -10, publishThreshold: -50, graylistThreshold: -80 },
   })({

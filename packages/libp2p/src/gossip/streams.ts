@@ -247,11 +247,11 @@ interface PeerStreams {
   /** The stream on which this node writes. */
   outbound: Stream | undefined
   /**
-   * Whether the gossip router has taken the outbound stream, and can therefore write to the peer. Until then, the
-   * peer's inbound stream is withheld from the router.
+   * Whether the gossip router has taken the outbound stream, and can therefore write to the peer.
    *
-   * The inbound stream carries the peer's topic subscription. If the router can already respond when it reads that
-   * subscription, it adds the peer to its mesh at once. Otherwise it would do so only a second later.
+   * Until then, the peer's inbound stream is withheld from the router, so that the peer joins the mesh sooner. The
+   * inbound stream carries the peer's topic subscription. If the router can write to the peer when it reads that
+   * subscription, it adds the peer to its mesh at once. If it cannot, it adds the peer only a second later.
    */
   ready: boolean
   /** The stream on which the peer writes. */
@@ -297,18 +297,19 @@ function release(peerStreams: PeerStreams, reason: string): void {
 }
 
 /**
- * Returns a fake connection that hands an already open outbound `stream` to the gossip router. When the router calls
- * `newStream`, the fake calls `taken` and returns a wrapper of `stream` instead of opening a new one.
+ * Returns a fake connection that makes the gossip router use the already open outbound `stream`. With a real
+ * connection, the router would open a stream of its own, which `GossipStreams` would not know about.
  *
- * This keeps the router from opening streams of its own, which `GossipStreams` would not know about. The fake has only
- * the properties and methods that the router uses.
+ * When the router calls `newStream`, the fake calls `taken` and returns a wrapper of `stream`. The fake has only the
+ * properties and methods that the router uses.
  */
 function outboundProxy(connection: Connection, stream: Stream, taken: () => void): Connection {
   const proxy = {
     protocol: stream.protocol,
     send: (data: Uint8Array) => stream.send(data),
     addEventListener: stream.addEventListener.bind(stream),
-    // Closing resets the stream, so that the peer notices and reopens its own outbound gossip stream.
+    // The router's `close` resets the stream instead of closing it gracefully. That way the peer notices, and reopens
+    // its own outbound gossip stream.
     close: async () => stream.abort(new Error('the gossip router closed this stream')),
     abort: (error: Error) => stream.abort(error),
   } as unknown as Stream

@@ -27,16 +27,18 @@ const DIAL_TIMEOUT = 2_000
 const PUNCHED_PORT_DELAY = 250
 /**
  * Backoff for retrying a failed attempt to replace a relayed connection with a direct one. A retry may succeed because
- * networks change. Even the shortest delay is at least `PUNCH_INTERVAL`, the minimum time between two hole punches, so
- * every retry is allowed a new hole punch.
+ * networks change.
+ *
+ * Two hole punches for one peer must be at least `PUNCH_INTERVAL` apart. Even with jitter, no delay here is shorter
+ * than that, so every retry may punch a new hole.
  */
 const RETRY = { initial: 40_000, factor: 2, max: 10 * 60_000, jitter: 0.25 } as const
 const MAX_STREAMS = 4
 
 /**
- * Replaces relayed connections with direct ones. The node that dialled the relayed connection starts the process:
+ * Replaces relayed connections with direct ones. The dialer of the relayed connection starts these steps:
  * 1. The two nodes exchange their addresses.
- * 2. That node dials the peer's addresses, and the port that the peer has opened in its NAT by hole punching.
+ * 2. The dialer dials the peer's addresses, and the port that the peer has opened in its NAT by hole punching.
  * 3. If that fails, the peer dials in the other direction.
  */
 export async function createDirectUpgrades(host: ServiceHost): Promise<{ close(): Promise<void> }> {

@@ -116,9 +116,11 @@ export class HolePuncher {
   /**
    * Opens a port in this node's NAT for one peer, and listens on it with QUIC.
    *
-   * The QUIC library cannot dial from a port that it listens on, but a NAT mapping outlives the socket that created it.
-   * So a plain UDP socket first learns its public address from the relay and sends a datagram towards the peer. That
-   * socket is then closed, and QUIC listens on the same port.
+   * Opening the port requires sending from it, but the QUIC library cannot dial from a port that it listens on. So the
+   * work takes three steps:
+   * 1. A plain UDP socket learns its public address from the relay.
+   * 2. The socket sends a datagram towards the peer, which opens the NAT for that peer.
+   * 3. The socket is closed, and QUIC listens on the same port. The NAT mapping outlives the socket that created it.
    */
   async #punch(peer: PeerId, route: PunchRoute, hops: number, outer: AbortSignal): Promise<PunchedPort | undefined> {
     const quic = quicOf(this.#host.libp2p)
@@ -180,9 +182,11 @@ interface PunchRoute {
 const relayOf = ({ remoteAddr }: Connection): string => /\/p2p\/([^/]+)\/p2p-circuit/.exec(remoteAddr.toString())?.[1] ?? ''
 
 /**
- * Forwards datagrams in both directions between this process's QUIC client and the relay, through `socket`. This is how
- * the node learns the public port that its NAT has given to `socket`. The relay sees the datagrams arrive from that
- * port, and reports it to the QUIC client.
+ * Lets this node find out which public port its NAT has given to `socket`.
+ *
+ * The function forwards datagrams in both directions between this process's QUIC client and the relay, through
+ * `socket`. The relay therefore sees the client's datagrams arrive from the public port of `socket`, and reports that
+ * port to the client.
  */
 function forward(socket: Socket, relay: UdpAddress, logger: Logger): void {
   let inner: RemoteInfo | undefined

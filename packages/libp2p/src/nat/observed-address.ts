@@ -48,12 +48,12 @@ export function quicOf(libp2p: Libp2p): OwnQuic | undefined {
 /**
  * Asks the peer of a connection for this node's address, as the peer sees it.
  *
- * Over QUIC, the request is sent on a new connection, from the UDP socket that this node uses for all its dials. The
- * existing connection could give an outdated answer: after this node's address has changed, the peer still reports the
- * old address on it.
+ * Over QUIC, the existing connection could give an outdated answer: after this node's address has changed, the peer
+ * still reports the old address on it. So the request is sent on a new connection, from the UDP socket that this node
+ * uses for all its dials.
  *
- * If the new connection fails, the request falls back to the existing one. That happens if the peer was reached at a
- * hole-punched port, or if several nodes share the peer's address.
+ * The new connection fails if the peer was reached at a hole-punched port, or if several nodes share the peer's
+ * address. The request then falls back to the existing connection.
  */
 export async function observedAddress(libp2p: Libp2p, connection: Connection, signal: AbortSignal): Promise<string> {
   const udpAddress = publicUdpAddress(connection.remoteAddr.toString())

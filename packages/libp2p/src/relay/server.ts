@@ -5,8 +5,10 @@ import { componentsOf, type ServiceHost, withOverrides } from '../host.ts'
 import { MAX_RELAYED, STOP_PROTOCOL } from './transport.ts'
 
 /**
- * Limits of one relay. Duration and volume per connection are unlimited, because libp2p's defaults (2 min and 128 KiB)
- * suit public relays and would cut off a data stream.
+ * Limits of one relay.
+ *
+ * The duration and data volume of a connection are deliberately not limited. libp2p's default limits (2 min and 128
+ * KiB) suit public relays, but would cut off a data stream.
  */
 const LIMITS = {
   /** Maximum number of reservations, each of which lasts while its peer is connected. Further requests are refused. */
@@ -51,8 +53,8 @@ export async function createRelayServer(host: ServiceHost, limits: typeof LIMITS
     peerStore: components.peerStore,
     registrar: components.registrar,
     addressManager: components.addressManager,
-    // When the relay forwards traffic to a peer that has a reservation, it must use the connection that has passed
-    // Mosaik's handshake. Any other connection to that peer is about to close, so hide it from libp2p's relay server.
+    // Show libp2p's relay server only the connections that have passed Mosaik's handshake. Any other connection to the
+    // same peer is about to close, so the relay must not forward traffic over it.
     connectionManager: withOverrides(components.connectionManager, { getConnections: (holder) => verified(holder?.toString()) }),
     connectionGater: {
       denyInboundRelayReservation: denied,
@@ -90,9 +92,10 @@ interface Slots {
 }
 
 /**
- * Creates a store for the relay's reservations that uses no timers. It replaces libp2p's own store, which fails to
- * cancel some of its expiry timers. When such a timer fires, it ends a reservation that has since been renewed, and
- * every stream that uses it.
+ * Creates a store for the relay's reservations that uses no timers.
+ *
+ * It replaces libp2p's own store, which has a bug: it fails to cancel some of its expiry timers. A leftover timer then
+ * ends a reservation although it has been renewed, and with it every stream that uses the reservation.
  */
 function createSlots(max: number): Slots {
   const holders = new Set<string>()

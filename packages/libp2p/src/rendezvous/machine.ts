@@ -10,19 +10,22 @@ import { PeerListeners, type PeerSource } from './source.ts'
 /** Interval at which the shared directory of discovery files is polled for changes, ms. */
 const POLL_MS = 250
 /**
- * Minimum time between two writes of the file through which other processes on this machine discover this node, ms. The
- * same pause applies before the file is written again after a failed write, or after it was removed.
+ * Minimum time between two attempts to write this node's discovery file, ms. Other processes on this machine find the
+ * node through that file.
+ *
+ * The pause applies whatever the reason for writing again: the content has changed, the last write failed, or the file
+ * was removed.
  */
 const WRITE_AGAIN_MS = 5_000
 /**
- * Interval at which a node without connections is told of another peer on this machine, in ms. The peers come from the
- * shared directory in which the nodes on this machine list themselves. One peer at a time is enough, because the first
- * connected peer tells this node about all others.
+ * Interval at which a peer on this machine is reported as discovered while this node has no connections, in ms. Each
+ * report names one peer from the shared directory in which the local nodes list themselves. One at a time is enough,
+ * because the first peer that connects tells this node about all others.
  */
 const ISOLATED_MS = 500
 /**
- * Interval at which another peer on this machine is reported as discovered while this node already has connections, in
- * ms. Each report names one peer from the directory in which the local nodes list themselves.
+ * Interval at which a node that already has connections is told of another peer on this machine, in ms. The peers come
+ * from the shared directory in which the nodes on this machine list themselves.
  *
  * A connected node keeps discovering peers so that the two halves of a split network find each other again.
  */
@@ -288,10 +291,12 @@ class MachineDirectory {
 
 /**
  * Returns an opaque token for the start time of the process `pid`. The token tells that process apart from a later one
- * with the same pid. Without Linux's `/proc`, all processes have the same token. Returns undefined if the process has
- * ended, or if the pid belongs to another user.
+ * with the same pid. That works only with Linux's `/proc`; without it, all processes get the same token.
  *
- * Throws if this process is out of file descriptors or memory, so that a live process is not mistaken for an ended one.
+ * Returns undefined if the process has ended, or if the pid belongs to another user.
+ *
+ * Throws if the calling process is out of file descriptors or memory. Returning undefined then could make a live
+ * process look as if it had ended.
  */
 function processStartOf(pid: number): string | undefined {
   try {

@@ -30,8 +30,8 @@ export class Libp2pDuplex implements Duplex {
   #batch: Uint8Array[] = []
   #batched = 0
   /**
-   * State of the stream's sending direction (`#outbound`) and receiving direction (`#inbound`). `ended` means that the
-   * peer has finished sending, and `delivered` that the reader (the sink) has been told so.
+   * State of the stream's sending direction (`#outbound`) and receiving direction (`#inbound`). For `#inbound`, `ended`
+   * means that the peer has finished sending, and `delivered` means that the reader (the sink) has been told so.
    */
   #outbound: 'open' | 'ending' | 'finished' = 'open'
   #inbound: 'open' | 'ended' | 'delivered' = 'open'
@@ -117,9 +117,11 @@ export class Libp2pDuplex implements Duplex {
   }
 
   /**
-   * Calls `onDrain` if this stream's write buffer has room. libp2p's own `drain` event is not enough: it goes to all
-   * streams of a connection, even those with a full buffer. The check runs in a microtask, because libp2p emits the
-   * event from its send code, which must not be re-entered.
+   * Calls `onDrain` if this stream's write buffer has room. libp2p's own `drain` event does not prove that it has,
+   * because the event goes to all streams of a connection, even those with a full buffer.
+   *
+   * The check runs in a microtask. libp2p emits the event from its send code, and `onDrain` may send again, which must
+   * not re-enter that code.
    */
   readonly #onRoom = (): void => {
     if (!this.#starved || this.#sink === undefined) return

@@ -59,9 +59,9 @@ export class PipeMuxer extends TypedEventEmitter<StreamMuxerEvents<PipedStream>>
       if (this.status === 'open') this.safeDispatchEvent('stream', { detail: this.#wrap(pipe, 'inbound') })
       else pipe.reset(new Error('the connection is closing'))
     }
-    // Start accepting streams one microtask later. libp2p calls this method to add its `stream` listener while it is
-    // still constructing the connection object. Mosaik's check of the network secret is installed on that object only
-    // afterwards, so a stream accepted now would bypass the check.
+    // Start accepting streams one microtask later, so that none can bypass Mosaik's check of the network secret. libp2p
+    // calls this method while it is still constructing the connection object, and the check is installed on that object
+    // only afterwards.
     queueMicrotask(() => this.#source.accept(onPipe))
   }
 
@@ -173,9 +173,11 @@ export class PipedStream extends AbstractStream {
     else super.abort(error)
   }
 
-  // The transport stream stays paused while nobody listens for its data. This override resumes it when a `message`
-  // listener is added. The check `#pipe in this` is needed because the base class's constructor also calls this method,
-  // before `#pipe` exists.
+  // Resumes the transport stream when a `message` listener is added. That stream stays paused while nobody listens for
+  // its data.
+  //
+  // The check `#pipe in this` is needed because the base class's constructor also calls this method, before `#pipe`
+  // exists.
   override addEventListener(...args: Parameters<AbstractStream['addEventListener']>): void {
     super.addEventListener(...args)
     if (args[0] === 'message' && #pipe in this && this.readStatus !== 'paused') this.#pipe.resume()

@@ -85,8 +85,8 @@ export interface BondingOptions {
    * Called for each frame from a bonded peer. The bytes are valid only during the call, so the group must copy any that
    * it keeps. Frames of one kind arrive in order; control frames can overtake bulk frames.
    *
-   * Throwing closes this group's channel on the bond. `ERR_PROTOCOL` counts as a protocol violation by the peer, and
-   * any other error as a local failure. In both cases the channel is reopened with backoff.
+   * If this callback throws, the group's channel to that peer is closed, and is reopened with backoff. `ERR_PROTOCOL`
+   * counts as a protocol violation by the peer, and any other error as a local failure.
    */
   onFrame(peer: PeerId, bytes: Uint8Array, kind: 'control' | 'bulk'): void
   /** Called when a heartbeat delivers a new status that the peer has set with `setStatus`. */
@@ -116,9 +116,11 @@ export interface GroupTransport {
    */
   send(peer: PeerId, bytes: Uint8Array, options?: { readonly bulk?: boolean }): boolean
   /**
-   * Returns the monotonic time at which the latest fragment of a large (bulk) frame arrived from `peer`. It shows
-   * whether a frame that is still incomplete is making progress. The final fragment of a frame does not update the
-   * time. Returns undefined if no time has been recorded since the current link (bond) to the peer was established.
+   * Returns the monotonic time at which the latest fragment of a large (bulk) frame arrived from `peer`. Use it to tell
+   * whether an incomplete frame is still making progress.
+   *
+   * A frame's final fragment is not counted. Returns undefined if no counted fragment has arrived on the current link
+   * (bond) to the peer.
    */
   lastPieceAt(peer: PeerId): number | undefined
   /**
@@ -142,9 +144,10 @@ export interface GroupTransport {
    */
   setStatus(status: Uint8Array): void
   /**
-   * Leaves the group, and removes it from this node's catalog entry. The peers receive the queued control frames, then
-   * `reason` (default `Departed`). No callback is called afterwards. Bonds that no other group needs are closed; the
-   * promise resolves once they are, within 2 s. Idempotent.
+   * Leaves the group, and removes it from this node's catalog entry. No callback is called afterwards. Idempotent.
+   *
+   * The peers first receive the queued control frames, and then `reason` (default `Departed`). Bonds that no other
+   * group needs are closed. The promise resolves once they have closed, within 2 s.
    */
   leave(reason?: CloseReason): Promise<void>
 }

@@ -3,8 +3,8 @@ import type { Steps } from '../merging.ts'
 import type { BackgroundQueue } from './background-queue.ts'
 
 /**
- * Number of steps that a long task runs synchronously, before it continues in the background. These steps are enough to
- * merge a small state from another lineage, so such a merge finishes without yielding to the event loop.
+ * Number of steps that a long task runs synchronously, before it continues in the background. The number is chosen so
+ * that merging a small state from another lineage finishes within these steps, without yielding to the event loop.
  */
 const SYNCHRONOUS_STEPS = 4
 
@@ -15,9 +15,12 @@ const SYNCHRONOUS_STEPS = 4
 type Task = () => Steps<void> | void
 
 /**
- * Serializes all changes to a member's state. A task runs synchronously unless a long task, such as a merge, is in
- * progress. In that case the task is queued, while replication and elections continue. Queued tasks use little memory,
- * since they refer to entries that the log holds anyway.
+ * Runs the tasks that change a member's state, one at a time and in order.
+ *
+ * A task normally runs at once. While a long task, such as a merge, is in progress, further tasks are queued.
+ * Replication and elections continue meanwhile.
+ *
+ * Queued tasks use little memory, since they refer to entries that the log holds anyway.
  */
 export class ApplyQueue {
   readonly #background: BackgroundQueue

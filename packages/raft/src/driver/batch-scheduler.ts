@@ -3,23 +3,25 @@ import type { Clock } from '@mosaik/core'
 type Task = () => void
 
 /**
- * Maximum number of batches that a node submits in one event-loop iteration, across all its groups. A batch holds
- * either calls or reads of one group, and each group queues at most one batch of each kind.
+ * Maximum number of batches that a node submits in one event-loop iteration, across all its groups. A group has at most
+ * two batches waiting: one of calls, and one of reads.
  *
- * Batches beyond the limit wait for a later iteration, and keep growing meanwhile. Larger batches let a node with many
- * busy groups handle the same calls in fewer Raft rounds.
+ * The limit makes batches larger on a node with many busy groups. A batch beyond the limit waits for a later iteration,
+ * and collects more calls or reads meanwhile. The same work then takes fewer Raft rounds.
  */
 const BATCHES_PER_ITERATION = 12
 
 /**
- * Batches the work of all groups of a node into one event-loop iteration: first the groups handle their events, then
- * the links send the resulting frames. A hundred groups thus cost one iteration and one write per peer, and a response
- * does not wait for a further iteration.
+ * Runs the work of all groups of a node together, in one event-loop iteration. First the groups handle their events.
+ * Then the links send the resulting frames.
+ *
+ * Even a hundred groups thus need only one iteration, and one write per peer. And a group's response is sent in the
+ * same iteration in which the group has produced it.
  */
 export class BatchScheduler {
   /**
-   * Clock for Raft groups. Its `turn` method schedules a task for the first of this scheduler's two phases. In that
-   * phase, the groups process their events. In the second, the links send the resulting frames.
+   * Clock for Raft groups. This scheduler works in two phases: first the groups process their events, then the links
+   * send the resulting frames. A task passed to this clock's `turn` method runs in the first phase.
    */
   readonly groups: Clock
   /**

@@ -29,9 +29,11 @@ export interface MemberEnvironment {
   readonly settings: GroupSettings
   readonly clock: Clock
   /**
-   * Schedules a task that submits the application's new calls to Raft as one batch. The task runs once the application
-   * has finished making calls for now, and before the node's groups process their Raft events. If many such tasks are
-   * queued, it may be deferred to a later event-loop iteration.
+   * Schedules a task to run once the application has finished making calls for now. The member uses it to submit all
+   * new calls to Raft as one batch.
+   *
+   * The task runs before the node's groups process their Raft events. If many such tasks are queued, it may be deferred
+   * to a later event-loop iteration.
    */
   readonly afterCalls: (task: () => void) => void
   /** Runs a task later in this event-loop iteration, after the links have sent the pending frames. */
@@ -117,8 +119,11 @@ export interface Incarnation {
 }
 
 /**
- * The state and operations that all components of one member share. `GroupMember` implements it and passes itself to
- * each component. A component that calls other components lists them in an interface that extends this one.
+ * The state and operations that all components of one member share. `GroupMember` implements this interface, and passes
+ * itself to each component.
+ *
+ * A component that needs to call other components extends this interface with a field for each of them, as
+ * `SnapshotContext` does.
  */
 export interface DriverContext {
   readonly env: MemberEnvironment
@@ -165,17 +170,21 @@ export interface DriverContext {
    */
   startIncarnation(id: string, restored: RestoredState | undefined): void
   /**
-   * Stops the current incarnation, that is, this member's participation in the group under its current identity and
-   * with its current log. Resolves when all committed entries of that log are applied. Pending calls do not fail; they
-   * wait for the next incarnation to start.
+   * Stops the current incarnation. An incarnation is this member's participation in the group under one identity and
+   * with one log.
+   *
+   * Resolves when all committed entries of that log are applied. Pending calls do not fail; they wait for the next
+   * incarnation to start.
    */
   stopIncarnation(reason: CloseReason): Promise<void>
   /**
    * Restarts this member with an empty log and under a new identity (incarnation). This is needed when entries that the
-   * member has acknowledged are lost or invalid. The new identity keeps peers from relying on those acknowledgements.
+   * member has acknowledged are lost or invalid. Peers then treat it as a new member, and no longer rely on those
+   * acknowledgements.
    *
-   * `isSound` says whether the member's old state can still be trusted. Pass false if that state has diverged from the
-   * majority's. The member then brings only its old committed log entries back into the group, and not its old state.
+   * After the restart, the member brings its earlier writes back into the group. `isSound` says whether it may use its
+   * old state for that. Pass false if that state has diverged from the majority's. The member then uses only its old
+   * committed log entries.
    */
   rejoin(reason: CloseReason, isSound: boolean): void
   /** Stops this member with `error`. The node's other groups continue. */

@@ -46,8 +46,8 @@ export class EffectExecutor {
   }
 
   /**
-   * Executes one effect that the Raft core has returned. `incarnation` is this member's running Raft instance, to which
-   * that core belongs.
+   * Executes one effect that the Raft core has returned. `incarnation` holds that core, together with its connections
+   * and its log writer.
    *
    * `send` effects never arrive here, since `Runner` handles them. The `switch` lists the most frequent effects first.
    */

@@ -29,9 +29,9 @@ const helloShape = struct<{ incarnation: string }>({ incarnation: incarnationSha
  * Time between ticks of a quiescent (idle) group, in heartbeat intervals. `QUIESCENT_TICK_INTERVALS` applies while all
  * links to other members are healthy, and `IDLE_TICK_INTERVALS` otherwise.
  *
- * The intended values are 16 and 1. The constants are slightly lower because the periodic timer that drives the ticks
- * may fire slightly early. With a whole number, the tick would then not be due yet, and would have to wait until the
- * timer fires again.
+ * The intended values are 16 and 1, and the constants are 0.1 lower on purpose. A periodic timer checks whether a tick
+ * is due, and it may fire slightly early, say after 15.99 intervals. With a threshold of exactly 16, the tick would
+ * then be delayed until the timer fires again.
  */
 const QUIESCENT_TICK_INTERVALS = 15.9
 const IDLE_TICK_INTERVALS = 0.9
@@ -231,30 +231,32 @@ class RunningIncarnation implements Incarnation {
    * Lets the Raft core bootstrap the group early. Normally a member first waits for `bootstrapDelay` after joining the
    * group, to find other members. It may skip that wait if both of these hold:
    * - The node is connected to every member that it knows of.
-   * - The node has been in the network long enough to have discovered the other members, even if it joined this group
-   *   only later.
+   * - The node has had time to discover the other members. That time counts from when the node joined the network,
+   *   which may be long before it joined this group.
    *
-   * "Long enough" is normally `bootstrapDelay`. It is only `GATHER_MS` if `minMembers` is above 1, because the user has
-   * then stated how many members start together.
+   * The time required is normally `bootstrapDelay`. If `minMembers` is above 1, `GATHER_MS` is enough, because the user
+   * has then stated how many members start together.
    */
   #bootstrapEarly(now: number): void {
     const { lineage, options, bootstrap } = this.core.state
     if (lineage !== undefined || options.preference === 'observer' || now < this.#gatherUntil || this.#context.env.isBootstrapping()) return
     if (!this.membership.isBondedWithAll(options.minMembers > 1 ? GATHER_MS : options.timing.bootstrapDelay)) return
-    // This node is now connected to all the members that it knows. But the Raft core's `isContactPending` flag may
-    // still say that the node is trying to reach one of them, which would block the bootstrap. Only a tick of the core
-    // updates that flag, so run a tick now (`#passNow`) to clear it.
+    // This node is now connected to all the members that it knows. But the Raft core's `isContactPending` flag may be
+    // out of date, and still say that the node is trying to reach one of them. That would block the bootstrap. Only a
+    // tick of the core updates the flag, so run one now.
     if (bootstrap.isContactPending) this.#passNow()
     this.runner.submit({ type: 'all-met' })
   }
 
   /**
-   * Checks repeatedly, for the next `left` ms, whether this member may bootstrap the group without waiting for the rest
-   * of `bootstrapDelay`.
+   * Checks repeatedly, for the next `left` ms, whether this member may bootstrap the group early, without waiting for
+   * the rest of `bootstrapDelay`.
    *
-   * An early bootstrap requires that the group has `minMembers` members, so polling starts whenever another member
-   * connects. It also requires that `GATHER_MS` has passed since this node found its first peer. That wait has already
-   * begun when a member connects, so polling for `GATHER_MS` is long enough to see it end.
+   * Polling starts whenever another member connects, and lasts for `GATHER_MS`. That covers both conditions of an early
+   * bootstrap:
+   * - The group must have `minMembers` members. This can become true only when a member connects.
+   * - `GATHER_MS` must have passed since this node found its first peer. The node has a peer by the time a member
+   *   connects, so this becomes true at most `GATHER_MS` later.
    */
   #pollBootstrap(left: number): void {
     const { clock } = this.#context.env
@@ -268,9 +270,10 @@ class RunningIncarnation implements Incarnation {
   }
 
   /**
-   * Schedules an extra tick if the election timeout will expire between two regular ticks. Election timeouts are
-   * randomized so that members do not become candidates at the same moment. That works only if each timeout fires on
-   * time.
+   * Schedules an extra tick if the election timeout will expire between two regular ticks.
+   *
+   * Election timeouts are randomized so that members do not become candidates at the same moment. If a timeout had to
+   * wait for the next regular tick, that would undo the small differences between the members' timeouts.
    */
   #awaitElection(elapsed: number): void {
     const { lastContactAt, randomizedElectionTimeout, now } = this.core.state
@@ -370,8 +373,10 @@ class RunningIncarnation implements Incarnation {
   }
 
   /**
-   * Encodes an append. Up-to-date followers all receive the same frame, so the last encoding is cached until the next
-   * tick. An append of entries that are already committed goes to one follower that is catching up, and is not cached.
+   * Encodes an append message.
+   *
+   * The last encoding is cached until the next tick, because all up-to-date followers receive the same frame. An append
+   * whose entries are all committed is not cached, because it goes to just one follower that is catching up.
    */
   #encodeAppend(message: Message & AppendRequest): Uint8Array {
     const last = message.entries.at(-1)

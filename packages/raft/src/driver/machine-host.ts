@@ -60,9 +60,12 @@ export class MachineHost {
   readonly #machine: AnyMachine
   readonly #commands: Codec<unknown>
   /**
-   * Codec for a call that submits only one command. Its `encode` may return a view of a buffer that the next `encode`
-   * overwrites. That is safe for a single command, whose bytes are copied before the codec runs again. Calls with
-   * several commands use `#commands`, which copies each result.
+   * Codec for a call that submits only one command. It saves a copy: its `encode` may return a view of a buffer that
+   * the next `encode` overwrites. That is safe here, because the command's bytes are copied out before the codec runs
+   * again.
+   *
+   * A call with several commands needs all their encodings at once. It therefore uses `#commands`, which copies each
+   * result.
    */
   readonly #singleCommand: Codec<unknown>
   readonly #queries: Codec<unknown>
@@ -171,9 +174,11 @@ export class MachineHost {
   }
 
   /**
-   * Returns the state machine's current state: its `snapshot()` or, for a machine that stores its state as keyed items,
-   * its `source()`. The state is passed to the application in the `superseded` event, which reports that another
-   * lineage has absorbed this member's lineage. Throws `ERR_GROUP_FAILED`.
+   * Returns the state machine's current state, to be passed to the application in the `superseded` event. That event
+   * reports that another lineage has absorbed this member's lineage.
+   *
+   * The result is the machine's `snapshot()`, or its `source()` if it stores its state as keyed items. Throws
+   * `ERR_GROUP_FAILED`.
    */
   state(): unknown {
     const machine = this.#machine

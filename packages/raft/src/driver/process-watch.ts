@@ -18,8 +18,8 @@ interface Watched {
  * A cache of whether each watched process has exited. Many groups may watch the same process, and the cache lets them
  * share one system call per tick.
  *
- * The outer key stands for one tick. It is an object that is new for each tick and is shared by all groups of the node,
- * so each tick starts with an empty cache. The inner key is the id of the process.
+ * It maps a tick to a process id to the result. A tick is represented by an object that all groups of the node share.
+ * Each tick has a new object, and so starts with an empty cache.
  */
 const checks = new WeakMap<object, Map<string, boolean>>()
 

@@ -14,7 +14,8 @@ const MAX_STEP_ENTRIES = 4_096
 const MAX_STEP_BYTES = 1024 * 1024
 /**
  * Time budget for processing append messages in one event-loop iteration, ms. Further appends wait for the next
- * iteration. A member that is catching up applies each append synchronously, and would otherwise block the event loop.
+ * iteration. Without this budget, a member that is catching up would block the event loop, because it receives many
+ * appends and applies each one synchronously.
  */
 const APPEND_MS = 4
 /**
@@ -23,20 +24,20 @@ const APPEND_MS = 4
  */
 const MAX_POSTPONED = 256
 /**
- * Minimum number of log entries for which applying them is expected to take long. Before a leader applies that many, it
- * sends its commit index to the followers, so that they can apply the entries in parallel with it.
+ * Number of committed entries from which a leader sends its commit index to the followers before it applies the
+ * entries. Applying that many takes long, and the followers can then apply them in parallel with the leader.
  *
- * Entries from calls made on the leader itself are not counted, because they need no such extra message. When such a
- * call completes, the application usually makes another one. The append for that next call carries the commit index
- * anyway.
+ * Entries from calls made on the leader itself do not count towards this number. When such a call completes, the
+ * application usually makes another one. The append for that next call carries the commit index anyway, so no extra
+ * message is needed.
  */
 const LONG_APPLY = 32
 /**
  * Number of event-loop iterations by which a leader delays a heartbeat that only announces a new commit index.
  *
  * The application often makes another call in that time. The resulting append carries the commit index too, so the
- * heartbeat need not be sent at all. For the same reason, the delay restarts whenever calls are still waiting to be
- * proposed.
+ * heartbeat need not be sent at all. If calls are already waiting to be proposed, such an append is about to follow, so
+ * the delay starts again.
  */
 const NOTIFY_ITERATIONS = 3
 
@@ -69,8 +70,10 @@ export interface RunnerInit {
   /** Executes any effect other than a send. */
   readonly perform: (effect: Exclude<Effect, SendEffect>) => void
   /**
-   * Called when the Raft core becomes active, that is, when it handles any event other than a tick that has no effects.
-   * It is called once, and then not again until `takeActivity` has been called.
+   * Called when the Raft core becomes active. Handling any event counts as activity, except a tick that produces no
+   * effects.
+   *
+   * After one call, further activity does not trigger this callback until `takeActivity` has been called.
    */
   readonly onActivity?: () => void
   /** Called when a step or an effect throws, which fails the group on this node. */
@@ -146,8 +149,10 @@ export class Runner {
 
   /**
    * Discards all proposals that the Raft core has not processed yet. Called when the leader changes, before all pending
-   * proposals are submitted again in order. If the unprocessed ones were kept, they could overtake an older proposal
-   * that the old leader has lost.
+   * proposals are submitted again in order.
+   *
+   * Keeping them could change the order. For example, the old leader has lost proposal 1, and proposal 2 is still
+   * queued here. Proposal 2 would then reach the new leader before proposal 1 is submitted again.
    */
   withdraw(): void {
     for (const event of this.#stepping) if (event.type === 'propose') this.#withdrawn.add(event)
@@ -307,11 +312,11 @@ function entriesToApply(effects: readonly Effect[]): number {
 }
 
 /**
- * Delays heartbeats that only announce a new commit index, because they often become unnecessary. This halves the
- * number of messages when an application makes its calls one after another.
+ * Saves messages by delaying heartbeats that only announce a new commit index.
  *
- * Such a heartbeat waits for a few event-loop iterations, and the application usually makes its next call within that
- * time. The append message for that call carries the commit index too, so the heartbeat is dropped.
+ * Such a heartbeat waits for a few event-loop iterations. The application usually makes its next call within that time.
+ * The append message for that call carries the commit index too, so the heartbeat is dropped. This halves the number of
+ * messages when an application makes its calls one after another.
  */
 export class CommitNotifier {
   readonly #clock: Clock

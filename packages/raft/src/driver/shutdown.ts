@@ -9,9 +9,11 @@ import type { LineageMigration } from './lineage/migration.ts'
 /** Default timeout of `close()`, ms. */
 const DEFAULT_TIMEOUT_MS = 5_000
 /**
- * Time that a closing member reserves for handing over its leadership and state, in ms. Within its close timeout, the
- * member first waits for unfinished merges of lineages. It stops waiting when only this much time is left, and starts
- * the handover. At most half of the close timeout is reserved.
+ * The last part of the close timeout, which a member reserves for handing over its leadership and state, in ms. At most
+ * half of the timeout is reserved.
+ *
+ * A closing member spends the time before that waiting for unfinished merges of lineages. For example, with a timeout
+ * of 5 s, it waits at most 3 s and then starts the handover.
  */
 const HANDOVER_MS = 2_000
 

@@ -94,8 +94,8 @@ export async function resetStore(
 }
 
 /**
- * Decodes a record from a store. Unknown fields are rejected and not ignored, since the next write would lose them.
- * Throws `ERR_STORAGE`.
+ * Decodes a record from a store. Throws `ERR_STORAGE`, also if the record has an unknown field. Ignoring such a field
+ * would lose it the next time that the record is written.
  */
 export function decodeStored<T>(bytes: Uint8Array, what: string, shape: Shape<T>): T {
   try {

@@ -119,11 +119,12 @@ export class Ticker {
     const isAnyLate = heard.values().some((ago) => ago >= LATE_BEATS * ms)
     const isCrowded = awake.size >= CROWDED
     for (const entry of awake) {
-      // Idle callbacks run only once in `QUIESCENT_BEATS` firings of the timer. They are spread over that many sets
-      // (`quiescent`), and each firing runs one set.
+      // Choose the set of idle callbacks that this callback joins if it becomes idle now. There are `QUIESCENT_BEATS`
+      // such sets (`quiescent`). Each firing of the timer runs one of them, so an idle callback runs only once in that
+      // many firings.
       //
-      // Choose the set that this callback joins if it becomes idle now. Never choose the set of the current firing. The
-      // loop after this one runs that set, so the callback would run twice in this firing.
+      // Never choose the set of the current firing. The loop after this one runs that set, so the callback would run
+      // twice in this firing.
       const next = (beat + 1 + (this.#spread++ % (QUIESCENT_BEATS - 1))) % QUIESCENT_BEATS
       if (this.#call(entry, now, heard, isCrowded) && entry.set === awake) move(entry, quiescent[next])
     }

@@ -5,9 +5,10 @@ import type { DriverContext } from './context.ts'
 const TRANSFER_TIMEOUT_MS = 15_000
 
 /**
- * Transfers leadership to `to`, or to any other voter, and resolves when the new leader is known. The request is
- * repeated, since it is lost if the leader changes meanwhile. Throws `ERR_TIMEOUT`, or `ERR_INVALID_OPTION` as soon as
- * `to` is known to be an observer.
+ * Transfers leadership to `to`, and resolves when the new leader is known. If `to` is undefined, any other voter may
+ * become the leader. The request is sent repeatedly, since it is lost if the leader changes meanwhile.
+ *
+ * Throws `ERR_TIMEOUT`. Throws `ERR_INVALID_OPTION` as soon as `to` is known to be an observer.
  */
 export async function transferAndWait(to: PeerId | undefined, context: DriverContext): Promise<void> {
   const { clock, settings } = context.env

@@ -115,9 +115,10 @@ export class ClientSessions {
    * Returns true if a batch of commands has already been applied. The batch is identified by the session and number
    * that its client gave it.
    *
-   * After two lineages merge, members resubmit the batches of the absorbed lineage, so a batch can arrive more than
-   * once. A batch that came directly from the client is recorded under the client's session. A resubmitted one is
-   * recorded under a separate session, `proxySessionOf(session)`. This method checks both.
+   * The batch may have been applied in either of two ways, and this method checks the records of both:
+   * - It came directly from the client. It is then recorded under the client's session.
+   * - A member resubmitted it after two lineages merged. It is then recorded under a separate session,
+   *   `proxySessionOf(session)`.
    */
   hasHad({ session, number }: Caller): boolean {
     return [session, proxySessionOf(session)].some((name) => {
@@ -173,10 +174,10 @@ export class ClientSessions {
  * after a merge.
  *
  * After two lineages merge, members resubmit the command batches of the absorbed lineage. The proxy records which of
- * the client's batches have been applied in this way. A second copy of such a batch is then recognized as a duplicate.
+ * the client's resubmitted batches have been applied. A second copy of such a batch is then recognized as a duplicate.
  *
- * The client's own session cannot hold this record, because the group may have evicted it. Reopening an evicted session
- * would let its old commands be applied again.
+ * The client's own session cannot hold this record. The group may have evicted that session, and reopening it would let
+ * its old commands be applied again.
  */
 function proxySessionOf(session: string): string {
   return `~${session}`
@@ -198,8 +199,11 @@ function dropBetween(outcomes: YoungMap<number, BatchOutcome>, from: number, to:
 const MAX_OPENINGS = 65_536
 
 /**
- * Keeps a leader from opening the same client session twice, by remembering the log index at which each was opened.
- * Reopening a session that has ended would let delayed copies of its commands be applied again.
+ * Remembers the log index at which each client session was opened, so that a leader does not open the same session
+ * twice.
+ *
+ * A session lets the group recognize commands that it has already applied. If a session ended and was then opened
+ * again, delayed copies of its commands would look new, and would be applied a second time.
  */
 export class SessionOpenings {
   readonly #indexes = new Map<string, Index>()

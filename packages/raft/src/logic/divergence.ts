@@ -54,9 +54,9 @@ function concludeDivergenceCheck(s: State, { index, hashes }: DivergenceCheck, o
 }
 
 /**
- * Abandons a divergence check that has not finished within an election timeout, so that the next heartbeat can start a
- * new one. In a divergence check, this member asks the voters for their log hashes, to find out whose log differs from
- * the others.
+ * Abandons a divergence check that is taking too long. In such a check, this member asks the voters for their log
+ * hashes, to find out whose log differs from the others. The check is abandoned after an election timeout, so that the
+ * next heartbeat can start a new one.
  */
 export function expireDivergenceCheck(s: State): void {
   if (s.divergenceCheck !== undefined && s.now - s.divergenceCheck.at >= s.options.timing.electionTimeout) s.divergenceCheck = undefined

@@ -40,9 +40,11 @@ export type Effect =
    */
   | { readonly type: 'snapshot-settled'; readonly snapshot: SnapshotMeta }
   /**
-   * Lets the store discard the log entries up to index `upTo`. The store must first save the snapshot that replaces
-   * those entries. That is the latest snapshot on which a majority has agreed, as announced by the last
-   * `snapshot-settled` effect.
+   * Lets the store discard the log entries up to index `upTo`. Before it discards them, the store must save the
+   * snapshot that replaces them.
+   *
+   * That snapshot is the one from the most recent `snapshot-settled` effect, which announces that a majority has agreed
+   * on a snapshot.
    */
   | { readonly type: 'prune'; readonly upTo: Index }
   /** The read may now be served: the state machine has applied at least `index`. */
@@ -72,9 +74,11 @@ export type Effect =
    * Move this member to another lineage, because its own has ended in a merge or lost its majority. `by` describes the
    * other lineage's log.
    *
-   * The driver (the layer that does the I/O) first fetches that lineage's `snapshot`, without touching the current
-   * state. It then archives the current log and restarts the member from the snapshot, under a new member id. If the
-   * fetch fails, the driver reports `successor-failed`.
+   * The driver (the layer that does the I/O) must:
+   * 1. fetch that lineage's `snapshot` without touching the current state, and report `successor-failed` if the fetch
+   *    fails;
+   * 2. archive the current log;
+   * 3. restart the member from the snapshot, under a new member id.
    */
   | { readonly type: 'need-successor'; readonly by: LogOutline; readonly snapshot: SnapshotMeta }
   /**

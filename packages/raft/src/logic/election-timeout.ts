@@ -25,8 +25,8 @@ export function resetElectionTimer(s: State): void {
 export function randomizeElectionTimeout(s: State): void {
   const { electionTimeout, electionJitter } = s.options.timing
   s.randomizedElectionTimeout = (electionTimeout + Math.floor(s.prng.float() * electionJitter)) * electionDelayFactor(s.options.preference)
-  // The lines below shorten the timeout for a fast election. Such an election starts when the connection to the leader
-  // breaks, and the voters then campaign one after another.
+  // The lines below shorten the timeout for a fast election. A fast election starts when the connection to the leader
+  // breaks. Each voter then gets its own time slot, so that the voters campaign one after another.
   //
   // A member that is already a candidate keeps the full timeout. It needs that time to collect votes, because voters
   // write their vote to disk before they respond.

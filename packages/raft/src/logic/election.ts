@@ -20,9 +20,9 @@ export function canCampaign(s: State): boolean {
   if (s.lineage === undefined || s.installing !== undefined) return false
   if (s.log.configurationIndex <= (s.lineage.fork?.index ?? 0)) return false
   if (s.options.preference === 'observer' || !reachesEnoughMembers(s)) return false
-  // A voter whose removal is not committed yet may still campaign. It may be the only member whose log has the entry
-  // that removes it. Its log is then the most up to date, and it may be the only member that can win an election (Raft
-  // thesis, 4.2.2).
+  // A voter may still start an election while its removal is not committed (Raft thesis, 4.2.2). The group may depend
+  // on that. If only this member has the log entry that removes it, its log is the most up to date, and it may be the
+  // only member that can win.
   return standingOf(s) === 'voter' || (s.log.configurationIndex > s.commit && isVoter(s.log.formerConfiguration, s.options.me))
 }
 
@@ -119,11 +119,11 @@ export function onVote(s: State, peer: Peer, m: VoteRequest): void {
     becomeFollower(s, s.term, undefined)
   }
   s.out.send(peer.id.peerId, { type: 'vote-answer', pre: m.pre, campaign: m.campaign, verdict }, 'vote')
-  // This member and the requester are both asking for pre-votes, but the requester cannot win because its log is
-  // behind. So this member asks for pre-votes again now.
+  // Ask for pre-votes again now, if this member and the requester are both asking for them but the requester's log is
+  // behind. The requester then cannot win.
   //
-  // The requester may have denied this member's previous request because it still trusted the old leader. Its own
-  // campaign shows that it no longer does, so it may grant the pre-vote this time.
+  // Asking again is worthwhile even if the requester denied this member's previous request. It may have done so because
+  // it still trusted the old leader, and its own campaign shows that it no longer does.
   if (m.pre && s.role === 'pre-candidate' && s.fastElectionsLeft === 0 && !isUpToDate(m.last, s.log.last)) preCampaign(s)
 }
 

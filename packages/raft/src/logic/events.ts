@@ -12,10 +12,11 @@ export type Event =
    * A timer tick.
    * - `elapsed`: milliseconds since the last tick. At most one heartbeat interval is counted, so that a pause of this
    *   process is not mistaken for the silence of its peers.
-   * - `heard`: for each peer, milliseconds since the link to it last showed activity. All groups of a node may share
-   *   this map. The map lets an idle group stop sending its own heartbeats. Without it, the group keeps sending them.
+   * - `heard`: for each peer, milliseconds since the link to it last showed activity. This shows which peers are alive,
+   *   so an idle group can stop sending its own heartbeats. If `heard` is omitted, the group keeps sending them. All
+   *   groups of a node may share one map.
    * - `isContactPending`: whether this member is still trying to reach a node that may already have started the group.
-   *   If so, this member should not yet start a second lineage of the group.
+   *   If so, this member should not start the group itself yet, because that could create a second lineage.
    */
   | { readonly type: 'tick'; readonly elapsed: number; readonly heard?: ReadonlyMap<PeerId, number>; readonly isContactPending?: boolean }
   | { readonly type: 'message'; readonly from: PeerId; readonly message: Message }

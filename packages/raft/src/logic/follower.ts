@@ -33,8 +33,9 @@ export function onAppend(s: State, peer: Peer, m: AppendRequest): void {
   if (s.installing !== undefined) return
   const { previous, entries } = m
   const known = s.log.termAt(previous.index)
-  // A mismatch above the commit index is an ordinary rejection. A mismatch at or below it is a safety violation,
-  // because committed entries must match the leader's.
+  // Check that this log has the entry that precedes the new ones, with the term that the leader expects. A mismatch
+  // above the commit index is normal, and the append is rejected. A mismatch at or below it violates Raft's safety,
+  // because committed entries must match the leader's. This member then halts.
   if (previous.index > s.commit && known !== previous.term) return rejectAppend(s, peer, m)
   if (previous.index > s.log.base.index && known !== previous.term) return haltOnConflict(s, previous.index)
   let last = previous.index
@@ -94,9 +95,10 @@ function haltOnConflict(s: State, index: Index): void {
 export function onHeartbeat(s: State, peer: Peer, m: HeartbeatRequest): void {
   s.isQuiescent = m.idle && s.heard !== undefined && m.commit === s.log.lastIndex && m.commit === s.commit
   if (m.answer) s.out.send(peer.id.peerId, { type: 'heartbeat-answer', round: m.round, idle: s.isQuiescent })
-  // Report the hash of this member's snapshot to the leader again, in case the first report was lost. Do this only for
-  // a periodic heartbeat, which is the only kind that has `m.hash`. The other heartbeats confirm reads, and can arrive
-  // too often to send a report for each.
+  // Report the hash of this member's snapshot to the leader again, in case the first report was lost.
+  //
+  // Do this only for periodic heartbeats. The others, which confirm reads, can arrive too often to send a report for
+  // each. A periodic heartbeat is recognized by `m.hash`, which the others lack.
   if (m.hash !== undefined && s.taken.length > 0) reportSnapshot(s)
   if (s.installing !== undefined) return
   commitTo(s, Math.min(m.commit, s.log.lastIndex))

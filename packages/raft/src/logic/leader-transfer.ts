@@ -36,18 +36,21 @@ export function byReadiness(a: Peer, b: Peer): number {
 }
 
 /**
- * Advances a leadership transfer. Once the target has the whole log, the leader sends it `timeout-now`, which makes it
- * start an election. The leader appends nothing meanwhile, because a voter with a longer log would not vote for the
- * target. The transfer is abandoned after an election timeout, or when the target leaves.
+ * Advances a leadership transfer. The leader waits until the target has the whole log. It then sends `timeout-now`,
+ * which makes the target start an election. The transfer is abandoned after an election timeout, or when the target
+ * leaves.
+ *
+ * The leader appends nothing during the transfer. A new entry could leave a voter with a longer log than the target's,
+ * and that voter would not vote for the target.
  */
 export function advanceTransfer(s: State): void {
   const transfer = s.leading?.transfer
   if (s.leading === undefined || transfer === undefined) return
   if (s.now >= transfer.until || s.peers.get(transfer.to)?.isLeaving !== false) {
     s.leading.transfer = undefined
-    // The transfer has just been abandoned, so the leader may append entries again. One entry may be overdue: a
-    // majority may have agreed on a snapshot's root hash during the transfer, when the leader could not append the
-    // entry that records that hash. Check for that now.
+    // Append an entry that the abandoned transfer may have held up. When a majority agrees on a snapshot's root hash,
+    // the leader records that hash in a log entry. But it appends nothing during a transfer, so that entry may still be
+    // missing.
     return reportSnapshot(s)
   }
   if (transfer.sent || s.peers.get(transfer.to)?.progress?.match !== s.log.lastIndex) return
@@ -62,9 +65,10 @@ export function onTimeoutNow(s: State): void {
 /**
  * Timing of a follower's request to take over as leader. Both values are in election timeouts.
  *
- * A follower makes that request when one of its peers has had no leader for `BRIDGE_DELAY`. That peer probably cannot
- * reach the current leader. It can reach this follower, so it would have a leader again if this follower led. The
- * follower waits at least `BRIDGE_INTERVAL` between two such requests.
+ * A follower makes that request to help a peer that it can reach, but that probably cannot reach the current leader.
+ * With the follower as leader, that peer would have a leader again.
+ * - `BRIDGE_DELAY`: how long the peer must have been without a leader.
+ * - `BRIDGE_INTERVAL`: the minimum time between two such requests.
  */
 const BRIDGE_DELAY = 16
 const BRIDGE_INTERVAL = 64

@@ -15,9 +15,8 @@ export interface Envelope {
   readonly lineage: LineageId | undefined
   readonly term: Term
   /**
-   * The sender's incarnation: an id that changes when the sender restarts without its log. The sender also states this
-   * id when it establishes its link (bond) to the receiver. The receiver drops a message whose id differs from that
-   * one.
+   * The sender's incarnation: an id that changes when the sender restarts without its log. The receiver drops the
+   * message if this id differs from the one that the sender stated when their link (bond) was established.
    */
   readonly incarnation: string
 }
@@ -174,12 +173,11 @@ export interface Proposal {
   readonly id: number
   readonly data: ProposedData | RunData
   /**
-   * Flag on the first proposal that a member resends. From this proposal on, the member resends all pending proposals
-   * of the client session, in order.
+   * Flag that tells the leader to accept a client session's proposals again after a refusal.
    *
-   * The leader needs the flag to keep proposals in order. After it has refused one proposal, it also refuses the later
-   * ones of the same session, so that they cannot overtake the refused one. When it sees this flag, it accepts the
-   * session's proposals again.
+   * After the leader has refused one proposal, it also refuses the later ones of the same session, so that they cannot
+   * overtake the refused one. The member then resends all of the session's pending proposals in order, and sets this
+   * flag on the first.
    */
   readonly again?: true
 }
@@ -337,14 +335,16 @@ export interface MergeMessage {
   readonly claim: LineageSummary
   readonly stance: Stance
   /**
-   * A random nonce that the sender renews every half election timeout. The other lineage's leader sends it back in the
-   * `echo` field of its own messages. That proves to the sender that those messages are recent.
+   * A random nonce that lets the sender tell whether the other lineage's messages are recent. The sender renews it
+   * every half election timeout. The other lineage's leader sends it back in the `echo` field of its own messages, so a
+   * message that echoes a current nonce must be recent.
    */
   readonly round: number
   /**
-   * The other lineage's random nonce, sent back to it. It is the `round` value of the latest merge message that the
-   * sender has received from that lineage, or 0 if it has received none. The nonce changes often, so echoing it proves
-   * to the recipient that this message is recent.
+   * The latest nonce that the sender has received from the other lineage, or 0 if it has received none.
+   *
+   * Each lineage puts a random nonce in the `round` field of its merge messages, and changes it often. When the
+   * recipient finds its own recent nonce in `echo`, it knows that this message is recent too.
    */
   readonly echo: number
   /** Number of times that the message has been relayed. */

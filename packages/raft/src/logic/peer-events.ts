@@ -21,9 +21,9 @@ export function onBondUp(s: State, member: MemberId): void {
   const voter = voterOf(s.log.configuration, member.peerId)
   s.peers.set(member.peerId, new Peer(member, s.now, voter !== undefined))
   forgetAbsence(s, member)
-  // This member may be trying to recover the group from a lost majority, for which it needs its peers' consent. This
-  // peer has just connected. If it was asked for consent earlier, the request or the response may have been lost with
-  // the previous connection. So discard the pending request, which makes this member ask again.
+  // If this member is waiting for this peer's consent to a recovery from a lost majority, discard the pending request.
+  // That makes this member ask again. The peer has just reconnected, so the request or its response may have been lost
+  // with the previous connection.
   if (s.recovery.ask?.asked.includes(member.peerId) === true) s.recovery.ask = undefined
   if (voter !== undefined && voter.incarnation !== member.incarnation) noteAbsences(s)
   sendHello(s, member.peerId)
@@ -48,12 +48,13 @@ export function onBondDown(s: State, peerId: PeerId, isBroken: boolean): void {
 }
 
 /**
- * Handles a member that has announced that it is leaving (`hasLeft`), or whose process has ended.
+ * Handles a member that has announced that it is leaving (`hasLeft`), or whose process has ended. If the member is a
+ * voter, what happens depends on where it keeps its log:
  *
- * If the member is a voter with an in-memory log, it is marked as gone for good, because its log is lost.
- *
- * A voter with a log on disk is not marked, because it may restart as the same member. Marking it would let the others
- * continue without it, and the group could split into two histories when it returns.
+ * - In memory: the log is lost, so the voter is marked as gone for good. The other members may then continue without
+ *   it.
+ * - On disk: the voter is not marked, because it may restart as the same member. If the others continued without it,
+ *   the group could split into two histories when it returns.
  */
 export function onPeerGone(s: State, member: MemberId, hasLeft: boolean): void {
   if (sameMember(s.peers.get(member.peerId)?.id, member)) onBondDown(s, member.peerId, true)
@@ -67,9 +68,10 @@ export function onPeerGone(s: State, member: MemberId, hasLeft: boolean): void {
 export function onHello(s: State, peer: Peer, m: Envelope & HelloMessage): void {
   peer.introduction = m
   peer.leaderlessSince = m.led || m.lineage === undefined || m.lineage !== s.lineage?.id ? undefined : (peer.leaderlessSince ?? s.now)
-  // A peer that has no leader (`m.led` is false) wakes up a quiescent group, which is idle and sends no heartbeats:
+  // A quiescent group is idle and sends no heartbeats. Wake it up if the peer reports that it has no leader (`m.led` is
+  // false):
   // - If this member is the leader, it resumes its heartbeats.
-  // - If that peer was this member's leader, it evidently no longer leads, so this member stops following it.
+  // - If this member follows that very peer, the peer evidently no longer leads. This member stops following it.
   if (s.isQuiescent && !m.led) {
     if (s.leading !== undefined) unquiesce(s)
     else if (s.leader === peer.id.peerId) becomeFollower(s, s.term, undefined)

@@ -33,10 +33,11 @@ export class Peer {
   /** When the bond was established. */
   readonly since: number
   /**
-   * Whether the peer is a returning voter: its node was already listed as a voter when the current link to it was
-   * established. This also holds if the node has restarted, and was listed under its previous member identity.
+   * Whether the peer is a returning voter. A returning voter may become a voter again at once, while any other peer
+   * must first wait for `newcomerDelay`.
    *
-   * A returning peer may become a voter at once. Any other peer must first wait for `newcomerDelay`.
+   * A peer counts as returning if its node was already listed as a voter when the current link to it was established.
+   * That includes a node that has restarted, and was listed under its previous member identity.
    */
   readonly isReturning: boolean
   /** When the peer last sent a message as a member of this lineage. */

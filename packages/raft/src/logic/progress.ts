@@ -16,9 +16,10 @@ export interface WindowLimits {
 }
 
 /**
- * A ring buffer of the appends in flight to one follower, oldest first. Its byte limit adapts to the link: it doubles
- * with each timely response and halves with each late one. This keeps a slow link from queueing so much that heartbeats
- * arrive too late.
+ * A ring buffer of the appends in flight to one follower, oldest first.
+ *
+ * It also limits the bytes in flight, so that a slow link does not queue so much data that heartbeats arrive too late.
+ * The limit adapts to the link: it doubles with each timely response, and halves with each late one.
  */
 export class InFlight {
   readonly #window: WindowLimits
@@ -135,19 +136,21 @@ export class Progress {
   matchAtHeartbeat: Index = -1
   resumedAt: number = -Infinity
   /**
-   * The last time at which the follower was known to be caught up. The leader sets it when the follower acknowledges an
-   * append that included all committed entries. The value is that append's send time.
+   * The last time at which the follower was known to be caught up.
+   *
+   * The follower proves that by acknowledging an append that included all committed entries. The leader then stores the
+   * time at which it sent that append, not the time of the acknowledgement.
    */
   currentAt: number = -Infinity
   /** When entries were last sent to the follower (`#sentAt`), and when it last acknowledged new ones (`#matchedAt`). */
   #sentAt = -Infinity
   #matchedAt = -Infinity
   /**
-   * The append whose acknowledgement will next prove that the follower has caught up. It is the oldest unacknowledged
-   * append that included all entries that were committed when it was sent.
+   * The append that the leader watches in order to learn that the follower has caught up. `last` is its last index, and
+   * `at` is its send time.
    *
-   * `last` is the append's last index, and `at` is its send time. When the follower acknowledges it, `at` is copied to
-   * `currentAt`, the latest time at which the follower is known to have been caught up.
+   * It is the oldest unacknowledged append that, when it was sent, reached up to the commit index. When the follower
+   * acknowledges it, the follower is known to have been caught up as of `at`. That time is then stored in `currentAt`.
    */
   #current: { readonly last: Index; readonly at: number } | undefined
   readonly #window: WindowLimits
@@ -211,9 +214,9 @@ export class Progress {
   }
 
   /**
-   * Records that the append just sent reaches the leader's commit index, so it brings the follower fully up to date.
-   * `last` is the append's last index. Once the follower acknowledges it, the follower counts as having been caught up
-   * at the send time `now`.
+   * Call this after sending an append that brings the follower fully up to date, that is, one that reaches the leader's
+   * commit index. `last` is the append's last index, and `now` is its send time. Once the follower acknowledges the
+   * append, it counts as having been caught up at that send time.
    */
   sentCurrent(last: Index, now: number): void {
     this.#current ??= { last, at: now }
@@ -254,8 +257,8 @@ export class Progress {
    * earlier appends may have been lost. Without this method, the leader would keep waiting for their acknowledgement,
    * and send nothing more.
    *
-   * In the `probe` state, in which the leader is still looking for the point where the two logs match, the delay
-   * between these retries doubles each time, up to a limit.
+   * In the `probe` state, these retries back off: the delay between them doubles each time, up to a limit. In that
+   * state, the leader is still looking for the point where the two logs match.
    */
   resume(now: number): void {
     if (this.state === 'replicate') {

@@ -29,9 +29,11 @@ function hasRoom({ log, commit, stored, options }: State, entries: number, bytes
 }
 
 /**
- * Maximum number of client sessions that the leader blocks at a time. After refusing a proposal, the leader blocks its
- * session, so that the session's later proposals cannot overtake the refused one. Once this limit is reached, no
- * further session is blocked, and the proposals of such a session may be reordered.
+ * Maximum number of client sessions that the leader blocks at a time.
+ *
+ * After refusing a proposal, the leader blocks its session, so that the session's later proposals cannot overtake the
+ * refused one. At this limit, the leader blocks no further session. The proposals of a session that should have been
+ * blocked may then be reordered.
  */
 const MAX_REFUSING = 4_096
 
@@ -121,11 +123,12 @@ export function onForward(s: State, peer: Peer, proposals: readonly Proposal[]):
 }
 
 /**
- * Refuses proposals that a member forwarded to the leader in an older term, because appending them now could apply them
- * twice. For example, the member may meanwhile have committed the same proposals through another leader, and then left
- * the group.
+ * Refuses proposals that a member forwarded to the leader in an older term. A member that still needs them sends them
+ * again, in order.
  *
- * A member that still needs the refused proposals sends them again, in order.
+ * Appending them now could apply them twice. For example, the member may meanwhile have committed the same proposals
+ * through another leader. If it has then left the group, its client session has expired, so the group could no longer
+ * recognize them as duplicates.
  */
 export function refuseStale(s: State, peer: Peer, proposals: readonly Proposal[]): void {
   for (const { data } of proposals) refuseSession(s.leading, data.session)

@@ -5,9 +5,11 @@ import { isVoterPeer, type State } from './state.ts'
 // This file lets an idle group stop sending heartbeats. Such a group is called quiescent. A group becomes quiescent
 // once all followers are up to date and have agreed to it.
 //
-// A follower still needs to know that the leader is alive. It watches its link to the leader's node (the bond), which
-// all groups of the two nodes share, and treats any traffic there as a heartbeat. That traffic would continue after the
-// leader stepped down, so a quiescent leader that steps down tells its followers explicitly.
+// A follower still needs to know that the leader is alive. So it treats any traffic on its link to the leader's node
+// (the bond) as a heartbeat. All groups of the two nodes share that link.
+//
+// The traffic shows only that the node is alive, not that it still leads. A quiescent leader that steps down must
+// therefore tell its followers explicitly.
 
 /**
  * Whether all followers have the whole log and nothing is pending. The leader can then propose that the group stop
@@ -17,11 +19,11 @@ export function isFullyReplicated(s: State): boolean {
   const { leading, log, commit, reads } = s
   if (leading === undefined || commit !== log.lastIndex || leading.transfer !== undefined || s.closing !== undefined) return false
   if (reads.round !== undefined || s.absences.size > 0 || s.writes.length > 0 || s.heard === undefined) return false
-  // Do not let the group become quiescent (idle, without heartbeats) during a merge. A merge is under way if this
-  // lineage has promised to absorb another (`bound`), or still waits for an absorbed lineage's state.
+  // Do not let the group become quiescent (idle, without heartbeats) during a merge. A quiescent group gets few timer
+  // ticks, and its clock advances only with ticks. The merge's timeouts would therefore fire late.
   //
-  // A quiescent group gets few timer ticks, and its clock advances only with ticks, so the merge's timeouts would fire
-  // late.
+  // A merge is under way while this lineage waits for the state of a lineage that it has absorbed, or while it has
+  // promised to absorb one (`bound`).
   if (s.now < s.merge.expectsStateUntil || log.binding.bound !== undefined) return false
   for (const peer of s.peers.values()) {
     const { progress, isLeaving } = peer
@@ -34,9 +36,9 @@ export function isFullyReplicated(s: State): boolean {
 /**
  * Whether a new peer is still waiting for `newcomerDelay` to pass before it becomes a voter.
  *
- * The group must not become quiescent (idle, without heartbeats) during that wait. The delay is measured on the Raft
- * core's clock, which falls behind in a quiescent group because it gets few timer ticks. The peer would then wait too
- * long.
+ * The group must not become quiescent (idle, without heartbeats) during that wait, or the peer would wait too long. The
+ * reason is that the delay is measured on the Raft core's clock, which advances only with timer ticks. A quiescent
+ * group gets few ticks, so that clock runs slow.
  */
 function awaitsVote(s: State, peer: Peer): boolean {
   if (peer.introduction?.preference === 'observer' || isVoterPeer(s, peer)) return false
@@ -60,12 +62,12 @@ export function tryQuiesce(s: State): void {
 }
 
 /**
- * Whether a member of an idle (quiescent) group can skip ticks. Such a group sends no heartbeats, so traffic on the
- * links between nodes must show that the peers are alive. `heard` maps each peer to the milliseconds since its link was
- * last active.
+ * Whether a member of an idle (quiescent) group can skip ticks. It can if it has nothing pending, and its links to
+ * other members were active within the last `ms`. A leader checks the links to all peers, and a follower only the link
+ * to its leader.
  *
- * The member can skip ticks if it has nothing pending, and its links were active within the last `ms`. A leader checks
- * the links to all peers. A follower checks only the link to its leader.
+ * The links are checked because an idle group sends no heartbeats, so only other traffic shows that a peer is alive.
+ * `heard` maps each peer to the milliseconds since its link was last active.
  */
 export function canQuiesce(s: State, heard: ReadonlyMap<PeerId, number>, ms: number): boolean {
   if (!s.isQuiescent || s.closing !== undefined || s.reads.asked !== undefined || s.installing !== undefined) return false
@@ -86,11 +88,12 @@ export function noteBondActivity(s: State, heard: ReadonlyMap<PeerId, number> | 
   if (s.leading !== undefined) {
     for (const peer of s.peers.values()) peer.lastContactAt = Math.max(peer.lastContactAt, s.now - (heard.get(peer.id.peerId) ?? Infinity))
   } else if (s.leader !== undefined) {
-    // In an idle group, the leader sends no Raft heartbeats, so activity on the link to the leader counts as contact.
-    // Set `lastContactAt` from how long that link has been silent (`silence`). The Raft core cannot measure this
-    // itself: its clock advances only on ticks, and an idle group gets few of them.
+    // In an idle group, the leader sends no Raft heartbeats, so any activity on the link to the leader counts as
+    // contact. Set `lastContactAt` from how long that link has been silent (`silence`). The Raft core cannot measure
+    // this itself: its clock advances only on ticks, and an idle group gets few of them.
     //
-    // A long silence may only mean that this process was stalled. So cap it at the longer of two times:
+    // A long silence does not prove that the leader is gone, because this process itself may have been stalled. So
+    // count at most the longer of these two times as silence:
     // - the time since the last contact, by the core's own clock;
     // - half an election timeout.
     const silence = heard.get(s.leader) ?? Infinity

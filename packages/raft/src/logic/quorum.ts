@@ -22,8 +22,8 @@ export function majorityIndex(matches: number[]): Index {
 }
 
 /**
- * Returns the result of an election so far. Voters that abstain or stay silent count towards `voters`, but not for or
- * against.
+ * Returns the result of an election so far. `voters` is the total number of voters. It includes those that abstain or
+ * stay silent, which count as neither `granted` nor `denied`.
  */
 export function tallyVotes(voters: number, granted: number, denied: number): VoteResult {
   const majority = Math.floor(voters / 2) + 1

@@ -40,9 +40,10 @@ export function requeueReads(s: State): void {
 }
 
 /**
- * Drops a peer's read requests when the link (bond) to that peer has ended, so that they are never answered. The peer
- * may have restarted, in which case it reuses its request numbers. It could then mistake the answer to an old request
- * for the answer to a new one.
+ * Drops a peer's read requests when the link (bond) to that peer has ended, so that they are never answered.
+ *
+ * A late answer would be unsafe. The peer may have restarted, and then reuses its request numbers. It could mistake the
+ * answer to an old request for the answer to a new one.
  */
 export function forgetReadsOf({ reads }: State, peerId: PeerId): void {
   const isOfOther = (read: RemoteRead): boolean => read.peerId !== peerId
@@ -138,10 +139,11 @@ export function onReadResponse(s: State, m: ReadResponse): void {
 /**
  * Retries a read request that has timed out.
  *
- * On the leader, it also checks again whether a majority of the voters has confirmed the pending ReadIndex round. That
- * check normally runs when a confirmation arrives. But after a change of voters, the confirmations already received may
- * form a majority. No further confirmation would then arrive to trigger the check, because a follower confirms each
- * round only once.
+ * On the leader, it also checks whether a majority of the voters has confirmed the pending ReadIndex round. Normally
+ * each arriving confirmation triggers that check, but that misses this case:
+ * 1. Some followers confirm the round, but too few for a majority.
+ * 2. The voters change, so that the same confirmations now form a majority.
+ * 3. No further confirmation arrives to trigger the check, because a follower confirms each round only once.
  */
 export function retryReads(s: State): void {
   const { reads } = s

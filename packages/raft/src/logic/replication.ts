@@ -81,9 +81,9 @@ export function onAppendResponse(s: State, peer: Peer, m: AppendResponse): void 
   if (m.hint === undefined) {
     if (m.index > s.log.lastIndex) return
     if (progress.matched(m.index, s.now)) advanceCommit(s)
-    // The follower may be waiting for a snapshot that it no longer needs, because it has installed an older one than
-    // the leader last offered. If the leader's log still has the entries that the follower needs next, go back to
-    // sending entries.
+    // Go back from sending a snapshot to sending entries, if the leader's log still has the entries that the follower
+    // needs next. This can happen when the follower has installed an older snapshot than the one that the leader last
+    // offered. It then no longer needs the newer one.
     if (progress.state === 'snapshot' && progress.match + 1 >= s.log.first) progress.restart()
     s.mustReplicate = true
     return
@@ -99,9 +99,8 @@ export function onHeartbeatResponse(s: State, peer: Peer, m: HeartbeatResponse):
   confirmRound(s, peer, m.round)
   peer.isQuiescent = m.idle
   if (m.idle && !s.isQuiescent) tryQuiesce(s)
-  // The code below checks whether appends to this follower were lost. Run it at most twice per heartbeat interval.
-  // Without this limit it would run far more often, because the responses to ReadIndex rounds also arrive at this
-  // handler.
+  // Limit the check below, which looks for lost appends, to twice per heartbeat interval. Responses to ReadIndex rounds
+  // also arrive at this handler, so the check would otherwise run far more often.
   if (s.now - progress.resumedAt < s.options.timing.heartbeatInterval / 2) return
   const isStalled = progress.match === progress.matchAtHeartbeat
   progress.matchAtHeartbeat = progress.match

@@ -20,13 +20,15 @@ export function setLeader(s: State, leader: PeerId | undefined): void {
   if ((leader === undefined) !== (s.leader === undefined)) s.mustSendHello = true
   s.leader = leader
   if (leader !== undefined) s.fastElectionsLeft = 0
-  // Cancel any fetch of log entries once there is a leader. A member without a leader fetches entries from other
-  // members, in order to recover from a lost majority. The new leader may append and commit entries beyond those being
-  // fetched. If a late response to the fetch were still accepted, it would truncate those committed entries.
+  // Once there is a leader, cancel any fetch of log entries from another member. Such a fetch is part of recovering
+  // from a lost majority, while there is no leader.
+  //
+  // Letting it finish would be unsafe. The new leader may append and commit entries beyond those being fetched, and a
+  // late response to the fetch would then truncate them.
   if (leader !== undefined) s.recovery.fetching = undefined
-  // Leave the idle mode (quiescence) when the leader is lost. In that mode, a member checks its timers only rarely. All
-  // voters would then notice their election timeouts at the same moment, despite the randomization, and would compete
-  // in the election.
+  // Leave the idle mode (quiescence) when the leader is lost, because a member in that mode checks its timers only
+  // rarely. If the voters stayed in it, they would all notice their election timeouts at the same moment, despite the
+  // randomization. They would then compete in the election.
   if (leader === undefined) s.isQuiescent = false
   s.out.emit({ type: 'leader', leader, term: s.term })
 }

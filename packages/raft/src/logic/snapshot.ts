@@ -18,30 +18,33 @@ import { MERGE_VERSION } from './versions.ts'
  */
 const MAX_TAKEN = 4
 /**
- * Factor by which the interval between snapshots is multiplied while the last snapshot is still unconfirmed. A snapshot
- * is confirmed once the members have hashed it and its root hash is committed in the log. Hashing a large state takes
- * time, so the longer interval keeps unconfirmed snapshots from piling up.
+ * Factor that lengthens the interval between snapshots while the last snapshot is still unconfirmed. It keeps
+ * unconfirmed snapshots from piling up.
+ *
+ * A snapshot is confirmed once the members have hashed it and its root hash is committed in the log. For a large state,
+ * the hashing takes a long time.
  */
 const PENDING_FACTOR = 8
 /**
- * State size, in chunks, at which the interval between snapshots doubles. The interval is multiplied by
- * `1 + chunks / CHEAP_CHUNKS`, where `chunks` is the size of the last snapshot.
+ * Scale that makes snapshots rarer as the state grows, in chunks. A snapshot of a larger state costs more, so taking it
+ * less often keeps snapshots at a fixed share of the total work.
  *
- * A snapshot of a larger state costs more. Taking it less often keeps snapshots at a fixed share of the total work.
+ * The interval between snapshots is multiplied by `1 + chunks / CHEAP_CHUNKS`, where `chunks` is the size of the last
+ * snapshot. For a state of exactly this size, the interval doubles.
  */
 const CHEAP_CHUNKS = 64
 /**
- * Limit on the work of hashing snapshots. A member hashes on average at most this many chunks of the state for every
- * `snapshotEntries` log entries.
+ * Limit on the work of hashing snapshots: on average at most this many chunks of the state per `snapshotEntries` log
+ * entries. With the default settings, that amounts to one item of the state per log entry.
  *
- * A larger state therefore gets a snapshot less often. For example, a state of 12 chunks gets one at most every 3 ×
- * `snapshotEntries` entries. With the default settings, the limit amounts to one item of the state per log entry.
+ * To stay within the limit, a member with a larger state takes snapshots less often. For example, a state of 12 chunks
+ * is three times the limit, so it gets a snapshot at most every 3 × `snapshotEntries` entries.
  */
 const CHUNKS_PER_INTERVAL = 4
 /**
- * Size of a state, in chunks, above which it is assumed not to fit into the processor's caches, so that hashing it is
- * slower. To compensate, each chunk beyond this number counts twice when the interval between snapshots is computed.
- * Without this rule, a busy member with a large state would spend a sixth of its time hashing snapshots.
+ * Number of chunks of a state that are assumed to fit into the processor's caches. Hashing a larger state is slower per
+ * chunk. So when the interval between snapshots is computed from the state's size, each chunk beyond this number counts
+ * twice. Without this rule, a busy member with a large state would spend a sixth of its time hashing snapshots.
  */
 const CACHED_CHUNKS = 16
 /**
@@ -78,9 +81,9 @@ export function takeSnapshot(s: State, mark: Index): void {
 /**
  * Returns the metadata for a snapshot at `index`.
  *
- * The metadata's `lineage` field names the lineage in which the entry at `index` was written. That is not always the
- * current lineage, because a lineage can inherit entries from an earlier one (its ancestor). `bindingOf` needs the
- * entry's own lineage to work out, from the metadata alone, which lineages the log descends from.
+ * The metadata's `lineage` field names the lineage in which the entry at `index` was written. If the current lineage
+ * has inherited that entry, the field therefore names an ancestor, and not the current lineage. `bindingOf` relies on
+ * this when it works out, from the metadata alone, which lineages the log descends from.
  */
 function metaOf({ lineage, log }: State, index: Index, root: string): SnapshotMeta {
   const binding = log.bindingAt(index)
@@ -184,9 +187,9 @@ export function settleSnapshot(s: State, mark: Index, root: string): void {
 }
 
 /**
- * Prunes the log up to the latest snapshot whose hash the group has agreed on, but keeps a tail of recent entries. If a
- * follower is fetching an older snapshot, the entries after that snapshot are kept too, so that the follower need not
- * fetch another.
+ * Prunes the log up to the latest snapshot whose hash the group has agreed on. Two kinds of entry are kept anyway:
+ * - a tail of recent entries;
+ * - the entries after an older snapshot that a follower is fetching, so that the follower need not fetch another.
  */
 export function pruneLog(s: State): void {
   const { tailEntries, tailBytes } = s.options.limits
@@ -203,8 +206,9 @@ export function pruneLog(s: State): void {
  * Returns the index of the oldest snapshot that a follower is fetching, or `Infinity` if there is none. The leader
  * keeps the log entries after this index, because the follower will need them once it has the snapshot.
  *
- * A follower that is too far behind is left out, so that the log stays bounded. It is too far behind if the entries
- * after its snapshot exceed `FETCHER_FACTOR` times the normal limit, `tailEntries` or `tailBytes`.
+ * The function ignores a follower that is too far behind, because keeping entries for it would let the log grow without
+ * bound. Normally `tailEntries` and `tailBytes` limit how much of the log is kept. A follower is too far behind if the
+ * committed entries after its snapshot exceed either limit by more than the factor `FETCHER_FACTOR`.
  */
 function neededByFetchers({ peers, log, commit, options }: State): Index {
   const { tailEntries, tailBytes } = options.limits

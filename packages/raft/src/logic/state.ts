@@ -239,9 +239,9 @@ interface ReadRound {
 
 /**
  * The pending linearizable reads. A read passes through three stages:
- * 1. It starts in `waiting`.
- * 2. It gets its read index. On the leader, the read joins a ReadIndex `round` for that. On a follower, it stays in
- *    `asked` while the follower requests the index from the leader.
+ * 1. It is queued in `waiting`.
+ * 2. It waits for its read index. On the leader, it is then part of `round`, the ReadIndex round in progress. On a
+ *    follower, it is in `asked`, while the follower requests the index from the leader.
  * 3. It waits in `positioned` until the log is applied up to that index.
  */
 export interface ReadState {

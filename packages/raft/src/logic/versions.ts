@@ -37,9 +37,9 @@ export function everyVoterKnows(s: State, version: number): boolean {
 /**
  * Whether every connected voter supports protocol `version`. Unlike `everyVoterKnows`, this ignores absent voters.
  *
- * Use it only after a merge of lineages, and only for a version that the merge required. Ignoring absent voters is safe
- * in that case. They all supported the version when the merge happened. None can have been downgraded since, because
- * older software could not open its log store.
+ * Use it only after a merge of lineages, and only for a version that the merge required. Only then are the absent
+ * voters certain to support that version. They all did when the merge happened. And none of them can have been
+ * downgraded since, because an older release could not open that voter's log store.
  */
 export function noVoterLacks(s: State, version: number): boolean {
   return s.log.configuration.voters.every((voter) => {

@@ -1,6 +1,7 @@
 /**
- * Threshold at which `YoungMap` replaces its underlying Map with a fresh copy, to reduce garbage-collection work. The
- * threshold is `MIN_INSERTIONS` insertions, plus `INSERTIONS_PER_ENTRY` for each entry that the Map holds.
+ * Number of insertions after which `YoungMap` replaces its underlying Map with a fresh copy, to reduce
+ * garbage-collection work. That number is `MIN_INSERTIONS`, plus `INSERTIONS_PER_ENTRY` for each entry that the Map
+ * holds.
  */
 const MIN_INSERTIONS = 1_024
 const INSERTIONS_PER_ENTRY = 4

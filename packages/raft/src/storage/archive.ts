@@ -10,9 +10,11 @@ import { LogState, readRange } from './wal/state.ts'
 
 /**
  * Limits on the number of ended lineages (former histories of the group) whose logs stay on disk.
- * - A lineage is "handed over" once its commands have been resubmitted to the current lineage. Its log is then kept
- *   while it is one of the 3 most recently ended lineages.
- * - A lineage that is not handed over is kept while it is one of the 16 most recently ended lineages.
+ *
+ * The limit depends on whether a lineage is "handed over", which means that its commands have been resubmitted to the
+ * current lineage:
+ * - If it is, its log is kept while it is among the 3 most recently ended lineages.
+ * - If it is not, its log is kept while it is among the 16 most recently ended lineages.
  */
 const MAX_HANDED_OVER = 3
 const MAX_NOT_HANDED_OVER = 16
@@ -34,8 +36,8 @@ export function retainedLineages(ended: readonly ArchivedLineage[]): readonly Ar
 /**
  * Finishes the switch from one lineage to the next on disk. It also completes a switch that a crash has interrupted.
  *
- * The switch takes effect as soon as the new lineage's first segment file is durable. All earlier segment files belong
- * to the lineage that has ended. This function performs the remaining steps:
+ * The switch has already taken effect once the new lineage's first segment file is durable. All earlier segment files
+ * belong to the lineage that has ended. This function cleans up afterwards:
  *
  * 1. It passes the first record of the new segment to `accept`, which may throw to abort before any file is changed.
  * 2. It moves the ended lineage's remaining files into that lineage's archive directory.
@@ -82,7 +84,9 @@ async function remove(disk: Disk, directory: string): Promise<void> {
 
 /**
  * Returns a read-only view of an ended lineage's log, which is archived below `root`. The log's files are not read
- * until entries are first requested. The `handedOver` callback records that none of the log's commands still need to be
+ * until entries are first requested.
+ *
+ * `handedOver` becomes a method of the view. It is called to record that none of the log's commands still need to be
  * resubmitted to the current lineage.
  */
 export function endedLog(disk: Disk, root: string, ended: ArchivedLineage, handedOver: () => Promise<void>): EndedLog {

@@ -42,13 +42,15 @@ const OPTIONS = optionNames<FileLogOptions>('fileLog', { disk: true, segmentByte
  * Creates a durable log store in a directory of its own. The directory is created if it does not exist, and a relative
  * path is resolved at this call.
  *
- * A write is acknowledged after it has been synced to disk; writes that arrive while the disk is busy share the next
- * sync. Only one process can open the store at a time, and the kernel releases the lock when that process ends. If the
- * directory or a file in it is deleted, moved or replaced, further writes are rejected with `ERR_STORAGE`.
+ * A write is acknowledged after it has been synced to disk. Writes that arrive while the disk is busy share the next
+ * sync. If the directory or a file in it is deleted, moved or replaced, further writes are rejected with `ERR_STORAGE`.
  *
- * `open` removes a write that a crash has left incomplete, and reports it in `cut`. It rejects any other unreadable
- * data with `ERR_STORAGE`, naming the file and the byte offset. In addition to `cacheBytes`, the store uses about 100
- * bytes of memory per entry.
+ * Only one process can open the store at a time. It holds a lock, which the kernel releases when the process ends.
+ *
+ * If a crash has left a write incomplete, `open` removes that write, and reports it in `cut`. If any other data is
+ * unreadable, `open` rejects with `ERR_STORAGE`, naming the file and the byte offset.
+ *
+ * In addition to `cacheBytes`, the store uses about 100 bytes of memory per entry.
  *
  * ```ts
  * const group = groups.join({ key, machine, storage: fileLog('/var/lib/orders') })

@@ -26,8 +26,9 @@ export function snapshotName(number: number): string {
 }
 
 /**
- * Returns the file name of a snapshot's annex, an extra file for chunks that older releases cannot read (see
- * `NewSnapshot.annexChunks`). Older releases that use storage format 2 neither read nor delete a file with this name.
+ * Returns the file name of a snapshot's annex. The annex is a separate file for the chunks that older releases cannot
+ * read (see `NewSnapshot.annexChunks`). An older release that uses storage format 2 ignores a file with this name: it
+ * neither reads nor deletes it.
  */
 export function annexName(number: number): string {
   return `snapshot-${String(number).padStart(10, '0')}.annex`
@@ -77,9 +78,9 @@ export async function writeSnapshot(disk: Disk, directory: string, number: numbe
 /**
  * Reads and verifies the snapshot with this `number`. `names` lists the files in the directory.
  *
- * Besides its main file, a snapshot may have a second file of chunks, called its annex. The annex records the checksum
- * of the main file that it belongs to. If that checksum does not match, the annex was written for a different snapshot,
- * and is ignored even though it has the same number.
+ * Besides its main file, a snapshot may have a second file of chunks, called its annex. An annex with the right number
+ * may still have been written for a different snapshot. To detect that, each annex records the checksum of the main
+ * file that it belongs to. If the checksum does not match, the annex is ignored.
  */
 export async function openSnapshot(disk: Disk, directory: string, number: number, names: readonly string[]): Promise<SnapshotFile> {
   const main = await openPart(disk, `${directory}/${snapshotName(number)}`, false)
@@ -107,8 +108,8 @@ export function countChunks({ offsets }: ChunkFile): number {
 interface ReadPart extends ChunkFile {
   readonly head: Described
   /**
-   * The checksum of the main snapshot file to which this file belongs. Set only if this file is an annex, a second file
-   * with extra data for the snapshot. Undefined in a main file.
+   * For an annex (a second file with extra data for a snapshot): the checksum of the main snapshot file to which it
+   * belongs. Undefined for a main file.
    */
   readonly belongsTo: number | undefined
 }

@@ -111,11 +111,12 @@ export interface Opened {
   /**
    * The incomplete write that `open` removed from the end of the log, if any.
    *
-   * `open` assumes that a crash interrupted the last write if bytes are missing at the end of a disk sector, of the
-   * write, or of the file. Removing an interrupted write is safe, because it was never acknowledged.
+   * `open` removes the last write if it looks as if a crash interrupted it. The sign is that bytes are missing at the
+   * end of a disk sector, at the end of the write, or at the end of the file. An interrupted write was never
+   * acknowledged, so removing it is safe.
    *
-   * That assumption can be wrong. A faulty disk that loses bytes of an acknowledged write can leave the same damage,
-   * and `open` then removes that write too.
+   * A faulty disk can leave the same damage in a write that was acknowledged. `open` cannot tell the difference, and
+   * removes that write too.
    */
   readonly cut: CutTail | undefined
 }
@@ -131,15 +132,22 @@ export interface CutTail {
  * Stores a group's log, hard state and snapshot. `memoryLog` and `fileLog` are the built-in implementations; test your
  * own with `logStoreSuite` from `@mosaik/raft/testing`.
  *
- * Writes take effect in the order of the calls. When a write resolves, it is as durable as the store can make it.
- * Properties and reads reflect a write only once it is that durable. Several writes may be in flight, and queued writes
- * share the next disk sync. A call with invalid arguments is rejected and changes nothing. `memoryLog` and `fileLog`
- * copy the bytes that they are given; see `LogWrite.isImmutable`.
+ * Rules for writes:
+ * - Writes take effect in the order of the calls. Several may be in flight, and queued writes share the next disk sync.
+ * - When a write resolves, it is as durable as the store can make it. Properties and reads reflect a write only once it
+ *   is that durable.
+ * - A call with invalid arguments is rejected and changes nothing.
+ * - `memoryLog` and `fileLog` copy the bytes that they are given. `LogWrite.isImmutable` allows a store to skip the
+ *   copy.
  *
- * Error codes: `ERR_INVALID_OPTION` (a gap, or a position outside the log), `ERR_PRUNED` (an index below `first`),
- * `ERR_TOO_LARGE`, `ERR_CLOSED` (the store is not open), and `ERR_STORAGE` (the store is locked, has another owner or
- * is corrupt, or the disk is full or failing). After a write has failed with `ERR_STORAGE`, the store rejects further
- * writes, but acknowledged data stays readable.
+ * Error codes:
+ * - `ERR_INVALID_OPTION`: a gap between entries, or a position outside the log.
+ * - `ERR_PRUNED`: an index below `first`.
+ * - `ERR_TOO_LARGE`: a size limit is exceeded.
+ * - `ERR_CLOSED`: the store is not open.
+ * - `ERR_STORAGE`: the store is locked, has another owner or is corrupt, or the disk is full or failing.
+ *
+ * After a write has failed with `ERR_STORAGE`, the store rejects further writes, but acknowledged data stays readable.
  */
 export interface LogStore extends AsyncDisposable {
   /**
@@ -207,23 +215,22 @@ export interface LogStore extends AsyncDisposable {
   readSnapshot(from?: number): AsyncIterable<Uint8Array>
   /**
    * Ends the store's current lineage and starts the next one from `snapshot`, in one atomic step. The old lineage is
-   * archived in the returned directory, and the new log continues directly after `snapshot.at`.
+   * archived in the returned directory, and the new log continues directly after `snapshot.at`. Optional: a store
+   * without this method, such as one in memory, does not keep ended lineages.
+   *
+   * While the method runs, the old lineage accepts writes until the store has read all of `snapshot.chunks`. From then
+   * until the promise resolves, writes are rejected with `ERR_SUPERSEDED`.
+   *
+   * The method rejects with `ERR_ALREADY_EXISTS` while a snapshot is being saved. If iterating `snapshot.chunks`
+   * throws, the method rejects with that error and changes nothing.
    *
    * After a crash, the next `open` finds one of two states:
    * - The old lineage is still current, and unchanged.
    * - The new lineage is current, with `snapshot` and `next.hardState`. The old one is intact in the archive.
    *
-   * The store normally keeps the last three archived lineages. It keeps older ones too, up to sixteen in total, while
-   * their commands may still have to be resubmitted to the current lineage. A call of `EndedLog.handedOver` marks that
-   * work as done.
-   *
-   * The old lineage accepts writes until the store has read all of `snapshot.chunks`. From then until the promise
-   * resolves, writes are rejected with `ERR_SUPERSEDED`.
-   *
-   * This method rejects with `ERR_ALREADY_EXISTS` while a snapshot is being saved. If iterating `snapshot.chunks`
-   * throws, the method rejects with that error and changes nothing.
-   *
-   * Optional: a store without this method, such as one in memory, does not keep ended lineages.
+   * The store keeps the last three archived lineages. It also keeps an older one whose commands may still have to be
+   * resubmitted to the current lineage, until `EndedLog.handedOver` is called for it. It keeps at most sixteen in
+   * total.
    */
   succeed?(snapshot: NewSnapshot, next: NextHistory): Promise<{ readonly directory: string }>
   /**

@@ -5,9 +5,10 @@ import type { SnapshotItem, SnapshotSource } from '../types.ts'
 import { sectionOf } from './chunks.ts'
 import { count, flag, listOf, malformed, optional, toCanonical, struct, type Shape, text, UnsupportedError } from './shape.ts'
 
-// The annex of a snapshot is extra data that is saved with it, and that is needed to merge the states of two lineages.
-// The annex is left out of the snapshot's root hash. Members of older versions, which have no annex, therefore compute
-// the same root hash.
+// An annex is extra data that is saved with a snapshot. It is needed to merge the states of two lineages.
+//
+// The snapshot's root hash does not cover the annex. Members that run older versions have no annex, and must still
+// compute the same root hash.
 
 /**
  * Section numbers of a snapshot's annex. The annex is extra data that is saved with a snapshot, and is needed to merge

@@ -32,9 +32,9 @@ export class FieldWriter {
   /**
    * Starts a frame with its `kind` byte.
    *
-   * By default, a small frame is allocated from Node's shared buffer pool, and keeps a whole block of that pool in
-   * memory for as long as it lives. So for a long-lived frame, pass its exact `size` and an `allocate` function that
-   * bypasses the pool.
+   * For a long-lived frame, pass its exact `size` and an `allocate` function that bypasses Node's shared buffer pool.
+   * By default, a small frame is allocated from that pool, and then keeps a whole block of the pool in memory for as
+   * long as it lives.
    */
   constructor(kind: number, size: number = SMALLEST, allocate: Allocate = Buffer.allocUnsafe) {
     this.#memory = allocate(size)

@@ -13,10 +13,10 @@ const MAX_RECORD_BYTES = 2 ** 32 - 1
 /** Flag in a chunk's first byte: the chunk holds part of an item that is too large for one chunk. */
 const PIECE = 0x80
 /**
- * Maximum size of a chunk's first item, in bytes, up to which the chunk is encoded on the fast path. On that path, the
- * snapshot source writes all items of the chunk in one call (`packItems`).
+ * Size limit that decides how a chunk is encoded, in bytes. If the chunk's first item is at most this large, the fast
+ * path is used: the snapshot source writes all items of the chunk in one call (`packItems`).
  *
- * The fast path has a drawback: it encodes the chunk's first item three times. For a larger item, that is too costly.
+ * The fast path encodes the first item three times, which would cost too much for a larger item.
  */
 const MAX_PACKED_BYTES = 2_048
 
@@ -46,11 +46,12 @@ let packing: Buffer | undefined
  * Splits a snapshot's state into chunks. The state consists of numbered sections, each a list of key-value items, and
  * the sections are split one after another.
  *
+ * A chunk starts with the section number (u8). Items follow, each as key length (u32), value length (u32), key and
+ * value. An item that is too large for one chunk is split over several chunks. In those chunks, the highest bit of the
+ * section number is set.
+ *
  * The chunk boundaries depend only on the items and `maxItems`, so they are the same on every member. They also stay
  * the same if chunking starts at a later chunk instead of the first.
- *
- * A chunk is a header (the section number, u8) followed by items: key length u32, value length u32, key, value. An item
- * that is too large for one chunk is split over several chunks, whose headers have the highest bit set.
  */
 export class Chunker {
   readonly #sections: readonly SnapshotSource[]
@@ -206,9 +207,9 @@ export class Unchunker {
     if (this.#filled < record.length) return []
     this.#record = undefined
     const items = readRecords(record)
-    // This item was too large for one chunk, and was split across several. `starts` records the item at which each
-    // chunk begins, but a split item's key is known only once the item is complete. So fill in the key now, for every
-    // chunk that holds a part of this item.
+    // Fill in the missing keys in `starts`, which records for each chunk the key of the item at which it begins. This
+    // item was too large for one chunk, and its key became known only now that its last part has arrived. Go backwards
+    // over all chunks that hold a part of it, until the one with its first part (offset 0).
     for (let i = this.starts.length - 1, offset = -1; offset !== 0; i--) {
       offset = (this.starts[i] as ChunkStart).offset
       this.starts[i] = { section, key: copyOf(items[0]), offset }

@@ -176,9 +176,10 @@ export function encodeAppend(message: Envelope & AppendRequest, allocate?: Alloc
 }
 
 /**
- * Writes a run (consecutive commands of one client session) into the frame. The run's entries lie in one buffer, which
- * must have a gap for a header before each entry. The whole range is copied at once, and the headers are then filled
- * in.
+ * Writes a run (consecutive commands of one client session) into the frame, with a single copy.
+ *
+ * All entries of the run lie in one buffer, which must have a gap for a header before each entry. The function copies
+ * the entries together with these gaps, and then writes the headers into the gaps of the copy.
  */
 function copyRun(to: FieldWriter, term: Term, { memory, bounds }: RunData): void {
   const first = (bounds[0] as number) - ENTRY_HEADER_BYTES

@@ -13,8 +13,10 @@ import {
 
 /**
  * Maximum size in bytes of a log entry that may be part of a run. A run stores consecutive commands in one object, to
- * save allocations. A larger entry is decoded on its own, because the saving would be negligible and the entry must be
- * checked against the size limits.
+ * save allocations.
+ *
+ * A larger entry is decoded on its own, for two reasons. It has to be checked against the size limits. And for such a
+ * large entry, saving an allocation makes almost no difference.
  */
 const MAX_ENTRY_BYTES = 64 * 1024
 /** In an entry with a single command, the number of bytes between the session name and the command. */
@@ -36,23 +38,25 @@ export interface ListLayout {
    */
   readonly prefixBytes: number
   /**
-   * Checks whether an entry's prefix lets the entry extend a run. A run is a series of consecutive commands of one
-   * client session, decoded into one object.
+   * Checks an entry's prefix to see whether the entry can be added to a run. A run is a series of consecutive commands
+   * of one client session, decoded into one object.
    *
-   * `first` and `at` are offsets in `frame`. `first` is where the prefix of the run's first entry starts, and `at` is
-   * where the prefix of the entry to check starts. `n` is the position that this entry would have in the run, counted
-   * from 0.
+   * - `first`: the offset in `frame` of the prefix of the run's first entry.
+   * - `at`: the offset in `frame` of the prefix to check.
+   * - `n`: the position that the checked entry would have in the run, counted from 0.
    */
   readonly continues: (frame: DataView, first: number, at: number, n: number) => boolean
 }
 
 /**
- * Decodes a run: consecutive log entries of one client session, each with a single command, returned as one object. The
- * run starts with `first`, an entry that the caller has already decoded from `frame`. If the next entry in the frame
- * does not continue the run, `first` itself is returned.
+ * Decodes the log entries that follow `first` in `frame`, for as long as they form a run with it. A run is a sequence
+ * of consecutive entries of one client session, each with a single command. Returns the whole run as one object, or
+ * `first` itself if the next entry does not continue it.
  *
- * `end` is the offset at which `first` ends, and `more` is the maximum number of entries to add after it. A malformed
- * entry does not make this function throw. It ends the run, and the caller gets the error when it decodes that entry.
+ * The caller has already decoded `first`, which ends at offset `end`. At most `more` entries are added after it.
+ *
+ * A malformed entry just ends the run, and this function does not throw. The caller gets the error when it decodes that
+ * entry itself.
  */
 export function viewRun(first: EntryData, frame: DataView, end: number, more: number, layout: ListLayout): EntryData | RunData {
   if (first.kind !== 'commands' || first.payloads.length !== 1 || first.caller !== undefined) return first

@@ -1,8 +1,10 @@
 import type { PeerStatus } from '../logic/peer.ts'
 
 /**
- * The version of the group protocol that this software speaks. Members of version 1 announce no version. They must be
- * sent only what version 1 defines, because an unknown field or type makes them close the group's channel.
+ * The version of the group protocol that this software speaks.
+ *
+ * A member that announces no version speaks version 1. It must be sent only what version 1 defines, because an unknown
+ * field or message type makes it close its connection for that group.
  */
 export const GROUP_VERSION = 3
 
@@ -17,11 +19,12 @@ export interface AnnouncedStatus extends Required<PeerStatus> {
   /** Id of the member's process, if its operating system provides one. */
   readonly process: Uint8Array | undefined
   /**
-   * Whether the member's lineage may still lack some of the group's writes. Only readiness checks use this flag. It is
-   * true in two cases:
+   * Whether the member's lineage may still lack some of the group's writes. It is true in two cases:
    * - The member holds writes from another lineage that are not merged yet.
-   * - The member started its lineage before it had connected to all other members, and those may hold writes of their
-   *   own.
+   * - The member started its lineage before it had connected to all other members, and those members may hold writes of
+   *   their own.
+   *
+   * Peers use the flag only to decide whether they are ready.
    */
   readonly isHandingOver: boolean
 }

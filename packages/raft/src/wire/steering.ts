@@ -5,8 +5,10 @@ import { malformed, maybe, oneOf, peerIdShape, toCanonical, struct, uniqueIdShap
 
 /**
  * The protocol with which a node outside a group sends one request to a member: to transfer leadership, to recover the
- * group, or to read its state. Only a successful read returns data. The member reports all other outcomes by closing
- * the link, with the outcome as the close reason.
+ * group, or to read the group's state.
+ *
+ * The member reports the outcome by closing the link, with the outcome as the close reason. The exception is a
+ * successful read, which returns data.
  */
 export const STEER_PROTOCOL = '/mosaik/steer/1.0'
 export const MAX_STEER_BYTES = 1024
@@ -44,8 +46,8 @@ export const decodeSteerRequest = (bytes: Uint8Array): SteerRequest => REQUEST(d
 /**
  * Returns the proof that `caller` knows the group's secret, for an administrative request to `member`.
  *
- * The proof needs no nonce against replay. It covers the peer ids of `caller` and `member`, and the connection
- * authenticates both ids. The proof is therefore useless to any node other than `caller`.
+ * Another node cannot replay the proof, so it needs no nonce. The proof is computed over the peer ids of `caller` and
+ * `member`, and the connection authenticates both ids. It is therefore accepted only from `caller`.
  */
 export function steerProof(
   secret: Uint8Array,

@@ -9,10 +9,11 @@ import { type MemberCall, type MemberRun, type MembersSim, elapse } from './worl
 import { Nemesis, type StaleLeader } from './world/nemesis.ts'
 
 /**
- * Time allowed for the members to reconnect after the faults end, in ms. It must cover two delays:
- * - The wait until a node redials a lost link to a peer. That happens at most 15 s (10 s × 1.5) after the last attempt.
- * - The wait until a node retries a group that the peer has refused. All groups of two nodes share one link, and the
- *   peer can refuse a single group on it. The node retries that group only when a catalog entry changes.
+ * Time allowed for the members to reconnect after the faults end, in ms.
+ *
+ * Two nodes use one link for all the groups that they share. The time must cover two kinds of retry:
+ * - If the link was lost, a node dials the peer again. It does so at most 15 s (10 s × 1.5) after its last attempt.
+ * - If the peer has refused a single group on the link, the node retries that group only when a catalog entry changes.
  */
 const BONDS_MS = 30_000
 const ELECTION_MS = 400
@@ -22,9 +23,9 @@ const ELECTION_MS = 400
  *
  * - the longest bootstrap delay;
  * - ten election timeouts;
- * - the default timeout before members recover from a lost majority;
- * - ten more election timeouts: the surviving members attempt that recovery in turn, and each turn takes one election
- *   timeout.
+ * - the default time that members wait before they recover from a lost majority;
+ * - ten more election timeouts for that recovery. The surviving members attempt it one after another, and each gets one
+ *   election timeout.
  */
 const LEADER_MS = 3_000 + 10 * ELECTION_MS + 6_000 + 10 * ELECTION_MS
 /**

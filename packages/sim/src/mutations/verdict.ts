@@ -10,9 +10,11 @@ export type Verdict =
   | { readonly type: 'invalid'; readonly reason: string }
 
 /**
- * Matches the errors that indicate a broken mutation. A mutation is a deliberate bug, inserted by replacing some source
- * text. After the source has changed, the replacement may no longer fit the code around it, and then causes one of
- * these errors. The simulator reports the error as a violation, but that does not count as finding the deliberate bug.
+ * Matches the errors that indicate a broken mutation. A simulation that fails with one of them does not count as having
+ * caught the mutation.
+ *
+ * A mutation is a deliberate bug, inserted by replacing some source text. After the source has changed, the replacement
+ * may no longer fit the code around it. It then causes one of these errors instead of the intended bug.
  */
 const MISTAKE = /SyntaxError|ReferenceError|is not defined|is not a function|is not iterable|Cannot read properties of/
 

@@ -13,9 +13,11 @@ const fault = workerData as Fault | undefined
 const edits = fault === undefined ? [] : editsOf(fault)
 const unapplied = new Set(edits)
 
-// Cache compiled code. Each mutation (a deliberately injected bug) is tested in a worker that loads all sources again,
-// and without the cache that takes longer than the simulation itself. The cache cannot hide a mutation, because Node
-// uses cached code only if it matches the loaded source.
+// Cache compiled code. Each mutation (a deliberately injected bug) is tested in a worker that loads all sources again.
+// Without the cache, that loading takes longer than the simulation itself.
+//
+// A mutated file never runs from the cached code of its original, because Node uses cached code only if it matches the
+// loaded source.
 enableCompileCache(fileURLToPath(new URL('../../../../node_modules/.cache/mutations', import.meta.url)))
 if (fault !== undefined) {
   const editsByUrl = Map.groupBy(edits, (edit) => urlOf(edit).href)

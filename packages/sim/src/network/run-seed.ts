@@ -20,8 +20,8 @@ import { type NetworkInvariant, elapseNetwork, NetworkSim } from './world/networ
 
 const TICK_MS = 500
 /**
- * Time allowed for nodes to reconnect and sync their catalogs after the faults end, in ms. The simulation also waits
- * for catalog entries to expire that are old or wrongly dated. That wait is added to this time.
+ * Time allowed for nodes to reconnect and sync their catalogs after the faults end, in ms. On top of this time, the
+ * simulation waits for old or wrongly dated catalog entries to expire.
  */
 const SETTLE_MS = 60_000
 /**

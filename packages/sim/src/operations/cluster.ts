@@ -49,8 +49,9 @@ const CAUGHT_UP_MS = 1_000
 /** Time after which a killed voter has been removed from the voters, even if no learner replaces it, in ms. */
 const REMOVED_MS = 30_000
 /**
- * Time after a voter has left during which the simulator expects the group to give that voter's place to a replacement,
- * in ms. This is deliberately shorter than the one minute for which the group itself keeps the place open.
+ * How long after a voter has left the simulator expects the group to promote a replacement, in ms.
+ *
+ * The group itself keeps the voter's place open for a replacement for one minute. This value is deliberately shorter.
  */
 const VACANCY_MS = 50_000
 
@@ -267,12 +268,13 @@ export class OperationsCluster {
   }
 
   /**
-   * Tells the availability check to allow a new lineage, if the close of this process may force the group to start one.
-   * The check would otherwise report a new lineage as a failure.
+   * Tells the availability check to tolerate a new lineage, if closing this process may force the group to start one.
+   * The check would otherwise report that lineage as a failure.
    *
-   * No new lineage is allowed if another writer can take over and the remaining voters can still commit.
+   * The group has no reason to start a new lineage if another writer can take over and the remaining voters can still
+   * commit.
    *
-   * `i` is the number of the collection. `returns` is true if the process's disk will be opened again.
+   * `i` is the index of the collection in `replicas`. `returns` is true if the process's disk will be opened again.
    */
   #allowForClose({ machine, replicas }: Process, neighbours: readonly Process[], i: number, returns: boolean): void {
     const { availability } = this.#run

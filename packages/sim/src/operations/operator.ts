@@ -80,9 +80,9 @@ export class Operator {
     const probe = async (): Promise<void> => {
       isProbing = true
       const answers = await Promise.all(cluster.writers.map((writer) => this.#load.add(writer, SHORT_TIMEOUT_MS)))
-      // The test writes above may have skipped the Once collection. It can be written only once, and `holdsOnce` means
-      // that the scenario is saving that write for later. Without a test write, nothing shows whether that collection's
-      // group works. Instead, wait long enough for the group to notice any fault.
+      // The test writes above show that the groups work, but they may have skipped the Once collection. It can be
+      // written only once, and `holdsOnce` means that the scenario is saving that write for later. In that case its
+      // group cannot be tested, so wait long enough for that group to notice any fault.
       if (this.#load.holdsOnce && run.oracles.some(({ kind }) => kind === 'once')) await run.pass(SHORT_TIMEOUT_MS)
       isSettled = answers.every(Boolean) && isUnited()
       isProbing = false
@@ -165,10 +165,11 @@ export class Operator {
     const surplus = this.#draw.some(cluster.writers, Math.max(0, cluster.writers.length - to))
     for (const victims of together ? [surplus] : surplus.map((victim) => [victim])) {
       if (victims.length > 0) await this.#end(victims, ending, false)
-      // Keep the removed machines, with their disks, so that a later scale-up can restart them. Do not keep them while
-      // a fault is active, because the fault may have left a separate lineage (history of the group) on their disks. If
-      // such a machine returned after the fault had healed, the checks would see a second lineage with no fault to
-      // explain it.
+      // Keep the removed machines, with their disks, so that a later scale-up can restart them.
+      //
+      // Do not keep them while a fault is active. The fault may have left a separate lineage (history of the group) on
+      // their disks. If such a machine returned after the fault had ended, the checks would see a second lineage with
+      // no fault to explain it.
       if (this.#run.plan.system.keepsIdentity && this.#run.availability.isCalm) this.#parked.push(...victims.map(({ machine }) => machine))
     }
   }

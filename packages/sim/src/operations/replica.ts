@@ -101,8 +101,9 @@ export class ObservedReplica {
       const isAborted = limits.signal?.aborted === true && error === limits.signal.reason
       if (!isUnsent && !isAborted && !UNKNOWN_OUTCOMES.some((code) => MosaikError.is(error, code))) this.#onError(error)
       if (!this.#isKilled) this.#end(call, isUnsent ? 'unsent' : 'unknown')
-      // If a call was aborted or had an unusually short timeout, it may still take effect after it has failed. So move
-      // its recorded end time, as if the call had lasted at least the normal timeout (`REPLICA_CALL_MS`).
+      // A call that was aborted, or had an unusually short timeout, may still take effect after it has failed. To allow
+      // for that, postpone its recorded end time, as if the call had lasted at least the normal timeout
+      // (`REPLICA_CALL_MS`).
       if (isAborted || (given === limits && limits.timeout < REPLICA_CALL_MS))
         call.endedAt = Math.max(call.endedAt, call.at + REPLICA_CALL_MS)
       return false
@@ -112,9 +113,9 @@ export class ObservedReplica {
   /**
    * Checks the invariants of this replica while it is running.
    *
-   * The checks compare against this object's own record of the collection, which is updated from the handle's
-   * `changes()`. That record must be up to date. It is, because this method is called from a timer, which fires after
-   * all pending changes have been delivered.
+   * The checks use this object's own record of the collection, which is updated from the handle's `changes()`. This
+   * method is called from a timer, which fires after all pending changes have been delivered, so that record is up to
+   * date.
    */
   observe(): void {
     const { handle, oracle } = this
@@ -185,9 +186,11 @@ export class ObservedReplica {
       const { type: _type, result, version, method, ...named } = change
       const write = { method: method as string, args: Object.values(named) }
       this.#answers.reported({ write, version, result })
-      // A compare-and-exchange whose comparison failed has no effect. To find out whether it failed, rely on the result
-      // that the collection reported. The simulator cannot repeat the comparison itself: it pads some values to make
-      // them large, but keeps them without the padding in `this.content`.
+      // A compare-and-exchange whose comparison failed has no effect. Rely on the collection's reported result to tell
+      // whether it failed.
+      //
+      // Repeating the comparison against `this.content` would give wrong answers. The simulator pads some values to
+      // make them large, but `this.content` holds them without the padding.
       const isMismatch = result === false && write.method.startsWith('compareExchange')
       const effect = isMismatch ? { added: [], removed: [], touched: [] } : this.content.apply(write.method, write.args)
       this.oracle.applied(this.copy, write, version, effect, this.#isCurrent && this.handle.isOnline)

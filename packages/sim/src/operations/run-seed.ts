@@ -47,9 +47,11 @@ export async function runOperationsSeed(seed: string, options: RunOptions = {}):
   }
   run.isOver = true
   await world.close()
-  // Close the networks to avoid a memory leak. Node.js keeps a combined AbortSignal (`AbortSignal.any`) alive until it
-  // aborts, and such signals refer to the whole simulation. Closing aborts them. Do not await the closes: they never
-  // finish, since virtual time has stopped.
+  // Close the networks, or the whole simulation would stay in memory. The networks use combined abort signals
+  // (`AbortSignal.any`), which refer to the simulation. Node.js keeps such a signal alive until it aborts, and closing
+  // a network aborts its signals.
+  //
+  // Do not await the closes. They never finish, because virtual time has stopped.
   for (const { network } of cluster.processes) network.close().catch(() => {})
   return outcome
 }

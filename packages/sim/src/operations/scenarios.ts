@@ -89,9 +89,10 @@ async function killedRollout(stage: ScenarioContext): Promise<void> {
 }
 
 /**
- * Scenario: kills the leader right after a rolling deployment. The group must keep its majority, which requires that
- * the new processes are already voters. A new process normally has to wait before it is promoted to voter, but that
- * wait is skipped when it replaces an old voter.
+ * Scenario: kills the leader right after a rolling deployment. The group must keep its majority.
+ *
+ * That works only if the new processes are already voters. A new process normally has to wait before it is promoted to
+ * voter. The scenario checks that this wait is skipped when the process replaces an old voter.
  */
 async function killAfterRollout({ run, cluster, operator }: ScenarioContext): Promise<void> {
   await run.pass(PROMOTED_MS)
@@ -194,8 +195,8 @@ async function sleepThroughTwoLineages(stage: ScenarioContext): Promise<void> {
  * Scenario: short-lived processes (jobs) write to the group one after another, while one reader stays up. Each job must
  * be able to write within the default timeout.
  *
- * A new job would be too slow if it waited for the earlier jobs, the group's former voters, to return. It can skip that
- * wait, because the reader knows that they have left for good.
+ * The earlier jobs were the group's voters. A new job would miss the timeout if it waited for them to return. It need
+ * not wait, because the reader knows that they have left for good.
  */
 async function jobsBesideReader(stage: ScenarioContext): Promise<void> {
   await start(stage, 'reader')
@@ -203,7 +204,8 @@ async function jobsBesideReader(stage: ScenarioContext): Promise<void> {
 }
 
 /**
- * Scenario: a lineage (one history of a group) gets more ancestors than fit into its list of ancestors.
+ * Scenario: a lineage (one history of a group) gets more ancestors than its list of ancestors can hold. An ancestor is
+ * an earlier lineage whose log it continues.
  *
  * Short-lived jobs write to the group, one after another. Each job starts a new lineage that continues the previous
  * one, and so adds an ancestor. Two readers stay up throughout, and are the only members with the whole log.
@@ -213,12 +215,13 @@ async function longAncestry(stage: ScenarioContext): Promise<void> {
   await start(stage, 'reader')
   await start(stage, 'reader')
   await runJobs(stage, 18, LONG_TIMEOUT_MS)
+  // Prepare two lineages that have different lists of ancestors.
+  //
   // Add two writers. The first becomes the only voter, while the second is still a learner. `fork` below then puts them
   // on different sides of a partition:
   // - The first writer stays in its lineage.
-  // - The second cannot reach any voter, so it starts a child lineage (a new one that continues the old log).
-  //
-  // The lineages on the two sides then have different lists of ancestors.
+  // - The second cannot reach any voter, so it starts a child lineage (a new one that continues the old log). That
+  //   lineage has one more ancestor.
   for (let n = 0; n < 2; n++) {
     await start(stage)
     await operator.settle()
@@ -228,9 +231,10 @@ async function longAncestry(stage: ScenarioContext): Promise<void> {
 }
 
 /**
- * Scenario: two lineages merge. Each lineage has two members: a founder with the whole log, and a late joiner that has
- * only the end of the log. The link between the two founders is slow, so each late joiner makes contact with the other
- * lineage before its founder does.
+ * Scenario: two lineages merge, and the members that make contact first have only part of the log.
+ *
+ * Each lineage has two members: a founder with the whole log, and a late joiner that has only the end of the log. The
+ * link between the two founders is slow, so each late joiner reaches the other lineage before its founder does.
  */
 async function lateJoinersInFork(stage: ScenarioContext): Promise<void> {
   const { run, cluster, operator } = stage

@@ -65,9 +65,10 @@ export class TicketRefusals {
 const NAME = /^[a-z][a-z0-9-]{0,39}$/
 
 /**
- * Returns a short reason for a ticket refusal, suitable as a metric label. If the validator's error has a
- * `value.reason`, that is used; `jwtValidator` sets `expired` or `bad-signature`, for example. Otherwise the reason is
- * `missing` if the peer has no ticket for that validator, and `invalid` if it has one.
+ * Returns a short reason for a ticket refusal, suitable as a metric label. It is the first of these that applies:
+ * - The `value.reason` of the validator's error. For example, `jwtValidator` sets `expired` or `bad-signature`.
+ * - `missing`, if the peer has no ticket for that validator.
+ * - `invalid`.
  */
 function refusalName(error: unknown): string {
   const cause = error instanceof Error ? error.cause : undefined

@@ -22,8 +22,8 @@ export class Backlog {
   /**
    * If `keeps` is true, sent items are retained until the consumer acknowledges them.
    *
-   * Normally the backlog may copy items into its own buffers, to store them compactly. `getsAll` turns that copying
-   * off. Pass true if both of these hold, because the items are then compact already:
+   * If `getsAll` is true, the backlog stores items as they are. Otherwise it may copy them into its own buffers, to
+   * store them compactly. Pass true if the items are compact already, which is the case when both of these hold:
    * - The producer has packed the items into shared buffers.
    * - This subscription has no filter, so it receives every item in those buffers.
    */

@@ -13,12 +13,14 @@ type Test = (value: unknown) => boolean
 const OPERATORS: ReadonlySet<string> = new Set(['gt', 'gte', 'lt', 'lte', 'in'])
 
 /**
- * Compiles criteria (a consumer's `where` filter) into a predicate. Every field that they name must satisfy its rule; a
- * missing field does not.
+ * Compiles criteria (a consumer's `where` filter) into a predicate.
  *
- * A rule is either an object that uses only the operators `gt`, `gte`, `lt`, `lte` and `in`, or a value that the field
- * must deeply equal. Numbers and bigints are compared numerically and text by UTF-16 code units; other types have no
- * order.
+ * The criteria map field names to rules. A datum matches if it has all of these fields, and each satisfies its rule. A
+ * rule is one of:
+ * - an object that uses only the operators `gt`, `gte`, `lt`, `lte` and `in`;
+ * - any other value, which the field must deeply equal.
+ *
+ * Numbers and bigints are compared numerically, and text by UTF-16 code units. Other types have no order.
  *
  * Throws `ERR_PROTOCOL` for criteria that are malformed or exceed the limits.
  */

@@ -16,8 +16,10 @@ export class RetrySchedule {
 
   /**
    * Records that a connection attempt has failed or a connection has ended. Returns the delay before the next attempt,
-   * or undefined to give up. `connectedAt` is the time at which the ended connection was made; it is undefined for a
-   * failed attempt. Pass false for `mayGiveUp` to keep retrying beyond `giveUpAfter`.
+   * or undefined to give up.
+   *
+   * - `connectedAt`: when the connection that has now ended was made. Undefined for a failed attempt.
+   * - `mayGiveUp`: pass false to keep retrying even after `giveUpAfter` has passed.
    */
   failed(now: number, connectedAt: number | undefined, mayGiveUp = true): number | undefined {
     if (connectedAt !== undefined && now - connectedAt >= STABLE_CONNECTION_MS) this.reset()

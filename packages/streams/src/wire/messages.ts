@@ -153,13 +153,16 @@ function readCredit(view: DataView, at: number): Credit {
 }
 
 /*
- * After the Start message, each message from the producer is the bare payload of one item, with no header. To send a
- * control message, the producer first sends an empty message, `ESCAPE`. There are two kinds of control message:
+ * The empty message with which a producer announces that its next message is a control message. This is needed because,
+ * after the Start message, the producer sends each item as a bare payload with no header.
  *
- * - A notice with the number of dropped items. The number 0 has a special meaning: it stands for one item with an empty
- *   payload. Such an item cannot be sent directly, because it would look like `ESCAPE`.
+ * There are two kinds of control message:
+ *
+ * - A notice with the number of dropped items.
  * - The id for resuming the subscription. A producer with `lagging: 'wait'` sends it once, after the consumer has
  *   announced that it can resume (`CAN_RESUME`).
+ *
+ * An item with an empty payload would look like `ESCAPE`, so it is sent as a notice with the number 0 instead.
  */
 export const ESCAPE: Uint8Array = new Uint8Array(0)
 const NOTICE_BYTES = 8
@@ -171,11 +174,11 @@ export function encodeNotice(dropped: number): Uint8Array {
 }
 
 /**
- * Decodes a notice, and returns the number of dropped items. A notice is the control message in which a producer
- * reports that it has dropped items. Throws `ERR_PROTOCOL` if the notice is malformed.
+ * Decodes a notice, the control message in which a producer reports dropped items. Returns the number of dropped items.
+ * Throws `ERR_PROTOCOL` if the notice is malformed.
  *
- * A notice with the number 0 reports no loss. Instead, it stands for one item whose payload is empty. The producer
- * cannot send such an item as an empty message, because an empty message means "the next message is a control message".
+ * The number 0 has a special meaning: it stands for one item whose payload is empty. The producer cannot send such an
+ * item as an empty message, because an empty message already means "the next message is a control message".
  */
 export function decodeNotice(bytes: Uint8Array): number {
   if (bytes.length !== NOTICE_BYTES)

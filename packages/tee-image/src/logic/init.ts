@@ -29,9 +29,12 @@ for server in $dns; do echo "nameserver $server" >>/etc/resolv.conf; done
 `
 
 /**
- * Shell commands that power the guest off. `stty` changes nothing, but blocks until the console has printed everything;
- * without it, the program's last lines may be lost. The endless loop is needed because Linux panics when its first
- * process exits.
+ * Shell commands that power the guest off:
+ * 1. `stty` changes nothing, but blocks until the console has printed everything. Without it, the program's last lines
+ *    may be lost.
+ * 2. `echo o` tells the kernel to power off.
+ * 3. The endless loop keeps this script running meanwhile. The script is the first process, and Linux panics if that
+ *    process exits.
  */
 const POWER_OFF = 'stty onlcr 2>/dev/null; echo o >/proc/sysrq-trigger; while :; do :; done'
 

@@ -55,9 +55,11 @@ export function readFirmware(file: Uint8Array): readonly FirmwareSection[] {
 }
 
 /**
- * Returns the distance of the TDX metadata from the end of the firmware file. That distance is stored in a table whose
- * entries are identified by GUIDs. The table ends `TABLE_END` bytes before the end of the file, just before the
- * processor's reset vector, and is read backwards from there.
+ * Returns the distance of the TDX metadata from the end of the firmware file.
+ *
+ * The distance is stored in a table near the end of the file. The table ends `TABLE_END` bytes before the end, just
+ * before the processor's reset vector. This function reads the table backwards from there, and looks for the entry with
+ * the GUID `TDX_METADATA`.
  */
 function metadataOffset(bytes: Buffer): number {
   const end = bytes.length - TABLE_END

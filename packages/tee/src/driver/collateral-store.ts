@@ -159,9 +159,11 @@ class Store implements CollateralStore {
   }
 
   /**
-   * Fetches collateral (the vendor's certificates and lists) by trying the sources in order. The search ends at the
-   * first source that returns valid collateral which expires later than the stored one. Any other response is not
-   * enough, because a source may be a caching service that returns old or expired collateral.
+   * Fetches collateral (the vendor's certificates and lists) by trying the sources in order.
+   *
+   * A source may be a caching service that returns old or expired collateral. So the search does not simply end at the
+   * first response. It ends when a source returns collateral that is still valid, and that expires later than the
+   * stored collateral.
    */
   async #fetchFromSources(key: string, evidence: Evidence): Promise<Entry> {
     this.#scope.signal.throwIfAborted()

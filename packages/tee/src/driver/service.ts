@@ -29,8 +29,10 @@ interface Request {
 /** The last result for a URL, and the time at which it expires. */
 interface Recent {
   /**
-   * The cached response. Undefined while requests to the URL are suspended. They are suspended when the service
-   * rate-limits a request, and asks for a longer wait than this client allows for retries.
+   * The cached response, or undefined while requests to the URL are suspended.
+   *
+   * Requests are suspended after the service has rate-limited one and has asked the client to wait. That happens only
+   * if the requested wait is longer than this client is willing to wait for a retry.
    */
   readonly document: Document | undefined
   readonly until: number

@@ -32,8 +32,9 @@ export interface IssuedTicket {
 }
 
 /**
- * Initial and maximum delay between attempts to renew a ticket, as fractions of the ticket's lifetime. Renewal starts
- * halfway through the lifetime, so at least eight attempts fit in before the ticket expires.
+ * Initial and maximum delay between attempts to renew a ticket, as fractions of the ticket's lifetime. The first
+ * attempt is made halfway through the lifetime. So even with the maximum delay, eight attempts fit in before the ticket
+ * expires.
  */
 const FIRST_RETRY = 1 / 256
 const LONGEST_RETRY = 1 / 16
@@ -108,9 +109,9 @@ export async function keepRenewed(
 /**
  * Waits until the ticket is due for renewal, which is after half of its lifetime.
  *
- * A ticket includes collateral: the vendor's certificates and lists that are needed to verify it. If the collateral is
- * missing, or expires before the ticket does, this function keeps asking the collateral store for a newer version while
- * it waits.
+ * Meanwhile, it keeps asking the collateral store for newer collateral if the ticket needs it. Collateral is the
+ * vendor's certificates and lists that a ticket includes so that it can be verified. A ticket needs newer collateral if
+ * it has none, or if its collateral expires before the ticket does.
  */
 async function awaitRenewal(
   settings: TicketSettings,

@@ -27,9 +27,9 @@ const DIRECTORY = '/sys/kernel/config/tsm/report'
 const REPORT_DATA_BYTES = 64
 const PLATFORMS: Readonly<Record<string, Platform>> = { tdx_guest: 'tdx', sev_guest: 'snp', arm_cca_guest: 'cca' }
 /**
- * Size threshold for recognizing a CBOR-encoded TDX or SNP report, which is not supported, in bytes. A report counts as
- * CBOR if it is larger than this and its first byte has the high bit set. Every CBOR list or map starts with such a
- * byte.
+ * Size in bytes above which a TDX or SNP report may be CBOR-encoded. That encoding is not supported, so it has to be
+ * recognized. A larger report counts as CBOR if its first byte has the high bit set, as the first byte of every CBOR
+ * list or map does.
  */
 const MAX_RAW_BYTES = 8 * 1024
 const REASONS: Readonly<Record<string, string>> = {
@@ -57,8 +57,8 @@ export async function tsmProvider(options: TsmOptions = {}): Promise<QuoteProvid
         throw new MosaikError('ERR_INVALID_OPTION', `reportData is invalid: it must be a Uint8Array of ${REPORT_DATA_BYTES} bytes`)
       }
       const input = new Uint8Array(reportData)
-      // A request cannot be cancelled while the kernel waits for the host. Its configfs entry is therefore removed only
-      // after the host has responded.
+      // An abort ends only the caller's wait. The request itself cannot be cancelled while the kernel waits for the
+      // host. So `withEntry` keeps running, and removes the request's configfs directory once the host has responded.
       const evidence = withEntry(directory, files, async (entry) => readEvidence(platform, entry, files, input))
       return signal === undefined ? evidence : abortable(evidence, signal)
     },

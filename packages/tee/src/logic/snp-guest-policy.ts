@@ -12,9 +12,11 @@ export function isSnpDebug({ policy }: Pick<SnpReport, 'policy'>): boolean {
 }
 
 /**
- * Checks a guest's settings against the policy. Refuses with the reason `debug` if the host can debug the guest.
- * Refuses with the reason `attributes` if the guest can be migrated. The same reason applies if the report was
- * requested from a less privileged level (a higher VMPL) than the policy allows.
+ * Checks the settings of a guest (the virtual machine) against the policy. Unless the policy allows them, it refuses
+ * these cases, with these reasons:
+ * - `debug`: the host can debug the guest.
+ * - `attributes`: the guest can be migrated.
+ * - `attributes`: the report was requested from a privilege level that is too low. A higher VMPL means less privilege.
  */
 export function checkGuestPolicy(report: SnpReport, { allow, vmpl }: SnpRules): void {
   if (isSnpDebug(report) && !allow.has('debug')) {

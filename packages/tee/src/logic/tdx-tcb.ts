@@ -68,14 +68,17 @@ interface PlatformTcb {
 }
 
 /**
- * Returns the platform's patch status (TCB level). `tdx` holds the security version numbers of the platform's TDX
- * components.
+ * Returns the platform's patch status (TCB level).
  *
- * Intel publishes a list of patch levels for each of three parts: the machine, the TDX module, and the quoting enclave,
- * which signs quotes. The first two lists are in `info`, and the third is in `enclave`. From each list, this function
- * takes the first level whose minimum versions the platform reaches. It then combines those levels into one.
+ * Intel publishes a list of patch levels for each of three parts:
+ * - the machine (in `info`);
+ * - the TDX module (also in `info`);
+ * - the quoting enclave, which signs quotes (in `enclave`).
  *
- * Refuses the platform with `no-tcb-level` if it reaches no level of one of the lists.
+ * From each list, this function takes the first level whose minimum versions the platform reaches. It then combines
+ * those levels into one. If the platform reaches no level of one of the lists, it is refused with `no-tcb-level`.
+ *
+ * `tdx` holds the security version numbers of the platform's TDX components.
  */
 export function levelOf(platform: PlatformTcb, tdx: Uint8Array, info: TcbInfo, enclave: EnclaveIdentity): TcbLevel {
   const version = moduleVersion(tdx)

@@ -21,14 +21,16 @@ const REPORT_KEY = /^SEV-V[CL]EK$/
 const remembered = new WeakMap<Uint8Array, { readonly copy: Uint8Array; readonly list: RevocationList }>()
 
 /**
- * Parses the data from AMD that is needed to verify a report (the collateral). Returns all its certificates and the
- * newest revocation list. `withReport` holds further certificates, which came with the report.
+ * Parses the collateral: the data from AMD that is needed to verify an attestation report. Returns all its certificates
+ * and the newest revocation list.
  *
- * Some collateral may be for another chip, so there may be several report-signing keys. The `signs` callback then
- * selects the key that signed the report.
+ * `withReport` holds further certificates, which came with the report itself.
  *
- * Refuses if there is no report-signing key (`no-collateral`), or if a certificate or list cannot be parsed
- * (`bad-collateral`, `bad-crl`).
+ * `signs` checks whether a key signed the report. It is used if the certificates include several report-signing keys,
+ * which can happen when some of the collateral is for another chip.
+ *
+ * Throws a refusal if there is no report-signing key (`no-collateral`), or if a certificate or revocation list cannot
+ * be parsed (`bad-collateral`, `bad-crl`).
  */
 export function readSnpCollateral(
   given: readonly (SnpCollateral | undefined)[],

@@ -25,9 +25,11 @@ const PARTS = ['tcbInfo', 'tcbInfoChain', 'qeIdentity', 'qeIdentityChain', 'pckC
 const MAX_CHARACTERS = 2 ** 20
 
 /**
- * Cache of parsed collateral (Intel's certificates and lists for verifying a quote). Parsing it takes longer than the
- * verification itself. `read` is the parsed form. `copy` is a copy of the input, which reveals whether the caller has
- * modified the input since.
+ * Cache of parsed collateral (Intel's certificates and lists for verifying a quote). It exists because parsing the
+ * collateral takes longer than verifying a quote.
+ *
+ * The key is the caller's collateral object, and `read` is its parsed form. `copy` is a copy of that object from the
+ * time of parsing. Comparing the two shows whether the caller has modified the object since.
  */
 const remembered = new WeakMap<TdxCollateral, { readonly copy: TdxCollateral; readonly read: ReadTdxCollateral }>()
 

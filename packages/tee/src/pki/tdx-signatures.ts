@@ -40,8 +40,11 @@ export function checkRevocations([machine, authority, root]: MachineChain, colla
 
 /**
  * Verifies one of Intel's signed JSON documents (TCB info or enclave identity), and returns the signer's certificate
- * chain. Refuses a document that is not signed by Intel or is not valid now. The document must also have the given
- * `id`, which marks it as being for TDX, and at least the given `version`.
+ * chain. Refuses the document unless all of these hold:
+ * - Intel has signed it.
+ * - It is valid now.
+ * - It has the given `id`, which marks it as a document for TDX.
+ * - Its version is at least `version`.
  */
 export function checkSigned(signed: Attributed<Dated>, id: string, version: number, trust: Trust): readonly Certificate[] {
   const chain = checkChain(signed.chain, TCB_SIGNER, trust)
@@ -60,9 +63,12 @@ export function checkSigned(signed: Attributed<Dated>, id: string, version: numb
 }
 
 /**
- * Checks that the key that signed the quote belongs to this machine. The proof is the report of the quoting enclave,
- * the Intel enclave that signs quotes. That report must be signed with the machine's key, and must contain a hash of
- * the key that signed the quote.
+ * Checks that the quote's signing key belongs to this machine.
+ *
+ * The proof is a report from the quoting enclave, the Intel enclave that signs quotes. The report links the signing key
+ * to the machine if two things hold:
+ * - The report is signed with the machine's key.
+ * - The report contains a hash of the quote's signing key.
  */
 export function checkEnclaveSignature(quote: TdxQuote, machine: Certificate): void {
   const { bytes, reportData } = quote.enclave

@@ -74,11 +74,12 @@ export function createMockTee(options: MockTeeOptions = {}): MockTee {
     vendor: machine.vendor,
     revoke: () => {
       machine.revoke()
-      // Verifiers use the newest revocation list that they have seen, so date the new list later than those in existing
-      // tickets. The date `issued` starts a day before `now`, and each revocation moves it halfway towards `now`.
+      // Give the new revocation list a later date than the lists in existing tickets, because verifiers use the newest
+      // list that they have seen. The date, `issued`, starts one day before `now`, which is by default the time at
+      // which this mock was created. Each revocation moves it halfway towards `now`.
       //
-      // A tiny step would not be enough. A mock that was created after this one has a later `now`, so its list starts
-      // with a later date. The new list must be newer than that list too.
+      // The step has to be large, because the new list must also be newer than the lists of other mocks. A mock that
+      // was created after this one starts with a slightly later date.
       issued = Math.round((issued + now) / 2)
       collateral = undefined
     },

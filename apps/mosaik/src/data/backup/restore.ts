@@ -29,9 +29,11 @@ export interface RestoreResult extends Differences {
 }
 
 /**
- * A stand-in for the custom codec with which an application encodes a priority queue's priorities. This tool does not
- * have that codec, so it passes the encoded bytes through, and represents them as hex. This node's replica may
- * therefore sort the entries wrongly; the application's own replicas sort them correctly.
+ * A stand-in codec for the priorities of a priority queue. An application may encode priorities with a custom codec,
+ * which this tool does not have. The stand-in leaves their bytes unchanged, and represents them as hex strings.
+ *
+ * Without the real priorities, this node's replica may sort the entries wrongly. The application's own replicas still
+ * sort them correctly.
  */
 const OPAQUE_PRIORITY: Codec<unknown> = {
   encode: (priority) => (typeof priority === 'string' ? Buffer.from(priority, 'hex') : (priority as Uint8Array)),
@@ -156,12 +158,13 @@ async function restoreOne(
 }
 
 /**
- * Returns whether the application's replicas have rejected some of the restored entries. Call it when a copy that was
- * read from one of those replicas differs from the backup.
+ * Returns whether the application's replicas have rejected some of the restored entries. Call it when a copy of the
+ * collection, read from one of those replicas after a restore, differs from the backup.
  *
- * To find the cause, this function compares the backup with this node's own replica, at the same version as the copy.
- * Unlike the application's replicas, this node's replica has no codecs, and so accepts every write. If it equals the
- * backup, the log holds the right writes, and the application's replicas must have rejected some of them.
+ * This node's own replica serves as the reference. Unlike the application's replicas, it has no codecs, so it accepts
+ * every write. The function waits until this node's replica reaches the version of the copy, and compares that replica
+ * with the backup. If the two are equal, the log holds the right writes. The copy then differs only because the
+ * application's replicas rejected some of them.
  */
 async function isRefused(
   handle: Collection<unknown>,

@@ -18,8 +18,8 @@ export interface CopyOptions {
   /** The secrets to try in turn, if the collection is defined with a secret. */
   readonly secrets: readonly string[]
   /**
-   * Whether to accept a copy that may be out of date. This matters when no majority of the replicas can confirm the
-   * collection's current version. If true, the copy is then taken from the most advanced replica.
+   * Whether to accept a copy that may be out of date, if no majority of the replicas can confirm the collection's
+   * current version. The copy is then taken from the most advanced replica.
    */
   readonly stale: boolean
   readonly signal: AbortSignal

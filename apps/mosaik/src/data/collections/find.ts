@@ -43,9 +43,9 @@ export function findCollection(wanted: CollectionQuery, collections: readonly Co
 /**
  * Builds a collection's definition from what the nodes report about it.
  *
- * A collection's id is normally derived from its name and version. If `name` is undefined, this function passes the id
- * itself as the name, and the define function uses it unchanged. The `version` option is then left out, because the id
- * already reflects the version.
+ * The definition must lead to the same id as the reported collection. Normally a define function, such as `defineMap`,
+ * derives the id from the name and the `version` option. If `name` is undefined, the reported id is passed in place of
+ * the name, and the define function uses it unchanged. `version` is then left out, because the id already reflects it.
  */
 export function definitionFor(
   { id, kind, definition }: CollectionState,

@@ -38,9 +38,10 @@ export interface KindAdapter<Handle> {
   /** Deletes the entries that the command-line arguments (`words`) identify, and returns how many existed. */
   delete(handle: Handle, words: readonly string[]): Promise<number>
   /**
-   * Adds the entries in one write. A single entry has the same limits on size and nesting depth as in `set`. Several
-   * entries are sent as a list of tuples, which uses up two levels of nesting. In that case, each entry may be nested
-   * two levels less deep.
+   * Adds the entries in one write.
+   *
+   * A single entry has the same limits on size and nesting depth as in `set`. With several entries, the maximum nesting
+   * depth of each is two levels lower, because they are sent inside a list of tuples.
    */
   add(handle: Handle, entries: readonly CollectionEntry[]): Written
 }

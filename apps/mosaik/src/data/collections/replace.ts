@@ -41,8 +41,8 @@ export function whyNotReplaceable({ kind, current, wanted }: Replacement, count:
 }
 
 /**
- * Replaces the collection's contents by writing the differences. `onProgress` receives the running total of entries
- * written or removed. After a failure, call it again to complete the remaining work.
+ * Replaces the collection's contents by writing the differences. If it fails partway, a second call completes the
+ * remaining work. `onProgress` receives the running total of entries written or removed.
  */
 export async function replaceEntries(
   handle: Collection<unknown>,
@@ -65,9 +65,11 @@ export async function replaceEntries(
     if (first !== undefined) await (handle as VecWriter<unknown>).truncate(decodeItem(kind, first)['index'] as number)
     return write()
   }
-  // Normally write the new entries first, and then remove the old ones. For a queue with a capacity, use the opposite
-  // order to make room first. Otherwise a write could overfill the queue. The queue would then evict its lowest entry,
-  // which could be one that must stay.
+  // Choose the order of the two steps. Normally the new entries are written first, and the old ones are removed
+  // afterwards.
+  //
+  // A queue with a capacity needs the opposite order, to make room first. Writing first could overfill it. It would
+  // then evict its lowest entry, which could be one that must stay.
   const isBounded = kind === 'priority-queue' && (handle as PriorityQueueReader<number, unknown, unknown>).capacity !== undefined
   for (const step of isBounded ? [remove, write] : [write, remove]) await step()
 }
@@ -115,8 +117,9 @@ function* inBatches(items: Iterable<StoredItem>, change: keyof Differences): Gen
 /**
  * Writes the items as one batch. If the batch is rejected as invalid, splits it in half and retries each half.
  *
- * Splitting helps with a value that is nested almost to the depth limit. A batch wraps its values in two more levels,
- * which can exceed the limit. Once such a value is alone, it is sent without that wrapping.
+ * Splitting helps when a value is nested almost as deeply as the codec allows. Such a value is valid alone. But a batch
+ * adds two levels of nesting around its values, which can exceed the limit. Repeated splitting eventually leaves that
+ * value on its own, and a single item is sent without the extra levels.
  */
 async function sendOrSplit(items: readonly StoredItem[], send: (items: readonly StoredItem[]) => Promise<unknown>): Promise<void> {
   try {

@@ -76,12 +76,8 @@ function isNumber(text: string, { isKey, isExport }: CsvColumn): boolean {
   const number = Number(text)
   // An integer beyond 2^53 is probably an id, so treat it as text, even if a double could hold it exactly.
   //
-  // It is treated as a number only if all of these hold:
-  // - The file was exported by `mosaik`.
-  // - The column is not the key column.
-  // - The integer has 16 digits.
-  //
-  // Exports of release 0.1 put 16-digit ids in quotes. So in an export, 16 digits without quotes must be a number.
+  // The exception is an integer of 16 digits in a file that `mosaik` has exported, outside the key column. Exports of
+  // release 0.1 put 16-digit ids in quotes. So in an export, 16 digits without quotes must be a number.
   if (/^-?\d+$/.test(text) && !Number.isSafeInteger(number)) return isExport && !isKey && Math.abs(number) < 1e16
   return !isKey || text === String(number) || text === number.toExponential()
 }
@@ -90,8 +86,9 @@ function isNumber(text: string, { isKey, isExport }: CsvColumn): boolean {
  * Decodes a cell in a text column of an exported file. An export writes plain text as it is, and every other value as
  * JSON. So a cell that holds JSON is normally parsed.
  *
- * The exception is plain text in quotes, such as `"hello"`. An export would have written that text as `hello`, so it
- * did not add the quotes. They are therefore kept as part of the text.
+ * The exception is a cell such as `"hello"`, which is plain text in quotes. It cannot stand for the text `hello`,
+ * because an export writes that text without quotes. The quotes must belong to the text, so the cell is returned
+ * unchanged.
  */
 function exportedValue(row: TableRow, cell: string): unknown {
   const json = jsonOf(cell)

@@ -17,10 +17,10 @@ export function* exportLines(entries: readonly CollectionEntry[], fields: readon
     return
   }
   // Find the columns that contain a number, a boolean or null. In such a column, text must be written as a JSON string,
-  // with quotes.
+  // with quotes, or the other values would lose their type.
   //
-  // An import that finds plain text in a column reads the whole column as text. The number 7 would then come back as
-  // the string "7".
+  // The reason is that an import reads a whole column as text if it finds any plain text in it. For example, a column
+  // with the cells `abc` and `7` would come back as the strings "abc" and "7".
   const hasLiterals = fields.map((field) => entries.some((entry) => isLiteral(entry[field])))
   yield `${fields.join(',')}\n`
   for (const entry of entries) yield `${fields.map((field, i) => quoted(cellText(entry[field], hasLiterals[i] === true))).join(',')}\n`

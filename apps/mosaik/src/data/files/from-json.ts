@@ -21,8 +21,9 @@ export function* fromRecords(records: readonly FileRecord[], shape: EntryShape):
 
 /**
  * Returns whether a file's only JSON value is a whole map, such as `{"new-ui": true}`, rather than a single entry. An
- * object with a `key` field counts as a single entry. So does an object with `value` and at most one other field, which
- * is probably a misspelt `key`.
+ * object counts as a single entry in two cases:
+ * - It has a `key` field.
+ * - It has a `value` field and at most one other field. That other field is probably a misspelt `key`.
  */
 export function isWholeMap(value: unknown, { key }: EntryShape): boolean {
   if (!isObject(value) || key !== 'key') return false

@@ -10,9 +10,9 @@ import { prefixedBytes, bytesOfLatin1, latin1, utf8Latin1, utf8OfLatin1 } from '
 // holds one byte (latin1).
 //
 // In a snapshot, every key starts with a letter that gives its type. In memory, a key has one of two forms:
-// - An ordinary string key has no prefix, because adding one would cost as much as the lookup. A string is ordinary
-//   unless it is empty or starts with a zero byte.
-// - Any other key starts with a zero byte (`MARK`) and then the type letter, so it sorts before the ordinary strings.
+// - Most string keys have no prefix, because adding one would cost as much as looking the key up.
+// - All other keys start with a zero byte (`MARK`), followed by the type letter. These are the keys that are not
+//   strings, the empty string, and strings that start with a zero byte. They sort before the keys without a prefix.
 //
 // Keys sort in the same order in memory and in a snapshot.
 const TEXT = 't'

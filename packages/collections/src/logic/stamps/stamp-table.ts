@@ -5,17 +5,19 @@ export interface WriteId {
 }
 
 /**
- * A *stamp* identifies the write that stored an entry. A merge of two lineages needs the stamp when only one of them
- * has the entry. If the other lineage has never seen that write, the entry is new. If it has seen the write, it must
- * have removed the entry later.
+ * A *stamp* identifies the write that stored an entry.
+ *
+ * When two lineages merge and only one of them has an entry, the stamp shows why the other lineage lacks it:
+ * - If the other lineage has never seen that write, the entry is new.
+ * - If it has seen the write, it must have removed the entry later.
  */
 export interface EntryStamp extends WriteId {
   /** For a Vec, the element's position among the values added by the same command. Always 0 in other collections. */
   readonly offset: number
   /**
-   * True if the write was unconditional, meaning that it did not depend on the previous value. A merge uses this flag
-   * when both lineages have written the same key. The other lineage's entry replaces this lineage's entry only if the
-   * other lineage's write was unconditional.
+   * True if the write was unconditional, meaning that it did not depend on the previous value. The flag matters in a
+   * merge, when both lineages have written the same key: the other lineage's entry can replace this lineage's entry
+   * only if it has the flag.
    */
   readonly isPlain: boolean
 }
@@ -38,15 +40,17 @@ export interface StampColumns {
 
 export const NO_STAMP: PackedStamp = 0
 /**
- * Placeholder session id for an entry that was stored by an unknown write. An entry's stamp is normally the id of the
- * write that stored it. A stamp with this session id is a *content stamp*: it identifies the entry by a hash of its key
- * and value instead.
+ * Placeholder session id for an entry that was stored by an unknown write.
+ *
+ * Each entry has a stamp, which normally identifies the write that stored it by its session and sequence number. If
+ * that write is unknown, the entry gets a *content stamp* instead. Such a stamp consists of this session id and a hash
+ * of the entry's key and value.
  */
 export const CONTENT_SESSION = '='
 
 /**
- * Number of bits that two fields of a packed stamp have in total. A stamp identifies the write that stored an element,
- * and a packed stamp encodes it as one number. These two fields share the bits:
+ * Number of bits that two fields of a packed stamp share. A stamp identifies the write that stored an element, and a
+ * packed stamp encodes it as one number. The two fields are:
  * - the low bits of the write's sequence number;
  * - the element's position among the values of that write.
  */
@@ -55,24 +59,27 @@ const BLOCK_RANGE = 2 ** (LOW_BITS + 1)
 /** Maximum value of `EntryStamp.offset`, an element's position within its command. No command can hold more values. */
 export const MAX_OFFSET: number = 2 ** LOW_BITS - 1
 /**
- * Number of unused `Block`s that a `StampTable` may always hold, even for a small collection, before it must be
- * compacted. A block is a range of sequence numbers of one client session. It is unused if no entry of the collection
- * refers to it.
+ * Number of unused `Block`s that a `StampTable` may hold without needing compaction, however small the collection is.
+ *
+ * A block is a range of sequence numbers of one client session. It is unused if no entry of the collection refers to
+ * it. Compaction removes the unused blocks.
  */
 const SPARE_BLOCKS = 1_024
 /**
- * Number of collection entries for which a `StampTable` may hold one more unused `Block` before it must be compacted.
- * Compaction removes the unused blocks, but has to scan all entries of the collection to find them. This allowance
- * makes large collections, whose scans are slow, compact less often.
+ * A `StampTable` may hold one extra unused `Block` for every this many entries of the collection, before it must be
+ * compacted.
+ *
+ * Compaction removes the unused blocks, but has to scan all entries to find them. That is slow for a large collection,
+ * so a large collection is compacted less often.
  */
 const ENTRIES_PER_SPARE_BLOCK = 256
 
 /**
  * A range of consecutive sequence numbers of one client session.
  *
- * Blocks make write ids compact. A write's id (its stamp) consists of a session name and a sequence number, and has to
- * be packed into a single JavaScript number. The block stores the session name and the start of the range. The packed
- * number then needs only the block's id and the low bits of the sequence number.
+ * Blocks make it possible to pack a write's id (its stamp) into a single JavaScript number. The id consists of a
+ * session name and a sequence number, which together would not fit. So the session name and the start of the range are
+ * stored once, in the block. The packed number holds only the block's id and the low bits of the sequence number.
  */
 interface Block {
   readonly id: number
@@ -91,16 +98,18 @@ export function packContent(number: number): PackedStamp {
  * Packs stamps into JavaScript numbers, so that each takes only 8 bytes. A stamp identifies the write that stored a
  * collection entry, by the write's client session and sequence number. Equal stamps are packed into equal numbers.
  *
- * The table divides each session's sequence numbers into ranges (`Block`), and gives each range an id. A packed stamp
- * normally consists of:
+ * To shorten a stamp, the table divides each session's sequence numbers into ranges (`Block`), and gives each range an
+ * id. That id stands for both the session and the high part of the sequence number. A packed stamp normally consists
+ * of:
  * - 24 bits for the id of the range;
- * - 28 bits shared by the low part of the sequence number and the entry's position within the write;
+ * - 28 bits for two values together: the low part of the sequence number, and the entry's position within the write;
  * - one bit for `isPlain`, which is set if the write did not depend on the previous value.
  *
  * If it is unknown which write stored an entry, its stamp is a hash of its content instead. Such a stamp is packed as a
  * negative number.
  *
- * A table only grows, so snapshots and merges can share it without copying. `compact` returns a new, smaller table.
+ * A table only grows, so snapshots and merges can share it without copying. To get a smaller one, `compact` creates a
+ * new table.
  */
 export class StampTable {
   readonly #blocks: (Block | undefined)[] = [NO_BLOCK]
@@ -141,9 +150,11 @@ export class StampTable {
   /**
    * Returns a new table without the blocks that are no longer in use.
    *
-   * A block describes a range of one client session's sequence numbers. The collection stores each write's id (stamp)
-   * as one number, which refers to a block. A block is in use if any stamp in `leaves` refers to it. Kept blocks keep
-   * their ids, so the stamps in `leaves` remain valid in the new table.
+   * A block is a range of sequence numbers of one client session. Each entry of the collection has a stamp: the id of
+   * the write that stored it, packed into one number that refers to a block. `leaves` holds the stamps of all entries.
+   * A block is in use if any of those stamps refers to it.
+   *
+   * The remaining blocks keep their ids, so the stamps are still valid in the new table.
    */
   compact(leaves: Iterable<StampColumns>): StampTable {
     const isUsed = new Uint8Array(this.#blocks.length)

@@ -3,25 +3,27 @@ import type { KeyTree } from '../structures/key-tree.ts'
 import { NO_STAMP, type PackedStamp, type StampColumns, StampTable } from './stamp-table.ts'
 
 /**
- * Maximum number of content stamps that one command records when it removes entries. Further ones are skipped.
+ * Maximum number of content stamps that one command records when it removes entries. Further ones are skipped. A
+ * content stamp is a hash of an entry. It serves as the entry's id if the write that stored the entry is unknown.
  *
- * An entry is normally identified by the id of the write that stored it. If that write is unknown, a hash of the entry
- * (a content stamp) serves as the id. When a command removes an entry, it adds the entry's id to the set of writes that
- * this state has seen (`Coverage`).
- *
- * That set stores ids as ranges, and holds at most 65 536 ranges. Hashes are not consecutive, so each needs a range of
- * its own. The set could therefore not keep more content stamps than this.
+ * Recording more would be useless:
+ * 1. A command records the ids of the entries that it removes in a `Coverage`, the set of writes that this state has
+ *    seen.
+ * 2. That set stores ids as ranges, and holds at most 65 536 ranges.
+ * 3. Hashes are not consecutive, so each content stamp takes up a whole range.
  */
 const MAX_CONTENT_STAMPS = 65_536
 
 /**
- * Records which commands have written and removed a collection's entries. A later merge of two states needs that
- * information. While a command is applied, this class records two things:
+ * Records which writes have stored and removed a collection's entries, so that the state can later be merged with
+ * another one. While a command is applied, this class records two things:
  *
  * - Each entry that the command writes gets a *stamp*, the id of that write.
- * - For each entry that the command removes, the entry's stamp is added to the set of writes that this state has seen
- *   (the *coverage*). If the other state in a merge still has that entry, the merge can tell that it was removed here,
- *   and is not new.
+ * - If the command removes an entry, that entry's stamp is added to the set of writes that this state has seen (the
+ *   *coverage*).
+ *
+ * The second record matters when the other state in a merge still has the entry. Its stamp in the coverage shows that
+ * the entry was removed here, and is not a new one.
  *
  * Call `begin` before each command and `end` after it. Entries that are written at any other time get `NO_STAMP`.
  */
@@ -32,10 +34,9 @@ export class Stamper {
    */
   table: StampTable = new StampTable()
   /**
-   * The set of writes that the collection's state has seen. The field holds the set only while a command is being
-   * applied, so that the command can be added to it.
+   * The set of writes that the collection's state has seen, to which the command being applied must be added.
    *
-   * A command that has no write id, or that was refused, must not be added. For such a command, the field is undefined.
+   * Undefined if there is nothing to add: between commands, and for a command that has no write id or was refused.
    */
   #coverage: Coverage | undefined
   #session = ''
@@ -44,8 +45,7 @@ export class Stamper {
    * The client session of the write that was last added to `#coverage`, the set of writes that this state has seen.
    * `#coveredNumber` holds that write's sequence number. The two fields avoid adding the same write twice in a row.
    *
-   * This field is reset to undefined at the start of each command, and stays undefined until that command has been
-   * added to the set.
+   * Undefined from the start of each command until that command has been added to the set.
    */
   #coveredSession: string | undefined
   #coveredNumber = 0
@@ -65,12 +65,13 @@ export class Stamper {
   }
 
   /**
-   * Marks the current command as refused, and returns false. The collection keeps a set of the writes that it has seen,
-   * and a refused command is left out of that set.
+   * Marks the current command as refused, and returns false. A refused command is not added to the set of writes that
+   * the collection has seen.
    *
-   * This matters when two lineages merge, because the other lineage may have accepted the same write and stored an
-   * entry. If the write were in the set, the merge would find a write that was seen here but has no entry here. It
-   * would conclude that the entry had been removed, and wrongly drop it.
+   * Adding it could lose data when two lineages merge:
+   * 1. The other lineage has accepted the same write, and has stored an entry.
+   * 2. The merge finds that this lineage has seen the write, but does not have the entry.
+   * 3. The merge concludes that this lineage has removed the entry, and wrongly drops it.
    */
   refuse(): false {
     this.#coverage = undefined
@@ -82,9 +83,11 @@ export class Stamper {
   }
 
   /**
-   * Records that an entry was removed or overwritten, so that later merges do not restore it. `packed` is the id of the
-   * write that stored the entry. That id is added to the set of writes that this state has seen. If another lineage
-   * still has the entry, a merge then knows that it is not new, but was removed here.
+   * Records that an entry was removed or overwritten, so that later merges do not restore it.
+   *
+   * `packed` is the id of the write that stored the entry. That id is added to the set of writes that this state has
+   * seen. Another lineage may still have the entry. A merge then finds that this state has seen the write but lacks the
+   * entry, and concludes that the entry was removed here.
    */
   drop(packed: PackedStamp): void {
     if (this.#coverage === undefined || packed === NO_STAMP) return

@@ -65,12 +65,11 @@ function firstText(from: Uint8Array | undefined): string | undefined {
 }
 
 /**
- * Returns a receiver that builds a new tree from the items of a snapshot. When the receiver's `commit` is called, it
- * passes the finished tree to `replace`.
- *
- * The callback `put` adds one item to the tree, and throws if the item is malformed. The receiver skips such an item,
- * just as the collection would refuse a write with that content. `replace` gets the number of skipped items as
- * `dropped`.
+ * Returns a receiver that builds a new tree from the items of a snapshot.
+ * - `put` is called to add each item to the tree, and throws if the item is malformed. The receiver then skips that
+ *   item, just as the collection would refuse a write with that content.
+ * - `replace` is called when the receiver commits. It gets the finished tree, and the number of skipped items
+ *   (`dropped`).
  */
 export function treeReceiver<V>(
   put: (tree: KeyTree<V>, text: string, bytes: Uint8Array, stamp: PackedStamp) => void,

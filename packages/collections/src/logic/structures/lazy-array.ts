@@ -2,9 +2,11 @@
 const SHOWN = Symbol.for('nodejs.util.inspect.custom')
 
 /**
- * Returns an array that is populated by `fill` on first access. That can happen at any later time, so `fill` must not
- * depend on state that changes. Array methods are bound to the underlying array and run at full speed. The caller owns
- * the array and may modify it.
+ * Returns an array that stays unfilled until it is first accessed, and only then calls `fill`. The first access may
+ * come at any later time, so `fill` must not depend on state that changes. The caller owns the array and may modify it.
+ *
+ * The result is a proxy. Its array methods are bound to the real array behind it, so they bypass the proxy and run at
+ * full speed.
  */
 export function lazyArray<T>(fill: (array: T[]) => void): T[] {
   const array: T[] = []

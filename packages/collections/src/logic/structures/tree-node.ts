@@ -148,8 +148,8 @@ export class TreeNode<V> {
    * Splits this node if it has too many keys, and returns the new right sibling; otherwise returns undefined. `grownAt`
    * is the position of the key that was just inserted.
    *
-   * If that key is at the end of the node, only the last key moves to the sibling. Inserting keys in ascending order
-   * then produces full nodes instead of half-empty ones.
+   * A node is normally split near the middle. But if the new key is at the end of the node, only the last key moves to
+   * the sibling. That way, inserting keys in ascending order leaves full nodes behind, instead of half-empty ones.
    */
   split(grownAt: number): TreeNode<V> | undefined {
     const { keys, values, children, heads } = this
@@ -167,13 +167,14 @@ export class TreeNode<V> {
   }
 
   /**
-   * Returns the position at which to split this node. Among the positions near the middle, it picks the one whose two
-   * neighbouring keys share the shortest prefix. For example, it splits `aa1 aa2 bb1 bb2` between `aa2` and `bb1`. In a
-   * priority queue, such a position lies between two priorities.
+   * Returns the position at which to split this node, chosen so that the keys within each half share a long prefix.
    *
-   * The keys within each half then share a long prefix, which speeds up searches. A search compares only the few
-   * characters that follow a node's shared prefix, cached in `heads`. The longer that prefix is, the more often those
-   * characters are enough to tell the keys apart.
+   * A long shared prefix speeds up searches. A search compares only the few characters that follow that prefix, cached
+   * in `heads`. The longer the prefix is, the more often those characters are enough to tell the keys apart.
+   *
+   * Among the positions near the middle, the method picks the one whose two neighbouring keys share the shortest
+   * prefix. For example, it splits `aa1 aa2 bb1 bb2` between `aa2` and `bb1`. In a priority queue, such a position lies
+   * between two priorities.
    */
   #splitPoint(): number {
     const { heads } = this
@@ -232,12 +233,11 @@ export class TreeNode<V> {
   }
 
   /**
-   * Speeds up searches after this node has been split.
+   * Speeds up searches after this node has been split, by lengthening the key prefix that they skip.
    *
-   * A search skips the prefix that all of the node's keys share. It compares `heads` instead, which holds the next
-   * characters of each key as an integer. After a split the node has fewer keys, so they may share a longer prefix.
-   * Skipping that longer prefix requires recomputing `heads`, so it is done only if the prefix grows by at least two
-   * characters.
+   * A search skips the prefix that all of the node's keys share. It compares only the next few characters of each key,
+   * which `heads` caches as an integer. After a split the node has fewer keys, so they may share a longer prefix. Using
+   * it means recomputing `heads`, so that is done only if the prefix grows by at least two characters.
    */
   #narrow(): void {
     const common = this.#common()
@@ -260,14 +260,14 @@ export class TreeNode<V> {
 }
 
 /**
- * Returns a separator between two sibling nodes: a string that is at least every key in `left`, and below every key in
- * `right`.
+ * Returns a separator between two sibling nodes: a string that sorts at or after every key in `left`, and before every
+ * key in `right`.
  *
- * The last key of `left` would do, but for leaves a higher separator is better. For example, suppose that `left` ends
- * with `a17` and `right` starts with `b01`:
- * - With the separator `a17`, a future key `a18` would go to `right`. The keys there would then no longer share the
- *   prefix `b`, which comparisons can skip.
- * - With the separator `a\xff`, which this function returns, `a18` goes to `left`.
+ * The last key of `left` would do. But for leaves, a higher separator helps the keys in `right` keep a shared prefix,
+ * which comparisons can skip. For example, suppose that `left` ends with `a17`, `right` starts with `b01`, and `a18` is
+ * inserted later:
+ * - With the separator `a17`, the new key would go to `right`, whose keys would then no longer share the prefix `b`.
+ * - With the separator `a\xff`, which this function returns, the new key goes to `left`.
  */
 function separatorOf<V>(left: TreeNode<V>, right: TreeNode<V>): string {
   const last = left.keys.at(-1) as string

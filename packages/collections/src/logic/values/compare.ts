@@ -22,12 +22,16 @@ function kindOf(value: unknown): string {
 }
 
 /**
- * Returns stored `data` with a schema's defaults and type conversions added. `output` is the result of parsing `data`
- * with the schema. Returns `data` itself if nothing changes.
+ * Adds a schema's defaults and type conversions to stored `data`, and returns the result. Returns `data` itself if
+ * nothing changes.
  *
- * A field is taken from `output` only if `data` lacks it (a default), or has it with a different type (a conversion).
- * All remaining fields keep their stored value, so that a transform is not applied twice. For example, a schema that
- * doubles numbers has already doubled them when they were stored.
+ * `output` is the result of parsing `data` with the schema. It cannot simply be used as it is, because the schema's
+ * transforms would then be applied twice. For example, a schema that doubles numbers has already doubled them when they
+ * were stored.
+ *
+ * So a field is taken from `output` in only two cases, and otherwise keeps its stored value:
+ * - `data` lacks the field (a default).
+ * - `data` has the field with a different type (a conversion).
  */
 export function completed(data: unknown, output: unknown): unknown {
   if (output === undefined) return data
@@ -71,9 +75,10 @@ export function unconverted(output: unknown, input: unknown): unknown {
 }
 
 /**
- * Whether the caller's value `given` equals the value `read`. Besides an equal value, a copy of `read` that was
- * converted to JSON and back also counts. For example, a Date matches its ISO string. Maps and Sets are the exception:
- * JSON loses their content, so they match only an equal Map or Set.
+ * Whether the caller's value `given` is a copy of the value `read`. It may be an exact copy, or one that was converted
+ * to JSON and back. For example, a Date in `read` matches its ISO string in `given`.
+ *
+ * A Map or Set matches only an equal Map or Set, because JSON would lose its content.
  */
 export function isCopyOf(read: unknown, given: unknown): boolean {
   const kind = kindOf(read)
@@ -111,11 +116,11 @@ export function hasBytes(value: unknown, test: (bytes: unknown) => boolean = () 
 }
 
 /**
- * Whether decoded data contains a Date or a byte array.
+ * Whether decoded data contains a Date or a byte array. These values change their type in a round trip through JSON; a
+ * Date, for example, becomes a string.
  *
- * This matters because an application may read such data, convert it to JSON and back, and pass it in again. The
- * conversion changes the type of these values; a Date, for example, becomes a string. `isCopyOf` still treats the
- * result as equal to the original, but the collection's schema may reject it.
+ * That matters if an application reads such data, converts it to JSON and back, and passes it to the collection again.
+ * The collection's schema may then reject the data, although `isCopyOf` still treats it as equal to the original.
  */
 export function hasDatesOrBytes(data: unknown): boolean {
   if (typeof data !== 'object' || data === null) return false

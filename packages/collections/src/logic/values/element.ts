@@ -13,9 +13,11 @@ export type Part = 'key' | 'value' | 'priority'
 export type ReportMisfit = (part: Part, reason: string) => void
 
 /**
- * The type of a collection's keys, values or priorities. It converts between the user's values and the plain data that
- * is sent and compared. A replica stores received data even if its own schema rejects it, so members with different
- * schemas keep the same state.
+ * The type of a collection's keys, values or priorities. It converts between the user's values and plain data. Plain
+ * data is the form in which members send and compare values.
+ *
+ * Members may have different schemas, but must all keep the same state. A replica therefore stores received data even
+ * if its own schema rejects it.
  */
 export interface Element<T> {
   /** The schema. Missing if the type is a codec or was not given. */
@@ -45,8 +47,8 @@ export interface Element<T> {
  *
  * `datum` describes their type. It must be a schema, a codec or undefined; anything else throws `ERR_INVALID_OPTION`.
  *
- * Pass true for `isIdentity` for keys and priorities, whose stored form identifies or orders the entries. The `Element`
- * then stores exactly the schema's output, and adds no defaults on a read.
+ * If `isIdentity` is true, the `Element` stores exactly the schema's output, and adds no defaults on a read. Keys and
+ * priorities need that, because their stored form identifies or orders the entries.
  */
 export function elementOf<T>(datum: Datum<T> | undefined, part: Part = 'value', isIdentity: boolean = false): Element<T> {
   if (datum === undefined) return unchecked as Element<T>
@@ -120,8 +122,10 @@ function ofCodec<T>(codec: Codec<T>): Element<T> {
 }
 
 /**
- * Decodes data with the user's codec and encodes it again. If the codec throws, this function throws an error with a
- * fixed message instead. The message becomes part of a replicated reply, so it must be the same on every member.
+ * Decodes data with the user's codec and encodes it again.
+ *
+ * If the codec throws, its error is wrapped in one with a fixed message. The message becomes part of a replicated
+ * reply, so it must be the same on every member. The codec's own message might not be.
  */
 function readWith<T>(codec: Codec<T>, data: Uint8Array): { readonly value: T; readonly again: Uint8Array } {
   try {

@@ -33,9 +33,9 @@ export function keyToPut<K>(element: Element<K>, keys: Keys): Element<K> {
 }
 
 /**
- * Returns the converter for the key argument of a write that changes or removes an existing entry. As in `get`, a key
- * that is stored exactly as given is used unchanged, and any other key goes through the schema. The write thus finds
- * the same entry as `get`.
+ * Returns the converter for the key argument of a write that changes or removes an existing entry. The write must find
+ * the same entry as `get`, so the converter follows the same rule. If the collection holds the key exactly as given,
+ * the key is used unchanged. Otherwise it goes through the schema.
  */
 export function keyToFind<K>(element: Element<K>, keys: Keys): Element<K> {
   if (element.schema === undefined) return element
@@ -44,11 +44,12 @@ export function keyToFind<K>(element: Element<K>, keys: Keys): Element<K> {
 }
 
 /**
- * Returns a converter from the caller's value to its stored form, for a key or priority that a write only compares and
- * never stores. An example is a bound of `removeRange`.
+ * Returns a lenient version of `element`, the converter from the caller's value to its stored form. The lenient version
+ * can accept a value that the schema rejects.
  *
- * Unlike the normal converter (`element`), it can accept a value that the schema rejects. The collection may already
- * hold such a value, so the caller may have read it from there and be passing it back.
+ * Use it for a key or priority that a write only compares and never stores, such as a bound of `removeRange`. The
+ * collection may already hold values that the schema rejects. The caller must be able to read such a value and pass it
+ * back.
  */
 export function comparand<T>(element: Element<T>): Element<T> {
   const { schema } = element
@@ -62,8 +63,8 @@ export function comparand<T>(element: Element<T>): Element<T> {
 /**
  * Returns the converter that turns the key argument of `compareExchange` into its stored form.
  *
- * Normally the key only selects an existing entry, so it need not pass the schema. But the write may also insert the
- * key, if the caller passes no expected value and the key is not stored yet. In that case the key must pass the schema.
+ * The key must pass the schema only if the write may insert it: when the caller passes no expected value, and the key
+ * is not stored yet. Otherwise the key merely selects an existing entry, so it need not pass the schema.
  */
 export function keyToExchange<K>(element: Element<K>, keys: Keys): Argument<K> {
   const found = one('key', keyToFind(element, keys))
@@ -74,9 +75,9 @@ export function keyToExchange<K>(element: Element<K>, keys: Keys): Argument<K> {
 /**
  * Returns the converter that turns the `expected` argument of a compare-and-exchange into its stored form.
  *
- * The callback `current` must return the value that this replica holds now, which the exchange would replace. In a
- * collection with keys, that value depends on the key being written. `current` gets that key, in encoded form, by
- * calling its argument `text`.
+ * The callback `current` must return the value that the exchange would replace, as this replica holds it now. In a
+ * collection with keys, the callback needs the key being written in order to look that value up. Calling `text()` gives
+ * it that key, in encoded form.
  */
 export function expectedValue<T>(element: Element<T>, current: (text: () => string) => T | undefined): Argument<T> {
   const { schema } = element

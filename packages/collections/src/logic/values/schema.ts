@@ -12,26 +12,28 @@ import { completed, hasBytes, hasDatesOrBytes, isCopyOf, isSameData, unconverted
 export class Schema {
   readonly #schema: StandardSchemaV1
   /**
-   * For each stored object, the value that readers see after the schema has been applied.
+   * A cache that maps each stored object to the value that readers see, after the schema has been applied.
    *
-   * It is cached so that every read returns the same content. The schema may fill in a default that differs each time,
-   * such as a random id. Without the cache, a value that a caller has read would never equal a later read, so no
-   * `compareExchange` that expects it would succeed.
+   * The cache makes every read return the same content, even if the schema fills in a default that differs each time,
+   * such as a random id. `compareExchange` depends on that. Without the cache, the value that a caller has read and now
+   * expects would never equal the current one.
    */
   readonly #views = new WeakMap<object, unknown>()
   /**
-   * Whether this member has stored a value that the schema itself rejects. That can happen because a write stores the
+   * Whether this member has stored a value that its own schema rejects. That can happen because a write stores the
    * schema's output, and some schemas do not accept their own output as input.
    *
-   * While this flag is false, stored data that the schema rejects is reported as a schema mismatch. Once it is true,
-   * such reports stop: the rejected data may come from this very schema, and not from a member with a different one.
+   * The flag turns off reports of schema mismatches. Normally, stored data that the schema rejects is reported, because
+   * it suggests that another member uses a different schema. Once the flag is true, this very schema may have produced
+   * that data, so a report could be wrong.
    */
   #storesRejected = false
   #hasRejectedStored = false
   /**
-   * True once a read has returned a value that the schema might reject, either as it is or after a round trip through
-   * JSON. A caller may pass such a value back as the `expected` argument of a compare-and-exchange. So once this is
-   * true, an `expected` value that the schema rejects no longer causes an error.
+   * Whether a compare-and-exchange must tolerate an `expected` value that the schema rejects, instead of throwing.
+   *
+   * It becomes true once a read has returned a value that the schema might reject, either as it is or after a round
+   * trip through JSON. The caller may pass that value back as `expected`.
    */
   #mayRejectReads = false
 
@@ -80,9 +82,9 @@ export class Schema {
   /**
    * Returns the data to store for a value, which is normally the schema's output. Throws `ERR_INVALID_DATUM`.
    *
-   * A field whose type the schema converts is stored as the caller gave it. For example, if the schema turns the string
-   * `'5'` into the number 5, the string is stored. The reason is that stored data goes through the schema again later,
-   * to be checked and to get defaults. The schema expects a string, so it would then reject the number.
+   * Stored data must still fit the schema, because it goes through the schema again later, to be checked and to get
+   * defaults. So a field whose type the schema converts is stored as the caller gave it. For example, a schema may turn
+   * the string `'5'` into the number 5. The string is stored, because that schema would reject the number.
    */
   store(value: unknown): unknown {
     return this.#stored(value, this.#output(value))
@@ -126,17 +128,18 @@ export class Schema {
    */
   matcher(given: unknown): (data: unknown) => boolean {
     if (typeof given === 'object' || (typeof given === 'string' && isDateJson(given))) return (data) => this.matches(data, given)
-    // `given` is a scalar here. As a fast path, compare it directly with stored data of the same type, without running
-    // the schema. The result is the same, because the schema can do only two things to a stored scalar on a read:
-    // - It leaves the scalar unchanged.
-    // - It converts the scalar to another type, which cannot match `given`. The one exception is a Date, which matches
-    //   a date string, but the line above has already handled date strings.
+    // Fast path for a scalar `given`: if the stored data has the same type, compare the two without running the schema.
+    //
+    // Running the schema would give the same result. On a read, the schema either leaves a stored scalar unchanged, or
+    // converts it to another type. A converted value cannot match `given`, because their types differ. The only
+    // exception would be a Date, which matches a date string, but the line above has already handled date strings.
     return (data) => (typeof data === typeof given ? isSameData(data, given) : this.matches(data, given))
   }
 
   /**
-   * Converts the value that the caller of a compare-and-exchange expects (`given`) to the form in which values are
-   * stored. Each member then compares the result with the value that it holds. `current` is the value on this replica.
+   * Prepares the expected value of a compare-and-exchange. It converts the caller's value, `given`, to the form in
+   * which values are stored, so that each member can compare it with its stored value. `current` is the stored value on
+   * this replica.
    *
    * Throws `ERR_INVALID_DATUM` if `given` does not fit the schema and no read could have returned it. Such a value can
    * never match, so without the error the caller might retry forever.
@@ -144,11 +147,12 @@ export class Schema {
   expected(given: unknown, current: unknown): unknown {
     if (current !== undefined && this.matches(current, given)) return current
     const output = this.#mayRejectReads ? this.parse(given) : this.#output(given)
-    // Use the caller's value `given` as the expected value, rather than the schema's output, in two cases:
-    // - The schema rejects `given`. The caller may have got it from an outdated read, so the comparison should fail
-    //   rather than throw.
-    // - The schema changes a value on every parse, for example by doubling it. The output could then match the stored
-    //   value by accident: a caller that expects 2 would match a stored 4.
+    // Normally the stored value is compared with the schema's `output`. In two cases, compare it with the caller's
+    // value `given` instead:
+    // - The schema has rejected `given`, so there is no output. The caller may have got `given` from an outdated read,
+    //   so the comparison should fail rather than throw.
+    // - The schema changes a value on every parse (`isSettled` is false), so its output could match by accident. For
+    //   example, with a schema that doubles numbers, a caller that expects 2 would match a stored 4.
     if (output === undefined || !this.isSettled(output)) return given
     return current !== undefined && this.matches(current, output) ? current : this.#stored(given, output)
   }

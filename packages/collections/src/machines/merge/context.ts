@@ -9,8 +9,8 @@ import type { CollectionCommand, MachineObserver, CollectionReply } from '../typ
 
 const STEP_ENTRIES = 2_000
 /**
- * The weight of one tree edit when a merge measures its work, in entry comparisons. One edit takes about as long as
- * comparing this many entries.
+ * The amount of work that a merge counts for one edit of the collection's tree. A merge counts its work in compared
+ * entries, and pauses after every `STEP_ENTRIES`. One edit takes about as long as comparing this many entries.
  */
 const ENTRIES_PER_EDIT = 4
 const STEP_BYTES = 256 * 1024
@@ -126,11 +126,11 @@ export class MergeContext {
   }
 
   /**
-   * Makes sure that an entry that this merge discards does not come back in a later merge.
+   * Makes sure that an entry that this merge discards does not come back in a later merge. To do so, it adds the write
+   * that stored the entry to the set of writes that the merged state has seen.
    *
-   * The method takes the id of the write that stored the entry, and adds it to the set of writes that the merged state
-   * has seen. Suppose that a third lineage still has the entry, and merges with this one later. That merge sees that
-   * this state knows the write but lacks the entry. It concludes that the entry was removed, and does not add it again.
+   * Suppose that a third lineage still has the entry, and merges with this one later. That merge finds that this state
+   * has seen the write but lacks the entry. It concludes that the entry was removed, and does not add it again.
    */
   drop({ session, number }: WriteId): void {
     this.#coverages.merged.add(session, number)

@@ -66,9 +66,9 @@ function* restamp<T>(state: VecStorage<T>, element: Element<T>): Steps<void> {
  * Finds out which of the given elements a Vec lacks. An element is identified by its stamp, the id of the write that
  * stored it.
  *
- * Each call of `missing` scans the Vec, and a full scan takes a few milliseconds per million elements. Successive calls
- * ask for elements in the Vec's order. So each scan starts where the previous one ended, and usually finds all its
- * elements early.
+ * Each call of `missing` scans the Vec. A full scan takes a few milliseconds per million elements, so each scan starts
+ * where the previous one ended. Successive calls ask for elements in the Vec's order, so a scan usually finds all its
+ * elements soon and can stop.
  */
 class Finder {
   #start = 0

@@ -41,9 +41,10 @@ export interface Packet {
 }
 
 /**
- * Maximum number of packets that one end queues while its route is blocked. Beyond that, the connection fails. Flow
- * control keeps the queue shorter even if every stream is busy, so reaching the limit indicates a bug in a higher
- * layer.
+ * Maximum number of packets that one end queues while its route is blocked. Beyond that, the connection fails.
+ *
+ * Flow control keeps the queue below this limit, even if every stream is busy. Reaching the limit therefore indicates a
+ * bug in a higher layer.
  */
 const MAX_WAITING = 100_000
 const HEADER_BYTES = 16

@@ -43,9 +43,8 @@ export class Medium {
   }
 
   /**
-   * Returns how long a node takes to notice that a peer has dropped their connection, if the peer is still running, in
-   * ms. The node sends its next keep-alive within a second, and the peer's rejection of it arrives one round trip
-   * later.
+   * Returns how long a node takes to notice that a running peer has dropped their connection, in ms. The node sends its
+   * next keep-alive within a second. The peer rejects it, and the rejection arrives one round trip later.
    */
   refusedMs(a: SimHost, b: SimHost): number {
     return this.network.roundTrip(a, b) / 1000 + a.prng.float() * 1000

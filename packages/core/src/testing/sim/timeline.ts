@@ -8,8 +8,8 @@ const nextTurn: (task: () => void) => unknown = setImmediate
 /**
  * Number of simulation steps per event-loop iteration. Running several steps in one iteration saves system calls.
  *
- * Each step must run its microtasks before the next step starts. That still holds, because each step is a separate
- * `setImmediate` callback, and Node drains the microtask queue after each such callback.
+ * A step's microtasks must run before the next step starts. They do so even within one iteration, because each step is
+ * a separate `setImmediate` callback, and Node drains the microtask queue after each such callback.
  */
 const STEPS_PER_ITERATION = 32
 /**

@@ -166,9 +166,9 @@ export class Announcer {
     const now = endpoint.clock.now()
     const slot = nextRenewalSlot(updatedAt, interval, purgeAfter, livePeers, this.#position)
     // Compute the time until this node must renew its catalog entry.
-    // - In a large network, each node has an assigned renewal time, `slot`.
-    // - In a small network, `slot` is undefined. This method then runs only once per `interval`, so its next run could
-    //   be too late. The node therefore renews as soon as the entry is due within one `interval`.
+    // - In a large network, the node renews at the time that is assigned to it, `slot`.
+    // - In a small network, `slot` is undefined, and the node renews one `interval` before the renewal is due. This
+    //   method then runs only once per `interval`, so waiting for its next run could be too late.
     const wait = (slot ?? updatedAt + renewAfter(interval, purgeAfter, livePeers) - interval) - now
     // Renew the entry if it is due. Also renew it if its timestamp is in the future, which means that the clock was set
     // back.

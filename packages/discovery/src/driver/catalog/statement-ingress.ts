@@ -94,14 +94,13 @@ export class StatementIngress {
 
   /**
    * Tries again to make peers use this node's own catalog entry, after another process has signed an entry with this
-   * node's key. Peers keep whichever entry has the later date. So this node gives its own entry a later date than the
-   * other process's entry has.
+   * node's key. Peers keep whichever entry has the later date, so this node gives its own entry a later date than the
+   * other one.
    */
   reclaim(): void {
     const { clock } = this.#endpoint
-    // `#contested` is the date of the entry that another process has signed with this node's key. Give up replacing
-    // that entry if its date is too far in the future. This node's entry would need an even later date, which peers
-    // would refuse.
+    // Give up if the other process's entry is dated too far in the future (`#contested` is its date). To replace it,
+    // this node's entry would need an even later date, and peers would refuse that.
     if (isFuture({ updatedAt: this.#contested ?? 0 }, clock.now(), this.#rules)) this.#contested = undefined
     if (this.#contested === undefined || clock.monotonic() - this.#reclaimedAt < RECLAIM_MS) return
     this.#reclaimedAt = clock.monotonic()
@@ -176,8 +175,8 @@ export class StatementIngress {
    * Handles a catalog entry or departure notice that a peer has sent about this node itself. The received version is
    * never stored.
    *
-   * It can be newer than this node's current entry, if the clock was set back or another node uses the same key. This
-   * node then announces an even newer entry to replace it.
+   * If the received version is newer than this node's current entry, this node announces an even newer entry to replace
+   * it. That happens if the clock was set back, or if another node uses the same key.
    */
   #own(head: Head): IngressOutcome {
     const own = this.#state.statement().head
@@ -223,8 +222,8 @@ export class StatementIngress {
    * Whether a received catalog entry has the same signature as the entry that this node has stored for that peer. If
    * so, the signature need not be verified again.
    *
-   * It is not enough that the entry itself is already known. A copy of it could carry a different signature, and must
-   * then be verified before it is forwarded to other nodes.
+   * Recognizing the entry alone is not enough to skip the verification. A copy of a known entry could carry a
+   * different, invalid signature, and must not be forwarded to other nodes unchecked.
    */
   #hasKnownSignature({ peerId, signature }: Head): boolean {
     const known = this.#state.store.get(peerId)?.statement.head.signature

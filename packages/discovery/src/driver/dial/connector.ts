@@ -49,24 +49,27 @@ const MAX_AVOIDED = 256
  */
 const MAX_NAMES = 128
 /**
- * Rate limit on failed dials of neighbours: a burst of 16, then one per second. An entry can list any address, so
- * without the limit a hostile peer could publish many entries and make all nodes dial a victim endlessly.
+ * Rate limit on failed dials of neighbours: a burst of 16, then one per second.
+ *
+ * The limit keeps the network from being used to attack a third party. A catalog entry can list any address. A hostile
+ * peer could therefore publish many entries with a victim's address, and make all nodes dial it endlessly.
  */
 const FAILURES = { burst: 16, everyMs: 1000 }
 /**
- * Settings that limit dialling while many peers are joining the network. During such a burst, a node's ideal neighbours
- * change faster than it can dial them. A burst lasts while new peers arrive less than `quietMs` apart, but no longer
- * than `longestMs`.
- *
- * During a burst, a node that has at least `connections` connections dials no neighbour. A node with fewer connections
- * dials only one: the peer that follows it when all hashed peer ids are arranged in a ring.
+ * Settings that limit dialling during a burst of new peers. While many peers are joining, a node's ideal neighbours
+ * change faster than it can dial them.
+ * - `quietMs`: the burst ends when no new peer has arrived for this long.
+ * - `longestMs`: the burst ends after this long in any case.
+ * - `connections`: during the burst, a node with at least this many connections dials no neighbour. A node with fewer
+ *   dials only one: the peer that follows it when all hashed peer ids are arranged in a ring.
  */
 const GROWTH = { quietMs: 2000, longestMs: 60_000, connections: 2 }
 
 /**
- * Keeps this node connected. It dials the addresses that the user gives, and this node's neighbours: the peers next to
- * it when all hashed peer ids are arranged in a ring. While the node is isolated, it also redials the peers that it has
- * lost.
+ * Keeps this node connected. It dials:
+ * - the addresses that the user gives;
+ * - this node's neighbours, which are the peers next to it when all hashed peer ids are arranged in a ring;
+ * - while this node is isolated, the peers to which it has lost its connection.
  */
 export class Connector {
   /** Called after a successful dial. Resolves when the catalog sync with that peer has finished or failed. */
@@ -243,11 +246,11 @@ export class Connector {
   }
 
   /**
-   * Releases unused connections, such as those made for a single request or while the network was smaller. Connections
-   * to this node's chosen neighbours are kept, and so are connections to peers for which `isNeeded` is true.
+   * Releases unused connections, such as those made for a single request or while the network was smaller.
    *
-   * A connection is released only if the previous call of this method also found it unused. Nothing is released until
-   * all chosen neighbours are connected.
+   * A connection is unused if its peer is not one of this node's chosen neighbours, and `isNeeded` is false for that
+   * peer. It is released only if it is unused in two consecutive calls of this method. Nothing is released until all
+   * chosen neighbours are connected.
    */
   releaseIdle(isNeeded: (peer: PeerId) => boolean): void {
     const { endpoint, state } = this.#node

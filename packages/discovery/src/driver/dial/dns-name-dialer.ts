@@ -166,10 +166,10 @@ export class DnsNameDialer {
   }
 
   /**
-   * Reports a failed DNS lookup or dial. Does nothing once any address of the name has answered.
+   * Reports a failed DNS lookup or dial. Does nothing once any address of the DNS name has answered.
    *
    * `mayPass` means that the failure may be temporary: nodes may still be starting, or another address may still
-   * answer. Such a failure is reported only after the name has been failing for `STARTUP_MS`.
+   * answer. Such a failure is reported only after the DNS name has been failing for `STARTUP_MS`.
    */
   #onFailure(error: unknown, mayPass: boolean): void {
     if (this.#hasAnswered) return

@@ -17,8 +17,8 @@ const RECONNECT_MS = 1000
  */
 const MAX_ROUNDS = 3
 /**
- * Maximum number of peers that this node tries to reconnect to at a time. Beyond that, it relies on a lost peer's other
- * neighbours to report the loss.
+ * Maximum number of lost peers that this node tries to reconnect to at a time. If it loses a further peer, it does not
+ * try to reconnect. It leaves it to that peer's other neighbours to report the peer as unreachable.
  */
 const MAX_AWAITED = 64
 /**
@@ -28,12 +28,13 @@ const MAX_AWAITED = 64
  */
 const UNDIALABLE = { burst: 8, everyMs: 30_000 }
 /**
- * Time after joining the network during which a node believes the age that its neighbours give for a suspicion (a
- * report that a peer is unreachable), in ms. The age determines how much time the suspected peer has left to prove that
- * it is alive.
+ * Time after joining the network during which a node counts as a newcomer, in ms.
  *
- * Normally a node counts the age from when it receives the suspicion. For a newcomer that would be too short, because
- * the suspicion may have been circulating before it joined.
+ * A suspicion is a report that a peer is unreachable. The peer has a limited time to refute it. A node normally counts
+ * that time from when it receives the suspicion.
+ *
+ * A newcomer would then wait too long, because the suspicion may have been circulating before it joined. So a newcomer
+ * subtracts the suspicion's age, as reported by its neighbours, from the time that the peer has left.
  */
 const NEWCOMER_MS = 10_000
 /**
@@ -105,10 +106,10 @@ export class PeerFailureDetector {
   }
 
   /**
-   * Sends `peer` the current suspicions (reports that a node is unreachable).
-   *
-   * A suspicion is left out if this node is connected to the suspected node, which is then evidently reachable. The
-   * exception is a suspicion against `peer` itself. That one is always sent, so that `peer` can refute it.
+   * Sends `peer` the current suspicions (reports that a node is unreachable):
+   * - A suspicion against `peer` itself is always sent, so that `peer` can refute it.
+   * - Any other suspicion is left out if this node is connected to the suspected node, which is then evidently
+   *   reachable.
    */
   sendSuspicionsTo(peer: PeerId): void {
     const all = this.#suspicions.report(this.#now()).map(({ key }) => key)
@@ -164,10 +165,12 @@ export class PeerFailureDetector {
     const { endpoint, state } = this.#node
     const key = keyOf(peer)
     const now = this.#now()
-    // Make no report if this node has no neighbours, already suspects the peer, or has reached the rate limit.
-    //
-    // Also make none if `#latest` returns undefined, as it does for a peer that runs release 0.1.0. Such a peer cannot
-    // refute a report that it has failed, so it must never be reported.
+    // Make no report in any of these cases:
+    // - This node has no neighbours.
+    // - `#latest` returns undefined, as it does for a peer that runs release 0.1.0. Such a peer cannot refute a report
+    //   that it has failed, so it must never be reported.
+    // - This node already suspects the peer.
+    // - This node has reached the rate limit for these reports.
     if (this.#neighbours().size === 0 || this.#latest(key) === undefined || this.#suspicions.has(key) || this.#undialable.nextAt() > now)
       return
     this.#undialable.spend(now)
@@ -240,11 +243,10 @@ export class PeerFailureDetector {
    */
   #refute(statement: string): void {
     const { endpoint, state, log, scope } = this.#node
-    // Decide whether this report has already been answered, so that the entry need not be renewed again. Both of these
-    // must hold:
-    // 1. This node's current entry is newer than the version that the report names.
-    // 2. This node has refuted a suspicion within the last `ECHO_MS`. The report is then probably a late copy of that
-    //    one.
+    // Decide whether this node has already refuted this report, and so need not renew its entry again. It assumes so if
+    // both of these hold:
+    // 1. Its current entry is newer than the version that the report names.
+    // 2. It has refuted a report within the last `ECHO_MS`. This report is then probably a late copy of that one.
     //
     // The first condition alone is not enough. The newer entry may have reached no peer, for example if this process
     // was paused.

@@ -38,9 +38,9 @@ const RATE_LIMIT = { burst: MAX_SUSPICIONS_PER_MESSAGE, everyMs: 50 }
  */
 export class SuspicionGossip {
   /**
-   * Callback for suspicions (reports that a peer is unreachable) that this node has received. It must return the hashed
-   * ids of the reported peers that this node did not already suspect. This class then forwards the reports about those
-   * peers to other nodes.
+   * Callback for the suspicions (reports that a peer is unreachable) that this node receives. Its result selects the
+   * suspicions that this class forwards to other nodes. It must return the hashed ids of the reported peers that this
+   * node did not already suspect.
    */
   onReceived: (suspicions: readonly ReportedSuspicion[]) => readonly string[] = () => []
   readonly #node: DiscoveryContext
@@ -103,9 +103,10 @@ export class SuspicionGossip {
   }
 
   /**
-   * Forgets the peers that are no longer connected. A gossip neighbour is forgotten as soon as it is lost. But this
-   * class also keeps records of peers that are not neighbours, and without this method those records would stay
-   * forever.
+   * Drops the records of all peers that are no longer connected.
+   *
+   * `forget` is not enough, because it is called only when a gossip neighbour is lost. This class also keeps records of
+   * peers that are not neighbours, and those would stay forever.
    */
   prune(): void {
     const connected = this.#node.endpoint.connections.value

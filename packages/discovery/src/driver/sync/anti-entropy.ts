@@ -16,9 +16,9 @@ const MAX_NEIGHBOUR_SYNCS = 8
  */
 const NEIGHBOUR_DELAY_MS = 100
 /**
- * Number of other neighbours with which this node syncs its catalog after a sync has brought new information. This
- * spreads the information through the network. The node first waits `SPREAD_MS`, so that information from several syncs
- * is passed on together.
+ * Number of neighbours to which this node passes on new information. When a catalog sync has brought something new, the
+ * node syncs with this many other neighbours. It first waits `SPREAD_MS`, so that information from several syncs is
+ * passed on together.
  */
 const SPREAD = 2
 const SPREAD_MS = 100

@@ -31,9 +31,11 @@ export class DetailsFetcher {
    */
   want(head: Head, from: PeerId): void {
     const { endpoint, metrics } = this.#node
-    // Fetch from the peer that forwarded the announcement. Also use the peer that the entry describes, but only if it
-    // is already connected. If nodes dialled that peer for the fetch, anyone could announce a victim's address and make
-    // all nodes dial it.
+    // The content can come from two peers: the one that forwarded the announcement, and the one that the entry
+    // describes.
+    //
+    // Use the second only if it is already connected, and never dial it for this. Otherwise an attacker could announce
+    // an entry with a victim's address, and all nodes would dial the victim.
     const sources = endpoint.connections.value.has(head.peerId) ? [from, head.peerId] : [from]
     const now = endpoint.clock.monotonic()
     if (this.#queue.add(head, sources, now)) this.#wakeAt(now + GATHER_MS)

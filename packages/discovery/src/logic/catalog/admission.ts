@@ -21,9 +21,10 @@ export interface AdmissionRules {
 export type AdmissionResult = 'new' | 'newer' | 'same' | 'older' | 'future' | 'stale'
 
 /**
- * Whether a peer's catalog entry, or its notice that it has left, is dated too far ahead of the local clock. Such a
- * date is refused on arrival. So if this returns true for a stored entry, the local clock has been set back since the
- * entry arrived.
+ * Whether a peer's catalog entry, or its notice that it has left, is dated too far ahead of the local clock.
+ *
+ * An entry with such a date is refused when it arrives. So if this function returns true for an entry that is already
+ * stored, the local clock must have been set back since that entry arrived.
  */
 export function isFuture({ updatedAt }: Pick<StatementVersion, 'updatedAt'>, now: number, rules: AdmissionRules): boolean {
   return updatedAt > now + rules.maxTimeDrift
@@ -43,8 +44,11 @@ export function admit(
   if (candidate.updatedAt < now - rules.purgeAfter) return 'stale'
   if (known === undefined) return 'new'
   // Handle a peer whose clock was ahead and has been set back. Its new entry must count as newer, although the stored
-  // entry has a later date. Two signs identify this case: `startedAt` has changed, and the stored entry is dated in the
-  // future. While `startedAt` stays the same, a peer's dates only increase, so the normal comparison below works.
+  // entry has a later date.
+  //
+  // This case is recognized by two signs: the stored entry is dated in the future, and the peer's start time
+  // (`startedAt`) has changed. Entries with the same `startedAt` need no special handling, because their dates only
+  // increase.
   if (candidate.startedAt !== known.startedAt && isFuture(known, now, rules)) return 'newer'
   const order = compareStatementVersions(candidate, known)
   return order > 0 ? 'newer' : order === 0 ? 'same' : 'older'

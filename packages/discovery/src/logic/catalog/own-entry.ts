@@ -8,9 +8,12 @@ import type { Details } from './statement.ts'
 /**
  * Limit on how far rapid changes may push the timestamp of this node's catalog entry ahead of the clock, in ms.
  *
- * Each change normally raises the timestamp by at least 1 ms, so more than one change per ms makes it outrun the clock.
- * Once the timestamp is this far ahead, a change raises it only if the current version of the entry has been signed.
- * Peers cannot have seen an unsigned version, so its timestamp can be reused.
+ * Each change normally raises the timestamp by at least 1 ms. With more than one change per ms, the timestamp outruns
+ * the clock.
+ *
+ * At this limit, a change reuses the current timestamp if the current version of the entry has not been signed yet.
+ * That is safe, because peers cannot have seen an unsigned version. If the version has been signed, the timestamp is
+ * still raised.
  */
 const MAX_LEAD_MS = 1000
 
@@ -153,8 +156,8 @@ export class OwnEntry {
    * Tries to make this node's catalog entry newer than a conflicting entry, whose date is `updatedAt`. Returns whether
    * this node's entry is now the newer one.
    *
-   * The attempt fails if the conflicting entry is dated too far in the future. The method does not raise the date
-   * beyond `limit`, the latest date that peers accept.
+   * The method does not raise the entry's date beyond `limit`, the latest date that peers accept. The attempt therefore
+   * fails if the conflicting entry is dated too far in the future.
    */
   overtake(updatedAt: number, now: number, limit: number): boolean {
     if (this.#updatedAt > updatedAt) return true
@@ -191,9 +194,11 @@ export class OwnEntry {
 
   #nextVersion(now: number): number {
     if (this.#updatedAt > now + this.#rules.maxTimeDrift + MAX_LEAD_MS) {
-      // The last entry is dated far in the future, so the clock was ahead and has since been corrected. Peers have
-      // refused the entries with such dates. Start again from the current time, and reset `startedAt` as if the node
-      // had restarted.
+      // This node's last catalog entry is dated far in the future. That means that the clock was ahead and has since
+      // been corrected. Peers refuse entries with such dates, so go back to the current time.
+      //
+      // Also reset `startedAt`, as if the node had restarted. A peer that does hold the future-dated entry then accepts
+      // the new one, despite its earlier date.
       this.#startedAt = now
       return now
     }

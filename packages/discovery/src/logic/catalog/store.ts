@@ -54,19 +54,19 @@ export class Store {
   readonly #unsigned = new Map<PeerId, PeerEntry>()
   readonly #unreachable = new Set<PeerId>()
   /**
-   * Substitute dates for stored catalog entries and departure notices that are dated in the future. Such dates appear
-   * when the local clock is set back, and they would delay expiry.
+   * Substitute dates for stored catalog entries and departure notices that are dated in the future. That happens when
+   * the local clock is set back. Expiry is computed from the date, so these entries and notices would expire too late.
    *
-   * The substitute is the time at which this node noticed the future date. Expiry is computed from the substitute until
-   * the clock catches up with the real date.
+   * The substitute is the time at which this node noticed the future date. It is used for computing expiry until the
+   * clock catches up with the real date.
    */
   readonly #redated = new WeakMap<Head, number>()
   /**
-   * An upper bound on the dates of all stored catalog entries and departure notices of other peers. If this bound lies
-   * in the future, the local clock has been set back.
+   * An upper bound on the dates of all stored catalog entries and departure notices of other peers. It is used to
+   * detect that the local clock has been set back: the bound then lies in the future.
    *
-   * An entry that was already found to be dated in the future does not count with its own date, but with the substitute
-   * date in `#redated`.
+   * Once an entry has been found to be dated in the future, it gets a substitute date in `#redated`. The bound then
+   * uses that date instead of the entry's own.
    */
   #latestDate = Number.NEGATIVE_INFINITY
   #bytes = 0
@@ -166,9 +166,8 @@ export class Store {
   /**
    * Removes entries older than `purgeAfter`, and returns them.
    *
-   * Also removes departures (records that a peer has left) that are no longer needed. A departure keeps a late copy of
-   * the peer's earlier entry from being accepted again. It can go once such a copy would be refused anyway for being
-   * too old.
+   * Also removes old departures. A departure records that a peer has left, so that a late copy of the peer's entry is
+   * not accepted again. It is no longer needed once such a copy would be refused anyway for being too old.
    */
   purge(now: number): PeerEntry[] {
     const stale: PeerEntry[] = []
@@ -218,8 +217,8 @@ export class Store {
    * Whether the store has room for a peer that it does not hold yet. `head` is either the peer's catalog entry or its
    * departure (the notice that it has left). Entries and departures have separate limits.
    *
-   * When the store is at its limit on departures, it refuses the departure of an unknown peer. Making room would mean
-   * evicting the departure of a peer that this node did know.
+   * At the limit on departures, the store does not evict an older departure to make room. That would give up the
+   * departure of a peer that this node knew, in favour of one that it did not know.
    */
   #hasRoomFor(head: Head): boolean {
     if (head.details === undefined) return this.#departed.size < this.#rules.maxDeparted
@@ -254,8 +253,9 @@ export class Store {
   /**
    * Returns the time until which the store keeps a peer's entry, or its departure (a signed notice that it has left).
    *
-   * A departure is kept `maxTimeDrift` longer than an entry, because it stops a late copy of the peer's earlier entry
-   * from bringing the peer back. After that extra time, such a copy is refused anyway for being too old.
+   * A stored departure stops a late copy of the peer's earlier entry from bringing the peer back. It must therefore
+   * stay until such a copy would be refused anyway for being too old. For that, a departure is kept `maxTimeDrift`
+   * longer than an entry.
    */
   #lastMoment(head: Head): number {
     return this.#dateOf(head) + this.#rules.purgeAfter + (head.details === undefined ? this.#rules.maxTimeDrift : 0)

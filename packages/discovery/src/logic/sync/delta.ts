@@ -26,9 +26,10 @@ export interface SummaryItem {
 }
 
 /**
- * A request for one peer's signed catalog entry. `key` is that peer's hashed id. `details` is the digest of the entry's
- * content in the version that the requester already has. If the requested entry still has that content, the reply omits
- * the content.
+ * A request for one peer's signed catalog entry. `key` is that peer's hashed id.
+ *
+ * The requester may already have an older version of the entry. `details` is the digest of that version's content. If
+ * the content has not changed since, the reply omits it.
  */
 export interface WantedStatement {
   readonly key: string

@@ -16,8 +16,8 @@ const hashes = new MemoCache<Uint8Array>(1024)
  */
 export interface CatalogDigest {
   /**
-   * Records the id that identifies the current version of a peer's catalog entry, or of its notice that it has left.
-   * `key` is the hash of the peer id.
+   * Records which version of a peer's catalog entry is current. `key` is the hash of the peer id, and `id` identifies
+   * the version. For a peer that has left, `id` identifies its departure notice instead.
    */
   set(key: string, id: UniqueId): void
   delete(key: string): void

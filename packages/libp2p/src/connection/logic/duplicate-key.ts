@@ -8,10 +8,11 @@ const MAX_PEERS = 4096
  */
 const MAX_FORMER = 3
 /**
- * Maximum number of times that a peer id that is already connected may connect again with an outdated incarnation id.
+ * Maximum number of times that a connected peer may be replaced by a connection with one of its earlier incarnation
+ * ids.
  *
- * A node chooses a new random incarnation id whenever it starts. If an earlier id comes back, two running nodes
- * probably share one secret key, and thus one peer id. Such connections are handled as follows:
+ * A node chooses a new random incarnation id whenever it starts, so an earlier id should never come back. If one does,
+ * two running nodes probably share one secret key, and thus one peer id. Such connections are handled as follows:
  * - The first is accepted, because it does not yet prove a shared key.
  * - The second and third are accepted, so that each of the two nodes can be told about the shared key.
  * - Further ones are refused.
@@ -26,9 +27,12 @@ interface Incarnations {
 }
 
 /**
- * Detects two running nodes that use the same secret key. Each node sends a random incarnation id, which changes when
- * it restarts. If an old id reconnects after a newer id has replaced it, two processes must be running. Without this
- * check, they would replace each other's connection forever.
+ * Detects two running nodes that use the same secret key. Such nodes have the same peer id, so without this check they
+ * would replace each other's connection forever.
+ *
+ * Each node picks a random id (its incarnation) at startup, and sends it when it connects. After an ordinary restart,
+ * the old id never appears again. So if an old id reconnects after a newer id has replaced it, two processes must be
+ * running.
  */
 export class DuplicateKeyDetector {
   readonly #peers = new Map<PeerId, Incarnations>()

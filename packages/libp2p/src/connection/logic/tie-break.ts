@@ -5,14 +5,13 @@
 // so until then a connection can be dropped without losing data. A node numbers its hellos, and has at most one
 // unanswered hello per peer.
 //
-// When both nodes send a hello at the same time, the connection dialled by the node with the smaller id wins. Call that
-// node A, and the other one B:
+// Normally a new hello means that its sender has lost the existing connection, so the new connection replaces it.
+//
+// The exception is when both nodes send a hello at the same time. The connection dialled by the node with the smaller
+// id then wins. Call that node A, and the other one B:
 // 1. A receives B's hello, but does not answer it while its own hello is unanswered.
 // 2. B receives A's hello, acks it, and drops its own dial.
 // 3. The ack carries the number of B's last hello. A ignores B's hellos up to that number.
-//
-// In all other cases, a new hello means that its sender has lost the existing connection, so the new connection
-// replaces it.
 
 /** The id by which the connection manager identifies a connection. */
 export type ConnectionKey = string
@@ -35,11 +34,11 @@ export interface Current {
   readonly key: ConnectionKey
   readonly incarnation: string
   /**
-   * The highest sequence number of the peer's hellos that this node no longer accepts. A hello is the first frame of
-   * each connection that the peer dials, and the peer numbers its hellos in order.
+   * The sequence number up to which this node rejects the peer's hellos. A hello is the first frame of each connection
+   * that the peer dials, and the peer numbers its hellos in order.
    *
-   * Hellos up to this number belong to dials that the current connection has made unnecessary. If such a hello arrives
-   * late, its connection is dropped.
+   * Hellos up to and including this number belong to dials that the current connection has made unnecessary. If such a
+   * hello arrives late, its connection is dropped.
    */
   readonly floor: number
 }

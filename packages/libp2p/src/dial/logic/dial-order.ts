@@ -52,10 +52,15 @@ export function spreadByDistance(addresses: readonly string[], max: number): str
 }
 
 /**
- * Sorts a peer's addresses for dialling: local and private ones first, relays last. Among local and private addresses
- * TLS comes first, because it is faster. Among public addresses QUIC comes first, because it copes with packet loss and
- * NATs. Within a transport, IPv6 precedes IPv4, and ties keep their order. Drops undialable addresses, and returns at
- * most `MAX_CANDIDATES`.
+ * Sorts a peer's addresses for dialling. Drops undialable addresses, and returns at most `MAX_CANDIDATES`.
+ *
+ * The sort criteria are, in order:
+ * 1. Distance: local and private addresses come first, and relays last.
+ * 2. Transport: among local and private addresses, TLS comes first because it is faster. Among public addresses, QUIC
+ *    comes first because it copes with packet loss and NATs.
+ * 3. IP version: IPv6 precedes IPv4.
+ *
+ * Addresses that tie keep their order.
  */
 export function dialOrder(addresses: readonly string[]): string[] {
   const dialable = addresses.filter((address) => !isUnspecified(address) && !isZoneless(address))

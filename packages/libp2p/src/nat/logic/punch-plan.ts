@@ -3,11 +3,12 @@ import type { PeerId } from '@mosaik/core'
 /** Time after an unsuccessful hole punch before the next one for the same peer, ms. */
 export const PUNCH_INTERVAL = 30_000
 /**
- * Hop limits (TTL) of the hole-punching datagram. Successive attempts alternate between them.
+ * The two hop limits (TTL) of the hole-punching datagram, whose job is to open this node's NAT for the peer. Successive
+ * attempts alternate between the two.
  *
- * - With the low limit, the datagram should open this node's NAT but expire before it reaches the peer's NAT. Some NATs
- *   remember an unsolicited datagram. If the peer's NAT did so, it would send the peer's own datagrams from a different
- *   port than this node expects.
+ * - The low limit should make the datagram expire after this node's NAT, but before the peer's NAT. Some NATs remember
+ *   an unsolicited datagram, and then use a different public port for traffic to its sender. The peer's datagrams would
+ *   then come from a port that this node does not expect.
  * - The high limit is for a node that is more than a few routers away from its own NAT. With the low limit, its
  *   datagram would expire before opening that NAT.
  */
@@ -37,9 +38,10 @@ export interface PunchPlan {
    */
   nextHopLimit(peer: PeerId, now: number): number | undefined
   /**
-   * Records a successful hole punch, and allows the next punch for this peer without delay. Punches are normally
-   * rate-limited, because the address that a peer gives could be false. A success shows that the address was the peer's
-   * own.
+   * Records a successful hole punch, and allows the next punch for this peer without delay.
+   *
+   * Punches are normally rate-limited, because they send datagrams to an address that the peer has named, which could
+   * be someone else's. A success shows that the address was the peer's own.
    */
   succeeded(peer: PeerId): void
   /** Records that a punched connection has broken. */

@@ -12,9 +12,11 @@ export const PUBLIC_PROTOCOL = '/ipfs/kad/1.0.0'
 export const RECORD_VALIDITY: number = 10 * 60_000
 
 /**
- * Interval at which this node renews a record in the public DHT, ms. Renewals are rare, because each one costs about 50
- * dials. They must still come before anything expires: that DHT keeps a record for two days, but the addresses of the
- * record's provider for only one day.
+ * Interval at which this node renews a record in the public DHT, ms. It is long because each renewal costs about 50
+ * dials.
+ *
+ * It must stay below one day. The public DHT keeps the record itself for two days, but keeps the addresses of the node
+ * that published it for only one day.
  */
 const PUBLIC_RENEWAL = 12 * 60 * 60_000
 

@@ -95,14 +95,14 @@ class KadRendezvous implements RendezvousSession {
   readonly #background: readonly Promise<void>[]
   readonly #own: PublishedRecords
   /**
-   * A function that makes this node stop tolerating failed handshakes. Call it when the node leaves the DHT.
+   * A function that makes this node close connections with a failed handshake again. Call it when the node leaves the
+   * DHT.
    *
    * Mosaik normally closes a connection on which its own handshake fails. But a DHT may include nodes of other
-   * networks, which cannot pass that handshake. While this node is in the DHT, it therefore keeps such connections
-   * open.
+   * networks, which cannot pass that handshake. So while this node is in the DHT, it keeps their connections open.
    *
-   * Connections to nodes of other networks are still closed if this node uses the private DHT and requires a network
-   * secret.
+   * The exception is the private DHT of a network that requires a secret. There, connections to nodes of other networks
+   * are closed as usual.
    */
   readonly #stopTolerating: () => void
   readonly #releaseRecords: () => void
@@ -125,8 +125,10 @@ class KadRendezvous implements RendezvousSession {
 
   async provide(key: UniqueId, options?: WaitOptions): Promise<void> {
     this.#admit('provide', options)
-    // Skip publishing if the published record is still current. Also skip it if this node has no address and is not
-    // waiting for one from a relay, because DHT servers drop a record without addresses.
+    // Skip publishing in two cases:
+    // - The record that this node has already published is still current.
+    // - This node has no address, and is not waiting for one from a relay. DHT servers would drop a record without
+    //   addresses.
     if (this.#own.isCurrent(key) || (this.#own.addresses.length === 0 && !this.#own.isWaiting)) return
     const { serve, name } = this.#settings
     const cid = await cidOf(key)

@@ -31,9 +31,9 @@ export function createIdentify(host: ServiceHost): Identify {
     const [{ identify, identifyPush }, { ping }] = await Promise.all([import('@libp2p/identify'), import('@libp2p/ping')])
     await host.recordProtocols()
     const asker = identify({ timeout: IDENTIFY_TIMEOUT })(components)
-    // libp2p's identify-push service tells peers when this node's addresses or protocols change. Its automatic pushes
-    // are turned off, and `onUpdate` below schedules them instead. The service's own debounce timer would keep the
-    // process alive after the service has stopped.
+    // libp2p's identify-push service tells peers when this node's addresses or protocols change. Turn off its automatic
+    // pushes, because their debounce timer would keep the process alive after the service has stopped. `onUpdate` below
+    // schedules the pushes instead.
     const pusher = identifyPush({ timeout: IDENTIFY_TIMEOUT, runOnSelfUpdate: false, debounce: 0 })(components)
     const onUpdate = (): void => {
       cancelPush()

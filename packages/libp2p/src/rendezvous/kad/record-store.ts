@@ -25,8 +25,10 @@ interface Entry {
 }
 
 /**
- * Creates the bounded in-memory store for the records that peers put into the DHT. It never returns an expired record,
- * whereas kad-dht itself expires records after days and checks only once an hour.
+ * Creates the bounded in-memory store for the records that peers put into the DHT.
+ *
+ * The store enforces expiry itself, and never returns an expired record. kad-dht's own expiry is too slow: it keeps
+ * records for days, and checks them only once an hour.
  */
 export function createRecordStore(limits: RecordStoreLimits, now: () => number): Datastore {
   const entries = new Map<string, Entry>()

@@ -166,9 +166,10 @@ class MainlinePeers implements PeerSource {
   /**
    * Publishes this node's record (its addresses) in the DHT. Returns false if a write failed.
    *
-   * It first reads the node's own DHT key, and the keys (slots) that all nodes of the network share. It then writes the
-   * record under its own key if it is missing or outdated there, and under the shared key that `chooseSlot` picks, if
-   * any.
+   * A record can be stored under the node's own DHT key, and under a few keys (slots) that all nodes of the network
+   * share. This method reads all of these keys, and then writes the record:
+   * - under the node's own key, if the record there is missing or outdated;
+   * - under the slot that `chooseSlot` picks, if it picks one.
    */
   async #round(dht: MainlineDht, addresses: readonly string[]): Promise<boolean> {
     const { id, clock, prng } = this.#host

@@ -32,7 +32,7 @@ export class Mux implements PipeSource, PipeHost, MuxFrameHandler {
   readonly #waiting: Fifo<() => void> = createFifo()
   /**
    * `#next` is the id of the next stream that this side opens. `#latest` is the highest stream id that the peer has
-   * used. The dialer uses odd ids.
+   * used. The dialer of the connection uses odd ids, and the other side even ones.
    */
   #next: number
   #latest: number
@@ -55,8 +55,9 @@ export class Mux implements PipeSource, PipeHost, MuxFrameHandler {
       const { promise, resolve } = Promise.withResolvers<void>()
       this.#waiting.push(resolve)
       await raceSignal(promise, signal).catch((error: Error) => {
-        // This caller has aborted, but it is still in `#waiting` and will be woken when a stream becomes free. Wake the
-        // next caller at that point, so that the free stream does not go unused.
+        // This caller has aborted, but its entry is still in `#waiting`. When a stream becomes free, that entry is
+        // woken although nobody waits on it. Pass the wake-up on to the next caller, so that the free stream does not
+        // go unused.
         void promise.then(() => this.#waiting.shift()?.())
         throw error
       })

@@ -10,8 +10,10 @@ export const MAX_STREAM_WINDOW: number = 2 * 1024 * 1024
 /** Size of the send queue at which the writer must wait, bytes. */
 const HIGH_WATER_BYTES = 256 * 1024
 /**
- * Threshold above which a stream counts as a bulk transfer and gets lower priority, in bytes. What counts is the data
- * that the stream has queued, plus the data that it has sent since the connection's last ping (`Mark` frame).
+ * Number of bytes above which a stream counts as a bulk transfer, and gets lower priority.
+ *
+ * The threshold applies to the sum of two amounts: the data that the stream has queued, and the data that it has
+ * recently sent. "Recently" means since the connection's last ping (`Mark` frame).
  */
 const BULK_BYTES = 16 * 1024
 /**

@@ -15,11 +15,11 @@ export const MIN_FLIGHT_BYTES: number = 512 * 1024
 export const MAX_FLIGHT_BYTES: number = 16 * 1024 * 1024
 
 /**
- * Queueing delay that is tolerated, ms. The queueing delay is how much longer a ping's round trip takes than the
- * shortest recent one.
+ * Queueing delay that is always tolerated, ms. The queueing delay is a ping's round-trip time minus the shortest recent
+ * round-trip time.
  *
- * The limit on bulk data in flight grows only while the queueing delay is below `TOLERATED_MS` plus half of that
- * shortest round trip.
+ * The limit on bulk data in flight grows only while the queueing delay is small: below `TOLERATED_MS` plus half of the
+ * shortest round-trip time. For example, if the shortest round trip takes 10 ms, the delay must be below 6 ms.
  */
 const TOLERATED_MS = 1
 /**
@@ -37,11 +37,9 @@ export interface Flight {
 export const NO_FLIGHT: Flight = Object.freeze({ limit: MIN_FLIGHT_BYTES, quickest: Number.POSITIVE_INFINITY })
 
 /**
- * Returns the new limit on bulk data in flight, after the peer has answered a ping. A slow answer lowers the limit. A
- * fast answer raises it, but only if `full` is true.
- *
- * `ms` is the ping's round-trip time. `full` says whether the data in flight has reached the limit since the previous
- * answer.
+ * Returns the new limit on bulk data in flight, after the peer has answered a ping. `ms` is the ping's round-trip time.
+ * - A slow answer lowers the limit.
+ * - A fast answer raises it, but only if the data in flight has reached the limit since the previous answer (`full`).
  */
 export function afterEcho({ limit, quickest }: Flight, ms: number, full: boolean): Flight {
   const best = Math.min(quickest * FORGET, ms)
@@ -70,9 +68,10 @@ export interface SendSource {
    */
   isBulk(lap: number): boolean
   /**
-   * Adds this stream's next data frame to `batch`. If that frame holds the stream's last data, also adds the frame that
-   * ends the stream. Returns true if the stream can send more. `lap` is the number of pings that the connection has
-   * sent so far, as in `isBulk`.
+   * Adds this stream's next data frame to `batch`, and returns true if the stream can send more. After the stream's
+   * last data, it also adds the frame that ends the stream.
+   *
+   * `lap` is the number of pings that the connection has sent so far; see `isBulk` for its use.
    */
   write(batch: FrameBatch, lap: number): boolean
 }
@@ -177,7 +176,10 @@ export class MuxSender {
     this.#schedule()
   }
 
-  /** Sends a ping (`Mark` frame) with the next batch. Otherwise pings are sent only after a certain amount of data. */
+  /**
+   * Sends a ping (`Mark` frame) with the next batch of frames. Without a call to this method, a ping is sent only after
+   * a certain amount of data.
+   */
   mark(): void {
     this.#isAsking = true
     this.#schedule()

@@ -3,9 +3,9 @@ export interface QuicLimits {
   /**
    * Idle timeout of a connection, ms.
    *
-   * Detecting a killed peer takes up to `idleMs` plus one keep-alive interval. First, up to one interval passes before
-   * this node sends its next keep-alive. That first unanswered keep-alive restarts the idle timer, which then runs for
-   * the whole `idleMs`.
+   * Detecting a killed peer takes up to one keep-alive interval longer than this. The reason is that the first
+   * unanswered keep-alive restarts the idle timer, and this node may send it up to one interval after the peer has
+   * died.
    */
   readonly idleMs: number
   /** Longest time that a closing listener spends notifying its peers, ms. */

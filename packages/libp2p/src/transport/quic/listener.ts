@@ -84,9 +84,11 @@ export class QuicListener extends TypedEventEmitter<ListenerEvents> implements L
   }
 
   /**
-   * Makes sure that the listener can accept new connections. In the native QUIC binding, each handshake occupies one
-   * pending accept call until it finishes. So this method starts calls until there is one for each unfinished
-   * handshake, plus `limits.handshakes` spare ones for new peers. Returns the number of unfinished handshakes.
+   * Makes sure that the listener can accept new connections, and returns the number of unfinished handshakes.
+   *
+   * In the native QUIC binding, each handshake occupies one pending accept call until it finishes. So this method
+   * starts accept calls until there is one for each unfinished handshake, plus `limits.handshakes` spare ones for new
+   * peers.
    */
   #provide(server: NativeServer): number {
     if (this.#server !== server) return 0

@@ -118,9 +118,11 @@ export function loadNative(platform: string = process.platform, arch: string = p
 const unavailable = (message: string, cause?: unknown): MosaikError => new MosaikError('ERR_QUIC_UNAVAILABLE', message, { cause })
 
 /**
- * Falls back to TCP if QUIC's native binary is missing: removes the QUIC addresses from `listen` and logs a warning. If
- * `listen` has no TCP address, the options are returned unchanged, and the endpoint fails to start with
- * `ERR_QUIC_UNAVAILABLE`.
+ * Falls back to TCP if QUIC's native binary is missing. It then removes the QUIC addresses from `listen`, and logs a
+ * warning.
+ *
+ * The fallback needs a TCP address in `listen`. Without one, the options are returned unchanged, and the endpoint later
+ * fails to start with `ERR_QUIC_UNAVAILABLE`.
  */
 export function withoutUnavailableQuic(options: ResolvedOptions): ResolvedOptions {
   const listen = options.listen.filter((address) => !address.includes('/quic-v1'))

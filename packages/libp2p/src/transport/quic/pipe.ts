@@ -272,9 +272,9 @@ export function quicStreams(native: NativeConnection): PipeSource {
 /**
  * Accepts the streams that the peer opens, and passes each one to `onPipe`.
  *
- * Several calls of `native.inboundStream()` may be pending at once. One call yields at most one stream per event-loop
- * iteration. With only one pending call, a busy node would need seconds to accept a burst of streams. So the number of
- * pending calls starts at one, and grows with the number of open streams.
+ * Each call of `native.inboundStream()` accepts one stream. If the calls were made one after another, only one stream
+ * would be accepted per event-loop iteration, and a busy node would need seconds for a burst of streams. So this
+ * function keeps several calls pending. Their number starts at one, and grows with the number of open streams.
  */
 function acceptAll(native: NativeConnection, onPipe: (pipe: Pipe) => void): void {
   let open = 0

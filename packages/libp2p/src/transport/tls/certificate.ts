@@ -4,9 +4,11 @@ import { publicKeyFromProtobuf, publicKeyToProtobuf } from '@libp2p/crypto/keys'
 import type { PeerId, PrivateKey } from '@libp2p/interface'
 import { peerIdFromPublicKey } from '@libp2p/peer-id'
 
-// Creates and verifies certificates according to libp2p's TLS specification. A certificate is self-signed with a fresh
-// key. Its extension carries the node's public key and the node's signature of the fresh key. `@libp2p/tls` does the
-// same, but takes 0.2 s to load and 6 ms to check each certificate.
+// This file creates and verifies certificates according to libp2p's TLS specification. `@libp2p/tls` does the same, but
+// is too slow: it takes 0.2 s to load, and 6 ms to check each certificate.
+//
+// A certificate is self-signed with a fresh key, not with the node's own key. An extension ties the certificate to the
+// node. It carries the node's public key, and the node's signature of the fresh key.
 
 const SIGNED_PREFIX = Buffer.from('libp2p-tls-handshake:')
 const TAG = {

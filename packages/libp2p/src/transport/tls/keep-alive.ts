@@ -20,9 +20,9 @@ const [MANY, FEW] = [16, 4]
  * Returns the next interval between keep-alive checks, ms. `traffic` is the number of reads and writes in the last
  * interval.
  *
- * A check pings the peer only if the whole interval was silent. So this function lengthens or shortens the interval
- * until several messages normally fall within it. An ordinary gap between two messages then triggers no ping, and pings
- * add little traffic.
+ * The interval is doubled if there was little traffic, and halved if there was much. The aim is an interval that
+ * normally contains several messages. A check pings the peer only if the whole interval was silent. With such an
+ * interval, an ordinary gap between two messages triggers no ping, so pings add little traffic.
  */
 function nextInterval(interval: number, traffic: number): number {
   if (traffic < FEW) return Math.min(QUIET_MS, interval * 2)
@@ -39,9 +39,11 @@ export interface KeepAliveInit {
   /**
    * True on the side that dialled the connection. On a connection with little traffic, only this side sends pings.
    *
-   * It sends a ping when it has sent data and heard nothing back. If the other side followed the same rule, the pings
-   * would never stop. That side's reply to a ping is data that gets no answer, so it would send a ping of its own, and
-   * so on.
+   * The dialer sends a ping when it has sent data and heard nothing back. If both sides did that, the pings would never
+   * stop:
+   * 1. A pings B, and B replies.
+   * 2. B's reply is data that gets no answer, so B pings A.
+   * 3. A's reply gets no answer either, so A pings B again.
    */
   readonly isDialer: boolean
   /** Pings the peer's process. */

@@ -95,9 +95,9 @@ export function withTls(given: Listener, acceptor: TlsAcceptor): Listener {
       .once('close', gone)
     socket.setTimeout(HANDSHAKE_MS, () => socket.destroy())
   }
-  // Make this process own its listening socket. In a node:cluster worker, the socket would belong to the primary
-  // process unless `listen` gets `exclusive: true`. libp2p passes no listen options for Unix sockets, so wrap `listen`
-  // to add that option to every call.
+  // Wrap `listen` so that every call has the option `exclusive: true`, which makes this process own its listening
+  // socket. Without it, the socket of a node:cluster worker would belong to the primary process. The wrapper is needed
+  // because libp2p passes no listen options for Unix sockets.
   const listen = server.listen.bind(server)
   Object.assign(server, { listen: (options: ListenOptions, done: () => void) => listen({ ...options, exclusive: true }, done) })
   server.removeAllListeners('connection').on('connection', onSocket)
@@ -106,9 +106,9 @@ export function withTls(given: Listener, acceptor: TlsAcceptor): Listener {
   return Object.assign(listener, {
     getAddrs: () => {
       const bound = server.address()
-      // Expand a wildcard address (such as 0.0.0.0) to the addresses of the network interfaces here, instead of leaving
-      // that to libp2p's `getAddrs`. That method throws if listing the interfaces fails, and libp2p sometimes calls it
-      // from a timer.
+      // Do not call libp2p's `getAddrs` for a wildcard address such as 0.0.0.0. That method throws if the network
+      // interfaces cannot be listed. libp2p sometimes asks for the addresses from a timer, where nothing would catch
+      // the error. `wildcardAddresses` also returns the interfaces' addresses, but does not throw in that case.
       const addresses = typeof bound === 'object' && bound !== null && isWildcard(bound.address) ? wildcardAddresses(bound) : getAddrs()
       return [...addresses, ...addresses.filter((address) => TCP.exactMatch(address)).map((address) => address.encapsulate('/tls'))]
     },

@@ -125,12 +125,11 @@ function expectSoon(socket: Socket): void {
   const check = (): void => {
     if (socket.connecting) socket.destroy(new Error(`no answer over TCP within ${NEAR_MS} ms`))
   }
-  // Wait for the timeout in several short timer steps, instead of one long one. This prevents a false timeout when the
-  // event loop is blocked.
+  // Count the timeout in several short timer steps, so that a blocked event loop does not cause a false timeout.
   //
-  // The socket may connect during the block, but the runtime reports that only a few event-loop iterations later. A
-  // single timer would already be overdue by then, and `check` would run too early. With steps, even a long block uses
-  // up only one step, and the remaining steps give the runtime time to report the connection.
+  // If the socket connects while the event loop is blocked, the runtime reports that only a few iterations after the
+  // block. A single long timer would be overdue by then, so `check` would run first and destroy the socket. With steps,
+  // even a long block uses up only one step. The remaining steps give the runtime time to report the connection.
   //
   // A single timer followed by one `setImmediate` would be enough for Node, but Deno needs more event-loop iterations.
   let steps = 0
@@ -139,12 +138,14 @@ function expectSoon(socket: Socket): void {
 }
 
 /**
- * Calls `onStalled` if a TLS handshake is stuck because the network path drops its large packets. A timeout alone
- * cannot show this, because a handshake is also late when the peer is busy.
+ * Calls `onStalled` if a TLS handshake is stuck because the network path drops its large packets.
  *
- * To tell the two cases apart, this function opens a second TCP connection and ends it at once. The peer serves its
- * sockets in order. So by the time it closes the second connection, it has responded to any handshake that reached it.
- * If the handshake is still pending then, its packets were lost.
+ * A timeout alone cannot detect this, because a handshake is also late when the peer is merely busy. To tell the two
+ * cases apart:
+ * 1. This function opens a second TCP connection to the peer, and ends it at once.
+ * 2. It waits until the peer closes that connection too. The peer serves its sockets in order, so by then it has
+ *    responded to the handshake, if the handshake reached it.
+ * 3. If the handshake is still pending, the peer is not just busy: the handshake's packets were lost.
  */
 function detectStall(socket: TLSSocket, host: string, port: number, onStalled: () => void): void {
   enableTcpKeepAlive(socket)

@@ -19,8 +19,8 @@ export class ConfigMismatchDetector {
   }
 
   /**
-   * Warns if a peer seems to have configured `group` differently. The sign is that the peer's catalog entry lists a
-   * group with the same key, but a different id. (A group's id depends on its settings.)
+   * Warns if a peer seems to have joined `group` with different settings. A group's id depends on its settings, so such
+   * a peer's catalog entry lists a group with the same key but a different id.
    *
    * There is no warning if this node has joined that other group too, which `isJoined` checks.
    */

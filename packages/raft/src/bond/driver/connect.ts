@@ -35,9 +35,9 @@ export class BondDial {
   /**
    * Dials the peer. Never rejects.
    *
-   * Every dial has a random id. `seen` is the id of the peer's newest dial that this node has accepted, and is sent to
-   * the peer. If it differs from the id of the peer's own current dial, the two nodes have dialled each other at the
-   * same time.
+   * `seen` is sent to the peer, so that it can detect that both nodes have dialled each other at the same time. Every
+   * dial has a random id, and `seen` is the id of the newest dial that this node has accepted from the peer. If the
+   * peer's own current dial has a different id, the two dials have crossed.
    */
   async run(seen: bigint): Promise<BondDialResult> {
     const { endpoint, metrics } = this.#context

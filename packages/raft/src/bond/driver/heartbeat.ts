@@ -104,10 +104,12 @@ export class Heartbeat {
    * Builds the next heartbeat from the current state, or returns undefined if none is due. Heartbeats never pile up: at
    * most one is due at a time.
    *
-   * A heartbeat can also carry the status messages of groups. A group's status must not arrive before that group's
-   * handshake has finished, or the peer closes the link (bond). That could happen, because a heartbeat overtakes queued
-   * frames. So statuses are included only if `isCaughtUp` is true, which means that none of the link's own control
-   * frames, such as handshake frames, are still queued. Otherwise the statuses wait for a later heartbeat.
+   * The heartbeat also carries the pending status messages of groups, but only if `isCaughtUp` is true. That means that
+   * no frames that manage the link itself, such as handshake frames, are still queued. Otherwise the statuses wait for
+   * a later heartbeat.
+   *
+   * The reason is that a heartbeat overtakes queued frames. A group's status could then arrive before that group's
+   * handshake has finished, and the peer would close the link.
    */
   next(isCaughtUp: boolean): Beat | undefined {
     if (!this.#isDue) return undefined

@@ -43,10 +43,12 @@ class Retry {
 /**
  * Progress in opening one group's channel to the peer. The channels of all groups share one link to the peer (the
  * bond).
- * - `now`: the channel is up or being opened, or will be opened as soon as that link exists.
+ *
+ * `phase` says when this node attempts to open the channel:
+ * - `now`: the channel is up or being opened, or will be opened as soon as the link exists.
  * - `later`: the peer refused or did not respond. The next attempt follows after a backoff.
- * - `parked`: no attempt is planned, because both sides are observers (members that never vote). The side that stops
- *   being an observer makes the next attempt.
+ * - `parked`: no attempt is planned, because both sides are observers (members that never vote) and need no channel. If
+ *   one side stops being an observer, it makes the next attempt.
  */
 interface DesiredGroup {
   phase: 'now' | 'later' | 'parked'
@@ -114,9 +116,11 @@ class DesiredGroups {
   }
 
   /**
-   * Schedules another attempt to open the group's channel to this peer, after a backoff delay. No attempt is scheduled
-   * if the channel was closed because both nodes are observers (`BothObserve`). A call of the method `up` or `add` can
-   * cancel the attempt.
+   * Schedules another attempt to open the group's channel to this peer, after a backoff delay. A call of the method
+   * `up` or `add` can cancel the attempt.
+   *
+   * No attempt is scheduled if `reason` is `BothObserve`. Both nodes are then observers in the group, and have nothing
+   * to exchange.
    *
    * `upAt` is the time at which the previous channel became usable, or undefined if it never did.
    */
@@ -177,9 +181,11 @@ export class PeerState implements BondHost {
   readonly #redial: Retry
   #bond: PeerBond | undefined
   /**
-   * The record of the dial that created the current link (bond) to the peer: which side dialled, and the ids that were
-   * exchanged. If another dial arrives from the peer, as when both sides dial at the same time, this record decides
-   * which link is kept.
+   * A description of the dial that created the current link (bond) to the peer. It says which side dialled, and holds
+   * the ids that the two sides exchanged.
+   *
+   * It is needed when another dial arrives from the peer, for example because both sides dialled at the same time. This
+   * node then uses it to decide which of the two links to keep.
    */
   #origin: ExistingBond | undefined
   #dial: BondDial | undefined
@@ -348,8 +354,8 @@ export class PeerState implements BondHost {
     }
     if (this.#bond === undefined) this.#ensureDial()
     // Open the group's channel on the existing link to the peer. Only the node with the lower peer id may open
-    // channels. If that is the peer, `request` asks the peer to do it, and returns false. The peer may never respond,
-    // so schedule a retry now.
+    // channels. So if the peer has the lower id, `request` merely asks the peer to open the channel, and returns false.
+    // In that case, schedule a retry, because the peer may never respond.
     else if (!this.#bond.request(group)) this.#desiredGroups.later(group, undefined, undefined)
   }
 

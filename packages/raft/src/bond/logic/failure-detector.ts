@@ -10,21 +10,22 @@ interface Sent {
  */
 const MAX_UNANSWERED = 64
 /**
- * Amount of data between two extra heartbeats, in bytes. On a slow link, regular heartbeats would be delayed behind
- * large amounts of data, so the sender inserts an extra one after this many bytes. For the receiver, the arrival of
- * this much data also counts as a sign of life from the sender.
+ * Amount of data that counts as one sign of life, in bytes. On a slow link, regular heartbeats would be delayed behind
+ * large amounts of data, and a live peer would seem silent. To prevent that:
+ * - The sender inserts an extra heartbeat each time it has sent this many bytes.
+ * - The receiver treats the arrival of this many bytes as a sign of life from the sender.
  */
 const STRIDE_BYTES = 16 * 1024
 
 /**
  * Numbers the heartbeats of a bond (the link between two nodes), and measures how long the peer has been silent.
  *
- * A timer adds up the silence. If it fires late, this process was paused, which is not the peer's fault. So each firing
- * adds at most twice the timer's planned delay.
+ * Each time a timer fires, the elapsed time is added to the silence, but at most twice the timer's planned delay. A
+ * timer that fires later than that means that this process was paused, which must not count against the peer.
  *
- * On a slow link, heartbeats would be delayed behind large amounts of data. Each side therefore has another sign of
- * life:
- * - The sender of the data inserts extra heartbeats between the data. The receiver acknowledges them as they arrive.
+ * On a slow link, heartbeats would be delayed behind large amounts of data. So during a transfer, each side has another
+ * way to tell that its peer is alive:
+ * - The sender inserts extra heartbeats between the data, and gets an acknowledgement as each one arrives.
  * - The receiver counts the incoming data itself as a sign of life.
  *
  * A link that fails in only one direction is still detected, because the side that receives nothing ends the bond.
@@ -39,8 +40,8 @@ export class BondFailureDetector {
   /** Bytes sent since the last heartbeat. */
   #sentBytes = 0
   /**
-   * Bytes received from the peer since it last counted as alive. Once enough bytes have arrived, the peer counts as
-   * alive again, even without a heartbeat.
+   * Bytes received from the peer since its last sign of life. Receiving enough bytes is itself a sign of life, even if
+   * no heartbeat has arrived.
    */
   #receivedBytes = 0
 

@@ -28,9 +28,13 @@ export type HandshakePhase = 'opened' | 'answered' | 'proved' | 'up'
 export type HandshakeResult = 'ok' | 'invalid' | 'out of turn'
 
 /**
- * The handshake in which two peers prove to each other that they know a group's key. The messages are: open(nonce) →
- * answer(nonce, proof) → prove(proof) → up. The responder therefore sends its proof first. Neither side sends any state
- * of the group before it has verified the other side's proof.
+ * The handshake in which two peers prove to each other that they know a group's key. It has four messages:
+ * 1. `open`: the opener sends a nonce.
+ * 2. `answer`: the responder sends its own nonce and its proof.
+ * 3. `prove`: the opener sends its proof.
+ * 4. `up`: the responder confirms.
+ *
+ * Neither side sends any state of the group before it has verified the other side's proof.
  */
 export class Handshake {
   readonly #options: HandshakeOptions

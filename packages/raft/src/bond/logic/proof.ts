@@ -16,12 +16,15 @@ export interface ProofInput {
 const utf8 = new TextEncoder()
 
 /**
- * Computes the proof with which `prover` shows `verifier` that it knows the group's secret. The proof is a BLAKE3 hash,
- * keyed with the secret. It covers the protocol id, both peer ids, the network id, the group id and both nonces.
- * Strings are prefixed with their length; all other inputs have a fixed length.
+ * Computes the proof with which `prover` shows `verifier` that it knows the group's secret.
  *
- * A proof cannot be replayed by another peer, in the other direction, or later. The connection authenticates the peer
- * ids, and each nonce is used only once.
+ * The proof is a BLAKE3 hash, keyed with the secret. It covers the protocol id, both peer ids, the network id, the
+ * group id and both nonces. Strings are prefixed with their length; all other inputs have a fixed length.
+ *
+ * A proof cannot be replayed:
+ * - Another peer cannot use it, and it cannot be sent back in the other direction. It covers both peer ids, which the
+ *   connection authenticates.
+ * - It cannot be used again later, because each nonce is used only once.
  */
 export function proofOf(secret: Uint8Array, { networkId, groupId, prover, verifier, proverNonce, verifierNonce }: ProofInput): Uint8Array {
   const hash = blake3.create({ key: secret })

@@ -227,9 +227,11 @@ export class SendQueue {
   }
 
   /**
-   * Lets the channels take turns in sending large (bulk) frames. Adds `sent` to the bytes that the channel has sent in
-   * its current turn. Once these reach `pieceBytes`, the turn ends and the channel moves to the back of the line. A
-   * turn may consist of one fragment of a frame, or of several small frames.
+   * Records that a channel has sent `sent` more bytes of large (bulk) frames, and ends the channel's turn if it is used
+   * up.
+   *
+   * Channels take turns in sending bulk frames. A turn ends once the channel has sent `pieceBytes` in it, whether as
+   * one fragment of a frame or as several whole frames. The channel then moves to the back of the line.
    */
   #endTurn(channel: ChannelQueue, sent: number): void {
     channel.turn += sent

@@ -30,12 +30,14 @@ export interface IncomingStart {
  * Decides what to do with a peer's incoming dial when a link (bond) to that peer may already exist. `accept` replaces
  * the existing bond, and `refuse` rejects the dial.
  *
- * A peer dials only while it has no bond with this node. An incoming dial therefore normally means that the peer has
- * given up the existing bond, and the dial is accepted.
+ * Normally the dial is accepted. A peer dials only while it has no bond with this node, so it must have given up the
+ * existing one.
  *
- * The exception is that both nodes dialled at the same time. Each dial begins with a `start` frame. The dials were
- * simultaneous if the peer sent its `start` frame before it received this node's, and has not restarted. Both sides
- * then keep the bond that was dialled by the node with the lower peer id.
+ * The exception is when both nodes dialled at the same time. Both then keep the bond that was dialled by the node with
+ * the lower peer id.
+ *
+ * Two dials count as simultaneous if their opening `start` frames crossed: the peer sent its own before it received
+ * this node's. This does not apply if the peer has restarted in between.
  */
 export function resolveSimultaneousDial(
   existing: ExistingBond | undefined,

@@ -34,10 +34,11 @@ class Listener<T extends Waiter<T>> {
   first: T | undefined
   last: T | undefined
   /**
-   * Number of times that the signal will still be polled before it gets an event listener.
+   * Number of times that a timer will still poll the signal for an abort. At 0, polling has ended and `handle` has been
+   * added as the signal's event listener.
    *
-   * Adding a listener is slow. So when calls bring new signals at a high rate, a timer first checks each signal for an
-   * abort instead. The number is 0 once `handle` has been added as the signal's listener.
+   * Adding a listener is slow. So when calls bring new signals at a high rate, each signal is polled at first. If its
+   * calls finish in that time, it never needs a listener.
    */
   pollsLeft = 0
   readonly #onAbort: (waiter: T, reason: unknown) => void
@@ -56,12 +57,14 @@ class Listener<T extends Waiter<T>> {
 /**
  * Calls `onAbort` for each pending call (a *waiter*) when its `AbortSignal` aborts.
  *
- * Adding or removing a listener is slow if a signal has many, because Node.js scans them all. So all waiters of a
- * signal share one listener.
+ * An abort may be reported slightly late. So before resolving a waiter, the user of this class must check whether the
+ * waiter's signal has aborted.
  *
- * If callers pass new signals at a high rate, the tracker polls those signals instead of adding listeners. It may then
- * report an abort slightly late. So before resolving a waiter, the user of this class must check whether the waiter's
- * signal has aborted.
+ * The tracker avoids event listeners in two ways, because they are slow in Node.js:
+ * - All waiters of a signal share one listener. Node.js scans all of a signal's listeners whenever one is added or
+ *   removed.
+ * - If callers pass new signals at a high rate, the tracker polls those signals instead of adding listeners. This is
+ *   why a report can be late.
  */
 export class AbortTracker<T extends Waiter<T>> {
   readonly #clock: Clock

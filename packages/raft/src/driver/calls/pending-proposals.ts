@@ -22,13 +22,11 @@ const WINDOW_BYTES = 8 * 1024 * 1024
 /** Approximate framing overhead of one proposal, in bytes. */
 const PROPOSAL_BYTES = 24
 /**
- * Limit on reusing an old low-water mark, in command numbers.
+ * How far a call's command number may be ahead of the low-water mark before the mark is recomputed.
  *
- * Each call carries a low-water mark: a command number below which all of this member's calls have finished. The group
- * must remember the outcomes of all calls from that number on, so an old mark costs memory.
- *
- * Calls that are proposed together reuse the same mark. The mark is recomputed once a new call's number is this far
- * above it.
+ * Each call carries a low-water mark: a command number below which all of this member's calls have finished. Calls that
+ * are proposed together reuse one mark, which can therefore become outdated. An outdated mark costs memory, because the
+ * group must remember the outcomes of all calls from the mark on.
  */
 const MAX_STALE_CALLS = 1_024
 
@@ -39,11 +37,11 @@ type AnyCall = PendingCall<unknown>
  * retried until they are applied. Each command gets a number within a client session, so that the group recognizes a
  * retry and applies the command only once.
  *
- * A call to the group's `feed` method does not wait until its command is applied. It ends as soon as the leader has
- * appended the command.
+ * The group's `feed` method is an exception. Its call ends as soon as the leader has appended the command, without
+ * waiting until the command is applied.
  *
- * All calls made in one event-loop iteration are proposed together at the end of that iteration. On a node with many
- * busy groups, one such batch may collect the calls of several iterations.
+ * Calls are proposed in batches. Normally, a batch holds the calls of one event-loop iteration, and is proposed at the
+ * end of that iteration. On a node with many busy groups, a batch may collect the calls of several iterations.
  */
 export class PendingProposals {
   readonly #context: DriverContext
@@ -145,14 +143,14 @@ export class PendingProposals {
   }
 
   /**
-   * Returns the low-water mark for a new call: a sequence number below which no command is pending any more. `next` is
-   * the number that the next command will get, and so the highest possible result.
+   * Returns the low-water mark to store in a new call's log entry. The mark is a sequence number below which no command
+   * is pending any more. It is at most `next`, the number that the next command will get.
    *
-   * Calls that are proposed together reuse the same mark, even if a higher one would be correct. This saves memory:
-   * each call's log entry stores the mark, and consecutive entries can share one object only if their marks are equal.
+   * Calls that are proposed together get the same mark, even if a higher one would be correct. This saves memory,
+   * because consecutive log entries can share one object only if their marks are equal.
    *
-   * A new mark is found by counting up from the previous one. Taking the first key of `#calls` would be slow, because
-   * that map has many deleted entries.
+   * The loop finds a new mark by counting up from the previous one. Reading the first key of `#calls` instead would be
+   * slow, because that map has many deleted entries.
    */
   #lowest(next: number): number {
     if (this.#isFlushDue && next - this.#low < MAX_STALE_CALLS) return this.#low
@@ -195,11 +193,12 @@ export class PendingProposals {
       this.#calls.delete(number)
       this.#resolve(call, { index, replies: [] })
     }
-    // Propose the next waiting calls now, unless a task that will propose them is already scheduled (`#isFlushDue`).
+    // Propose the next waiting calls now. But if a task that will propose them is already scheduled (`#isFlushDue`),
+    // leave them to that task.
     //
-    // Leaving them to that task prevents an endless loop. The state machine may make a new call from inside `apply`. In
-    // a single-member group, proposing that call at once could apply it at once, which could make yet another call. The
-    // event loop would then never run again.
+    // That prevents an endless loop when the state machine makes a new call from inside `apply`. In a single-member
+    // group, a call that is proposed at once can be applied at once, and can then make yet another call. The event loop
+    // would never run again.
     if (!this.#mustRetry && !this.#isFlushDue) this.#proposeNext()
   }
 
@@ -216,9 +215,10 @@ export class PendingProposals {
   }
 
   /**
-   * Called after an installed snapshot has replaced the state. By then, two other methods of this class have been
-   * called with the snapshot's content: `opened` for each of its client sessions, and `applied` for each call whose
-   * outcome the snapshot holds.
+   * Called after an installed snapshot has replaced the state.
+   *
+   * The snapshot's content has been reported to this class before this call. `opened` was called for each client
+   * session in the snapshot, and `applied` for each call whose outcome is in the snapshot.
    */
   restored(): void {
     const { state } = this.#context
@@ -280,11 +280,10 @@ export class PendingProposals {
 
   /**
    * Called when this member has left its lineage (one history of the group) for a new one. A pending call continues in
-   * the new lineage only if it is certain that the call never reached the old lineage. All other calls fail with
-   * `error`.
+   * the new lineage only if the old lineage certainly does not contain it. All other calls fail with `error`.
    *
-   * A deposed leader may still hold a copy of a call that continues. If a later merge brings that copy in, only the
-   * call's id shows that it is a duplicate.
+   * A call that continues can still arrive twice: a deposed leader may hold a copy of it, and bring that copy in with a
+   * later merge. The group can recognize the copy as a duplicate only if the call has kept its id.
    *
    * @param mayHave returns whether the old lineage may contain a call that was sent
    * @param keepsStamps whether each call keeps its id (session name and number). The call then takes effect only once,
@@ -361,9 +360,10 @@ export class PendingProposals {
   /**
    * Proposes waiting calls in order, until `WINDOW_BYTES` are in flight.
    *
-   * `again` marks the first proposal as a retry. To keep a client session's commands in order, a leader that has
-   * refused one proposal also refuses the session's later ones. It stops refusing them when a proposal with this mark
-   * arrives.
+   * Pass `again` when the pending calls are being resent from the start. The first proposal is then marked as a retry.
+   *
+   * The mark matters after a refusal. A leader that has refused one proposal also refuses the client session's later
+   * ones, to keep them in order. It accepts them again once a proposal with this mark arrives.
    */
   #proposeNext(again = false): void {
     if (this.#waiting.length === 0 || !this.#isAdmitted()) return
@@ -434,13 +434,16 @@ function appliedElsewhere({ commands }: AnyCall): MosaikError {
 }
 
 /**
- * The client session in which a member numbers its commands. A session must first be opened by a `session-open` log
- * entry. The member keeps sending that entry along with its commands until it sees the entry applied, so the entry may
- * be proposed several times.
+ * The client session in which a member numbers its commands. The group uses these numbers to avoid applying a command
+ * twice.
  *
- * That is a risk, because the group eventually forgets a session, and with it which of its commands were applied. If a
- * repeated `session-open` then reopened the session, those commands could be applied twice. Two rules prevent that:
+ * A `session-open` log entry opens the session. The member keeps sending that entry along with its commands until it
+ * sees the entry applied. The entry may thus be proposed several times, which creates a risk:
+ * 1. The group eventually forgets the session, and with it which of its commands were applied.
+ * 2. A repeated `session-open` opens the session again.
+ * 3. The same commands can now be applied a second time.
  *
+ * Two rules prevent that:
  * - A leader never opens the same session twice in its term.
  * - Before the member repeats `session-open` in a later term, it applies the entries of earlier terms. They show
  *   whether the session was already opened.
@@ -452,8 +455,10 @@ class ClientSession {
    * This member's latest attempt to open the client session by proposing a `session-open` log entry. Undefined before
    * the first attempt.
    * - `term`: the term of that attempt.
-   * - `reached`: the log's last index when the member first proposed the entry in that term. The entry will get a
-   *   higher index. So if the member installs a snapshot beyond `reached`, it may skip the entry and never see it.
+   * - `reached`: the log's last index when the member first proposed the entry in that term.
+   *
+   * `reached` shows whether the member may have missed the entry. The entry gets an index above `reached`, so
+   * installing a snapshot beyond that index may skip it.
    */
   #asked: { readonly term: Term; readonly reached: Index } | undefined
   /**
@@ -495,11 +500,11 @@ class ClientSession {
   }
 
   /**
-   * Called when an installed snapshot has replaced the state, so that this member skips the log entries that the
-   * snapshot covers.
+   * Called after this member has installed a snapshot, and has thereby skipped the log entries that the snapshot
+   * covers.
    *
    * The member may be waiting for the log entry that opens this session. If that entry could be among the skipped ones,
-   * the member can no longer tell whether the session was opened. This method then sets `#isDoubtful`.
+   * the member can no longer tell whether the session was opened. This method records that doubt in `#isDoubtful`.
    */
   skipped({ installing }: ApplyPosition): void {
     if (!this.#isOpen && this.#asked !== undefined && installing > this.#asked.reached) this.#isDoubtful = true

@@ -17,9 +17,10 @@ interface Read extends Waiter<Read> {
 }
 
 /**
- * A group of strong (linearizable) queries that share one ReadIndex request. A batch collects queries until it is
- * submitted to the Raft core, which usually happens once per event-loop iteration. The request is thus sent after every
- * query in the batch was made, so its result is valid for all of them.
+ * A group of strong (linearizable) queries that share one ReadIndex request.
+ *
+ * A read index is valid only for queries that were made before it was requested. So a batch first collects queries, and
+ * takes no more once its request is submitted to the Raft core. That usually happens once per event-loop iteration.
  */
 interface Batch {
   readonly id: number
@@ -129,9 +130,8 @@ export class PendingReads {
     this.#batches.delete(id)
     this.#context.env.metrics.reads.completed(id)
     if (batch.waiting > 1) this.#context.env.metrics.count('raft.reads.gathered', batch.waiting)
-    // Take the reads out of the batch with `splice`, so that they can be garbage-collected. The batch itself may stay
-    // in memory after its removal from `#batches`, because an old internal hash table of that Map may still refer to
-    // it.
+    // Empty the batch with `splice`, so that its reads can be garbage-collected even if the batch cannot. The batch has
+    // been deleted from `#batches`, but an old internal hash table of that Map may still refer to it.
     for (const read of batch.reads.splice(0)) {
       if (!read.isOver && read.signal?.aborted === true) this.#fail(read, read.signal.reason)
       if (read.isOver) continue

@@ -32,9 +32,10 @@ export interface AnnexRequest extends Pick<SnapshotFetchOptions, 'meta' | 'onVer
 }
 
 /**
- * Fetches a snapshot's annex: the extra data that is needed to merge lineages. All parts of an annex must come from the
- * same member. The parts of the snapshot itself can be checked against a root hash that a majority has agreed on, but
- * the annex has no such hash.
+ * Fetches a snapshot's annex: the extra data that is needed to merge lineages.
+ *
+ * All parts of an annex must come from the same member, because parts from different members could not be checked
+ * against each other. Unlike the snapshot itself, an annex has no root hash that a majority has agreed on.
  */
 export class AnnexFetcher {
   readonly #context: DriverContext

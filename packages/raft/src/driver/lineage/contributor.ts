@@ -26,18 +26,19 @@ const WINDOW_BYTES = 1024 * 1024
  */
 const [LOST_AFTER, SILENT_AFTER] = [0.125, 5]
 /**
- * Lowest bandwidth that a link is assumed to have, in bytes per ms. It keeps a large proposal from being resent merely
- * because the link is slow.
+ * Lowest bandwidth that a link is assumed to have, in bytes per ms.
  *
- * For a merge, a member proposes its state in parts, and resends a part after a timeout. That timeout is extended by
- * the time that the part would take to transfer at this rate.
+ * For a merge, a member proposes its state in parts, and resends a part after a timeout. A large part must not time out
+ * merely because the link is slow. The timeout is therefore extended by the time that the part would take to transfer
+ * at this rate.
  */
 const NARROW_LINK = 10
 /**
- * Timeouts after which the leader abandons a merge, in ms. In a merge, a member sends its state from another lineage in
- * several parts. If no further part arrives within the timeout, the parts received so far are discarded.
+ * How long the leader waits for the next part of a state that is being merged, in ms. In a merge, a member sends its
+ * state from another lineage in several parts. If the wait times out, the leader abandons the merge, and the parts
+ * received so far are discarded.
  *
- * `ABANDONED_MS` applies if the leader is not connected to that member, and `STALLED_MS` if it is.
+ * `ABANDONED_MS` applies if the leader is not connected to the sending member, and `STALLED_MS` if it is.
  */
 const [ABANDONED_MS, STALLED_MS] = [60_000, 3_600_000]
 const NO_RECORD = new Uint8Array()
@@ -61,9 +62,9 @@ interface ContributorContext extends DriverContext {
  * merged. The former state is called a contribution. It is split into numbered pieces, and each piece is proposed as a
  * log entry. The job is done when this member has applied the merge and has stored it.
  *
- * Several members may hold the same former state. They split it into identical pieces, so any of them can continue
- * where another stopped. To avoid duplicates, only one of them keeps sending: the member whose piece was applied most
- * recently.
+ * Several members may hold the same former state, and start to send it. To avoid duplicates, only one of them keeps
+ * sending: the one that proposed the most recently applied piece. All of them split the state into identical pieces, so
+ * any of them can continue where another has stopped.
  */
 export class Contributor {
   readonly #context: ContributorContext
@@ -72,45 +73,47 @@ export class Contributor {
   #running = new AbortController()
   #wakeUp = Promise.withResolvers<void>()
   /**
-   * Whether one of this member's `piece` proposals may have been refused or lost. If so, the pieces that have not been
-   * applied yet are resent sooner.
+   * Whether a part of this member's former state may have been refused or lost on its way into the log. If so, the
+   * parts that have not been applied yet are resent sooner.
    *
-   * A `piece` is a log entry that carries one part of the state that this member had in a former lineage. The parts are
-   * sent so that the group can merge that state.
+   * The former state is the one that this member had in a previous lineage. The member proposes it in parts, one
+   * `piece` log entry each, so that the group can merge it.
    */
   #isLost = false
   /**
-   * The term in which this member proposed the `piece` entries that have not been applied yet. Each such log entry
-   * carries one part of a former lineage's state, which is to be merged. If the term has changed since, those entries
-   * may be lost, so the member resends them after a shorter timeout than usual.
+   * The term in which this member proposed the parts of its former state that have not been applied yet. For a merge, a
+   * member sends the state of a former lineage in parts, one per `piece` log entry.
+   *
+   * If the term has changed since, those entries may be lost. The member then resends them after a shorter timeout than
+   * usual.
    */
   #term = 0
   /**
-   * The member that is sending each incoming state, keyed by the state's id. An incoming state comes from another
-   * lineage, and arrives in parts so that it can be merged into this one. If several members send parts of the same
-   * state, the map holds the sender of the latest part.
+   * For each state that is being merged into this lineage, the member that sent its latest part. The key is the state's
+   * id. Such a state comes from another lineage and arrives in parts, which several members may send.
    */
   readonly #senders = new Map<string, PeerId>()
   /**
-   * Whether this member sends only one part of its former state at a time. For a merge, that state is sent in parts,
-   * one log entry each.
+   * Whether this member sends only one part of its former state at a time, instead of several. For a merge, the state
+   * from a former lineage is sent in parts, one log entry each.
    *
-   * True when sending starts, and again after parts seem to have been lost. If they were only delayed, resending many
-   * at once would fill a slow link, and every member's log, with duplicates.
+   * True when sending starts, and again after parts seem to have been lost. Such parts may in fact only be delayed.
+   * Resending many at once would then fill a slow link, and every member's log, with duplicates.
    */
   #isProbing = true
   /**
-   * Monotonic time at which this member last made progress in sending the state that it had in a former lineage. The
-   * state is sent through the log in parts, so that it can be merged. The time is set when sending starts or restarts,
-   * and whenever a part is applied.
+   * Monotonic time of the last progress in sending this member's former state: the state that it had in its previous
+   * lineage. That state is sent through the log in parts, so that it can be merged. The time is set when sending starts
+   * or restarts, and whenever a part is applied.
    */
   #progressAt = 0
   /**
-   * The other member that is currently sending the same state as this member. Undefined if the most recently applied
-   * part of that state came from this member.
+   * The other member that is currently sending the same state as this member, if any.
    *
    * In a merge, the state of a former lineage is sent through the log in parts. Several members may hold that state,
    * and each may try to send it. To avoid duplicates, this member pauses while another sender is making progress.
+   *
+   * The field names the sender of the most recently applied part. It is undefined if this member sent that part itself.
    */
   #otherSender: PeerId | undefined
   /**
@@ -136,9 +139,11 @@ export class Contributor {
   }
 
   /**
-   * Pauses the sending of this member's states from former lineages, until the next call of `start`. These states wait
-   * in a queue (`#pending`) to be sent to the group and merged into the current lineage. If `contributions` is given,
-   * it replaces that queue.
+   * Pauses the sending of the states in the queue `#pending`, until the next call of `start`. If `contributions` is
+   * given, it replaces the queue.
+   *
+   * The queue holds the states that this member had in former lineages. They are sent to the group to be merged into
+   * the current lineage.
    */
   hold(contributions: readonly Contribution[] = this.#pending): void {
     this.#running.abort()
@@ -170,9 +175,11 @@ export class Contributor {
   }
 
   /**
-   * Records that some of this member's proposals were refused or lost. The proposals are `piece` log entries, each with
-   * one part of the state that this member had in a former lineage. The member will soon send the parts again, starting
-   * with the first one that has not been applied.
+   * Records that some parts of this member's former state must be sent again, because their proposals were refused or
+   * lost.
+   *
+   * For a merge, a member sends the state that it had in a former lineage in parts, one per `piece` log entry. After
+   * this call, it soon resends the parts, starting with the first one that has not been applied.
    */
   lost(): void {
     this.#isLost = true
@@ -220,12 +227,11 @@ export class Contributor {
   }
 
   /**
-   * Whether the current lineage already has all writes of the state that this member had in a former lineage. If so,
-   * that state need not be merged. It is enough to check that the current lineage has applied the state's last write
-   * (`lastWrite`).
+   * Whether this member can skip merging the state that it had in a former lineage, because the current lineage already
+   * has all of that state's writes. That is the case if the current lineage has applied the last of them (`lastWrite`).
    *
-   * The check looks for that write in the log. The current state also keeps a set of the writes that it has seen
-   * (`Coverage`), but that set forgets old writes, so it cannot be used here.
+   * The check looks for that write in the log. It cannot use `Coverage`, the set of writes that the current state has
+   * seen, because that set forgets old writes.
    */
   #isInLog({ lastWrite }: Contribution): boolean {
     const state = this.#context.state
@@ -234,11 +240,12 @@ export class Contributor {
   }
 
   /**
-   * Waits until this member has caught up with its new lineage. That requires two things: the member has applied all
-   * log entries that existed when it joined, and its state has stamps (the write ids that merges need).
+   * Waits until this member has caught up with its new lineage. That requires two things:
+   * - The member has applied all log entries that existed when it joined.
+   * - Its state has stamps (the write ids that merges need).
    *
-   * The wait may save work. Those log entries may already include all writes from the member's former lineage, and then
-   * nothing has to be sent.
+   * Catching up before sending the state from a former lineage may save work. The new lineage's log may already include
+   * all writes of that state, and then nothing has to be sent.
    */
   async #catchUp(signal: AbortSignal): Promise<void> {
     let target = Number.POSITIVE_INFINITY
@@ -299,10 +306,10 @@ export class Contributor {
 
   /**
    * Proposes the log entries in `window` that have not been sent yet. Each entry carries one part of the state that
-   * this member had in a former lineage. That state is to be merged into the current lineage.
+   * this member had in a former lineage, and that is to be merged into the current one.
    *
-   * If the entries that were already sent have timed out, this method resends only the first of them. It sends the rest
-   * once that first entry has been applied.
+   * If the entries that were already sent have timed out, sending starts again from the beginning of `window`. At first
+   * only one entry is resent. The rest follow once that entry has been applied.
    */
   #flush(window: Window): void {
     const { forwardTimeout } = this.#context.env.settings

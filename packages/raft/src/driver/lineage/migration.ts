@@ -28,16 +28,15 @@ import type { Resubmission } from './resubmission.ts'
 /** Number of entries decoded per event-loop iteration. */
 const DECODE_BATCH = 4_096
 /**
- * Maximum number of former lineages whose writes a member holds for later. The member holds such writes until it has
- * added them to its current lineage. Beyond this limit, it discards the writes of the oldest lineage. The log store
- * keeps at most the same number of ended lineages.
+ * Maximum number of former lineages whose writes a member still has to add to its current lineage. Beyond this limit,
+ * it discards the writes of the oldest one. The log store keeps at most the same number of ended lineages.
  */
 const MAX_NAMED = 16
 /**
  * Maximum number of states from former lineages that a member queues for merging into its current lineage.
  *
- * If the queue is full, the member does not add another state to it. It merges the new state into the last queued one
- * instead. This merge is local and does not go through the group's log. So if it discards a value in a conflict, only
+ * If the queue is full, the member combines a further state with the last queued one, by merging the two locally. That
+ * merge does not go through the group's log, so other members do not see it. If it discards a value in a conflict, only
  * this member reports the lost value.
  */
 const MAX_PENDING = 3
@@ -61,10 +60,11 @@ interface FormerLineage {
   /**
    * The state that the member had in its former lineage, prepared for merging into the new lineage. The value is one
    * of:
-   * - A `Contribution` that holds the state, if the state did not record the ids of its writes. A merge needs such ids,
-   *   so the `Contribution` has substitute ids, derived from the state's content.
-   * - `pending`, if the state is already queued for sending to the new lineage (see `Contributor`).
-   * - Undefined, if the state cannot be merged.
+   * - `pending`: the state has recorded the ids of its writes, which a merge needs. It is already queued for sending to
+   *   the new lineage (see `Contributor`).
+   * - A `Contribution`: the state did not record those ids. This object holds the state with substitute ids, derived
+   *   from its content.
+   * - Undefined: the state cannot be merged.
    */
   readonly contribution: Contribution | 'pending' | undefined
   /**
@@ -78,11 +78,11 @@ type Successor = Extract<Effect, { type: 'need-successor' }>
 
 /**
  * Moves a member to a new lineage (a history of the group) that has a leader. This is needed when its old lineage has
- * ended in a merge or has lost its majority.
- *
- * The member stays in the old lineage, and keeps all its data, until the new lineage's snapshot has arrived. It then
- * joins under a new member identity (incarnation). Finally it carries its old writes over: it either sends its former
- * state to be merged, or resubmits the commands that the new lineage lacks.
+ * ended in a merge or has lost its majority. The member takes three steps:
+ * 1. It fetches the new lineage's snapshot. Until that has arrived, it stays in the old lineage and keeps all its data.
+ * 2. It joins the new lineage under a new member identity (incarnation).
+ * 3. It carries its old writes over. Either it sends its former state to be merged, or it resubmits the commands that
+ *    the new lineage lacks.
  */
 export class LineageMigration {
   readonly #context: MigrationContext
@@ -95,8 +95,8 @@ export class LineageMigration {
    * Ids of the ended lineages whose writes have already reached the current lineage. The list keeps their commands from
    * being resubmitted a second time.
    *
-   * The log store records the same fact, but too late for this purpose: it still lists a lineage as unfinished until
-   * that record is durable.
+   * The log store also records which lineages are finished, but its record takes effect only once it is durable. Until
+   * then, the store still lists the lineage as unfinished, so this list is needed as well.
    */
   readonly #handedOver: string[] = []
   #isMoving = false
@@ -273,12 +273,12 @@ export class LineageMigration {
     // Check whether merging this member's old state (from its former lineage) into the current state would duplicate a
     // write.
     //
-    // A merge normally recognizes a duplicate by its write id. That fails if the old state did not record write ids,
-    // which is the case when `contribution` is an object. Its ids are then only derived from its content, so all its
-    // writes look new.
+    // That can happen if the old state did not record the ids of its writes, which is the case when `contribution` is
+    // an object. A merge recognizes duplicates by their ids. Such a state has only substitute ids, derived from its
+    // content, so all its writes look new.
     //
-    // Such a state is safe to merge only if the current state includes none of the commands in the former lineage's
-    // log. So look for a command that it does include (`covered`).
+    // It is therefore safe to merge only if the current state includes none of the commands in the former lineage's
+    // log. `covered` is the last such command that the current state does include, if any.
     const isCovered = ({ data }: Entry): boolean => data.kind === 'commands' && applier.merger.covers(data)
     const covered = typeof contribution === 'object' ? entries.findLast(isCovered) : undefined
     const legacy = this.#uncovered(all, covered?.index)
@@ -313,20 +313,19 @@ export class LineageMigration {
           .then((stored) => this.#decode(stored))
           .catch((cause: unknown) => this.#context.fail(unreadable(`ended lineage in ${directory}`, cause)))
         if (left === undefined) return
-        // The member may have moved to another lineage while the store was being read; it then has a new `incarnation`.
-        // In that case `by`, the outline of the current lineage's log, is outdated: it describes the lineage that the
-        // member has just left. So stop here, and start over on a later tick.
+        // Stop if the member has moved to another lineage while the store was being read, and start over on a later
+        // tick. A move shows as a new `incarnation`. After a move, `by` is outdated: it should summarize the current
+        // lineage's log, but describes the lineage that the member has just left.
         if (this.#context.incarnation !== incarnation) return void (this.#mustResume = true)
         const founded = left.flatMap(({ data }) => (data.kind === 'founding' ? [{ ...data, id: data.lineage }] : []))
         const own = founded.length > 0 ? founded : [{ id: name as Lineage['id'] }]
         const { proposals, isComplete } = this.#uncovered(unmergedCommandsOf(own, by, left))
-        // Tell `enqueue` which older commands to wait for (`earlier`), so that each client session's commands stay in
-        // order.
+        // Make this member wait for older commands that only other members can resubmit, so that each client session's
+        // commands stay in order. `earlier` tells `enqueue` which commands to wait for.
         //
-        // If the start of the ended lineage's log was pruned (`isComplete` is false), this member lacks its oldest
-        // commands. Other members should resubmit those first. After a restart, this member no longer knows their
-        // numbers, so it lists every possible number for each session. `enqueue` then keeps only the numbers that come
-        // before the commands in `proposals`.
+        // There are such commands only if this member has pruned the start of the ended lineage's log (`isComplete` is
+        // false). After a restart, it no longer knows their sequence numbers. So `earlier` lists every possible number
+        // for each session, and `enqueue` narrows that down to the numbers before the commands in `proposals`.
         const sessions = new Set(isComplete ? [] : proposals.map((batch) => (batch.caller ?? batch).session))
         const earlier = [...sessions].map((session) => ({ session, from: 1, to: Number.MAX_SAFE_INTEGER, usedAt: 0 }))
         resubmission.enqueue(containmentTestOf(by), proposals, () => this.#done(handedOver()), earlier)
@@ -339,9 +338,11 @@ export class LineageMigration {
     const { state } = incarnation.core
     const [own, by] = [state.lineage, descent.line.at(-1)]
     if (own === undefined || by === undefined || this.#context.incarnation !== incarnation || this.#hasEnded()) return
-    // Cancel the move to the other lineage (`by`) if it is no longer needed. Things may have changed while that
-    // lineage's snapshot was being fetched: this member may be closing, it may already be in that lineage, or its own
-    // lineage may have regained its majority.
+    // Cancel the move to the other lineage (`by`) if it became unnecessary while that lineage's snapshot was being
+    // fetched. There are three such cases:
+    // - This member is now closing.
+    // - This member is already in the other lineage.
+    // - This member's own lineage has not ended, and has regained its majority.
     if (state.closing !== undefined || own.id === by.id || (state.ended === undefined && !needsRecovery(state)))
       return incarnation.runner.submit({ type: 'successor-failed' })
     this.#isMoving = true
@@ -362,8 +363,8 @@ export class LineageMigration {
     resubmission.enqueue(containmentTestOf(descent), [], () => {})
     // Keep this member's data from its former lineage until the member has caught up with the new lineage.
     //
-    // Keep even the entries that the new lineage's log should already contain. The snapshot just installed may be older
-    // than those entries, so this member's new state may still lack them.
+    // That includes the entries that the new lineage's log should already contain. The member has only installed a
+    // snapshot so far, and that snapshot may be older than those entries. Its new state would then still lack them.
     if (contribution !== 'pending' && (contribution !== undefined || env.settings.resubmit)) {
       this.#keep({ line, entries: held, coverage, contribution, unreported: undefined })
     }
@@ -396,12 +397,14 @@ export class LineageMigration {
    * Prepares this member's state for being merged into another lineage. The method first applies the log entries after
    * the commit index, because they may hold writes that were already acknowledged.
    *
-   * A merge needs to know, for each value, the id of the write that stored it (its stamp). There are two cases:
-   * - The state has these ids. The method queues the state for sending to the other lineage, and returns `'pending'`.
-   *   States from earlier merges may still be in the queue. The new state goes ahead of them, because it may already
-   *   include their content.
-   * - The state lacks these ids. The method derives substitute ids from the state's content, and returns the prepared
-   *   state without queueing it.
+   * A merge needs to know which write stored each value. The result depends on whether the state records these write
+   * ids (stamps):
+   * - If it does, the method queues the state for sending to the other lineage, and returns `'pending'`.
+   * - If it does not, the method derives substitute ids from the state's content. It returns the state without queueing
+   *   it.
+   *
+   * The queue may still hold states from earlier merges. The new state is queued ahead of them, because it may already
+   * include their content.
    */
   async #capture({ log, commit, ended }: State, lineage: LineageId, lastWrite: BatchName | undefined): Promise<Contribution | 'pending'> {
     const { env, applier, contributor } = this.#context

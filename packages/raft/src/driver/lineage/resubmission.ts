@@ -49,9 +49,11 @@ export class Resubmission {
   #leaderSince: number | undefined
   #onDone: (() => void)[] = []
   /**
-   * The older commands of the ended lineage that this member is waiting for, if any. This member has pruned them from
-   * its log, so other members must resubmit them. Meanwhile it holds back the later commands that it still has, to keep
-   * the order.
+   * This member's wait for other members to resubmit older commands of the ended lineage. Undefined if it is not
+   * waiting.
+   *
+   * This member cannot resubmit those commands itself, because it has pruned them from its log. To keep the order, it
+   * holds back its later commands during the wait.
    * - `ranges`: the numbers of the older commands, per client session;
    * - `missing`: how many of them have not arrived;
    * - `since`: the time of the last progress;
@@ -80,9 +82,9 @@ export class Resubmission {
    * Queues `proposals` to be resubmitted to the lineage that this member has moved to. They are batches of commands
    * from its former lineage, which has ended.
    *
-   * The earliest commands may be missing from `proposals`, because they were pruned from this member's log. The caller
-   * then passes `covered`. To keep the commands in order, this member first waits for other members to resubmit the
-   * missing ones.
+   * `proposals` may lack the earliest commands, if those were pruned from this member's log. The caller must then pass
+   * `covered`, which shows which commands are missing. This member waits for other members to resubmit those first, so
+   * that the commands stay in order.
    *
    * @param isNative returns whether the new lineage already contains a batch; such batches leave the queue
    * @param onDone called when all `proposals` have been applied or dropped
@@ -96,11 +98,11 @@ export class Resubmission {
   ): void {
     const queued = [...this.#awaited.values(), ...this.#batches].filter((data) => !isNative(data))
     // Keep commands in their original order. The new `proposals` normally go behind the batches that are already
-    // queued.
+    // queued. They go in front if they contain older commands that those batches are waiting for (`#earlier`).
     //
-    // The queued batches may, however, be waiting for older commands (`#earlier`). If `proposals` contains such
-    // commands, it goes in front. This happens when the member resubmits the commands of two ended lineages: it queues
-    // those of the newer lineage first, and only then reads the older lineage's log from the store.
+    // That happens when the member resubmits the commands of two ended lineages:
+    // 1. It queues the commands of the newer lineage.
+    // 2. Only then does it read the older lineage's log from the store, and queue those commands.
     const isOlder = this.#earlier !== undefined && fills(this.#earlier.ranges, proposals)
     this.#batches = isOlder ? proposals.concat(queued) : queued.concat(proposals)
     this.#awaited.clear()
@@ -172,21 +174,22 @@ export class Resubmission {
   }
 
   /**
-   * Whether this member should keep waiting before it resubmits the commands of an ended lineage. It may have pruned
-   * older commands of that lineage from its log. Other members that still have them should resubmit them first, so that
-   * the commands of each client session stay in order.
+   * Whether this member should keep waiting before it resubmits the commands of an ended lineage.
+   *
+   * The commands of each client session must stay in order. But this member may have pruned the oldest commands from
+   * its log. It then waits, so that other members that still have those commands can resubmit them first.
    */
   #awaitsEarlier(now: number): boolean {
     const earlier = this.#earlier
     if (earlier === undefined) return false
     const { settings, logger } = this.#context.env
     const missing = this.#context.applier.merger.coverage.countMissing(earlier.ranges)
-    // This member waits a limited time for other members to resubmit older commands. Time without a leader must not
-    // count towards that limit, because no member can resubmit commands then.
+    // Exclude time without a leader from the wait for other members to resubmit older commands. That wait is limited,
+    // and no member can resubmit anything without a leader.
     //
-    // This method is not called while there is no leader, so such a period shows up as a long gap since the previous
-    // call (`lookedAt`). If the gap exceeds one `forwardTimeout`, move the start of the wait (`since`) forward by the
-    // excess.
+    // This method is not called while there is no leader. Such a period therefore shows up as a long gap since the
+    // previous call (`lookedAt`). At most one `forwardTimeout` of a gap counts as waiting. To exclude the rest, move
+    // the start of the wait (`since`) forward by that amount.
     earlier.since += Math.max(0, now - earlier.lookedAt - settings.forwardTimeout)
     earlier.lookedAt = now
     if (missing < earlier.missing) Object.assign(earlier, { missing, since: now })

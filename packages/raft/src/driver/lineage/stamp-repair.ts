@@ -10,11 +10,13 @@ interface StampRepairContext extends DriverContext {
 }
 
 /**
- * Repairs a member's state that has no stamps. A stamp records which write stored a value, and merges need it. Stamps
- * are missing if the member's snapshot came from an older release.
+ * Adds the missing stamps to a member's state. A stamp records which write stored a value, and a state cannot be merged
+ * without stamps. They are missing if the member's snapshot came from an older release.
  *
- * The member fetches the snapshot's stamps from a peer and rebuilds its state with them. It then applies the log
- * entries after the snapshot again. The state's content and log position do not change.
+ * The repair changes neither the state's content nor its log position. The member:
+ * 1. fetches the snapshot's stamps from a peer;
+ * 2. rebuilds its state from the snapshot and those stamps;
+ * 3. applies the log entries after the snapshot again.
  */
 export class StampRepair {
   readonly #context: StampRepairContext
@@ -42,11 +44,11 @@ export class StampRepair {
     const { index } = rebuilt.meta
     if (state.snapshot?.index !== index || state.installing !== undefined || state.applied !== state.applying) return
     const entries = state.log.slice(index + 1, state.applied)
-    // Give up if a newer snapshot has been taken since the one that is being repaired. An applied `snapshot-mark` entry
-    // shows that this has happened.
+    // Give up if a newer snapshot has been taken in the meantime, which an applied `snapshot-mark` entry shows.
     //
-    // The repair adds stamps (the write ids that merges need) to a snapshot that lacks them. The newer snapshot lacks
-    // them too, and would replace the repaired one. The next attempt therefore repairs the newer snapshot instead.
+    // This repair adds stamps (the write ids that merges need) to a snapshot that lacks them. It would be in vain,
+    // because the newer snapshot also lacks stamps and would replace the repaired one. The next attempt repairs the
+    // newer snapshot instead.
     if (entries.some(({ data }) => data.kind === 'snapshot-mark')) return
     const saved = snapshots.adopt(rebuilt)
     applier.apply(entries, { isQuiet: true })

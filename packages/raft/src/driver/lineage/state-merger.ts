@@ -6,8 +6,8 @@ import { decodeCoverage, encodeCoverage } from '../../wire/annex.ts'
 import type { AnnexView, ReceivedAnnex, Records } from '../../wire/annex.ts'
 
 /**
- * Maximum number of transfers that a group accepts at the same time, each bringing a state from another lineage to be
- * merged. At the limit, the group ignores the first part of any further transfer, and the sender retries.
+ * Maximum number of states from other lineages that a group receives at the same time for merging. Each state arrives
+ * in parts. At the limit, the group ignores the first part of any further state, and its sender retries.
  */
 const MAX_STAGED = 16
 /**
@@ -25,10 +25,11 @@ interface Pieces {
  * Holds the replicated data that a member needs to merge the states of two lineages (histories of the group):
  *
  * - `coverage`, the set of writes that the member's state includes;
- * - any state that another lineage is sending in parts for a merge, as far as it has arrived. This applies only if the
- *   state machine can merge states.
+ * - the parts that have arrived so far of any state that another lineage is sending for a merge. These are kept only if
+ *   the state machine can merge states.
  *
- * At a given log index, this data is identical on all members that record which write stored each entry.
+ * Some members may not yet record which write stored each entry. On all members that do, this data is identical at a
+ * given log index.
  */
 export class StateMerger {
   /**
@@ -88,8 +89,8 @@ export class StateMerger {
    * Whether to skip a command because this state already contains its write. That happens if a merge has brought the
    * write in from another lineage.
    *
-   * Always false before the state's first merge. Until then the group may include members on older releases, which
-   * never skip a command, and all members must apply the same commands.
+   * Always false before the state's first merge, because all members must apply the same commands. Until that merge,
+   * the group may include members on older releases, which never skip a command.
    */
   skips(session: string, number: number): boolean {
     return this.#merged.length > 0 && this.coverage.has(session, number)
@@ -128,10 +129,10 @@ export class StateMerger {
 
   /**
    * Stores the next part of a state that another lineage is sending for a merge. The parts are kept until the transfer
-   * is complete, and `mergeStaged` then merges them.
+   * is complete.
    *
-   * The part types `drop` and `end` only mark the end of a transfer. If this method gets one of them, it discards the
-   * parts received so far and merges nothing.
+   * This method never merges. For the `end` part, which completes a transfer, the caller uses `mergeStaged` instead. If
+   * this method gets an `end` or `drop` part, it discards the parts received so far.
    */
   stage({ session: id, part, record }: PieceData): void {
     if (part === 'drop' || part === 'end') return void this.#staged.delete(id)
@@ -200,9 +201,8 @@ export class StateMerger {
   /**
    * The state machine's merge methods.
    *
-   * The cast is safe, although `#merging` is undefined for a machine that cannot merge. This getter is used only when
-   * the state has stamps (the ids of the writes that stored its entries), and only a machine that can merge records
-   * stamps.
+   * `#merging` is undefined for a machine that cannot merge, but the cast is still safe. This getter is used only when
+   * the state records the ids of its writes (stamps). A machine that cannot merge never records them.
    */
   get #machine(): StateMerging<unknown, unknown> {
     return this.#merging as StateMerging<unknown, unknown>
@@ -212,9 +212,11 @@ export class StateMerger {
     const incoming = yield* rangesOf(records)
     const theirs = new CoverageSet(incoming)
     yield
-    // Copy `coverage`, the set of writes that the state includes. The state machine copies the state itself at the
-    // start of `merge` below, and the two copies must match. So there must be no `yield` between them: when this code
-    // runs in the background, new commands can be applied at every `yield`.
+    // Copy `coverage`, the set of writes that the state includes. The copy must match the copy of the state itself,
+    // which the state machine takes at the start of `merge` below.
+    //
+    // So there must be no `yield` between this line and that call. When this code runs in the background, new commands
+    // can be applied at every `yield`.
     const own = this.coverage.ranges()
     const [ours, merged] = [new CoverageSet(own), new CoverageSet([...own, ...incoming])]
     return { prepared: yield* this.#machine.merge(records.entries, { ours, theirs, merged }), merged }
@@ -222,11 +224,11 @@ export class StateMerger {
 }
 
 /**
- * Returns the ids of the writes that another lineage's state includes. It decodes them from the `coverage` records,
- * which are sent with that state for a merge. A write's id is a client session and a command number, so the result
- * lists ranges of numbers per session.
+ * Returns the ids of the writes that another lineage's state includes. A write's id consists of a client session and a
+ * command number, so the result lists ranges of numbers per session.
  *
- * A malformed record is skipped. All members skip the same records, so their states stay identical.
+ * The ids are decoded from the `coverage` records, which are sent with that state for a merge. A malformed record is
+ * skipped. All members skip the same records, so their states stay identical.
  */
 function* rangesOf({ coverage }: Records): Steps<StampRange[]> {
   const ranges: StampRange[] = []

@@ -216,10 +216,10 @@ export class SnapshotFetcher {
    * Starts the timeout for a snapshot part that was requested from `peer`. When it expires, the part can be requested
    * from another peer.
    *
-   * The timeout restarts instead if bytes from `peer` are still arriving. The link is then merely slow, and a repeated
-   * request would only put a second copy of the part on it.
-   *
-   * The timeout no longer restarts once `WINDOW` later chunks have arrived and are held up by the missing part.
+   * The timeout is extended instead if both of these hold:
+   * - Bytes from `peer` are still arriving. The link is then merely slow, and a repeated request would only put a
+   *   second copy of the part on it.
+   * - Fewer than `WINDOW` later chunks have arrived and are waiting for this part.
    */
   #expect(part: number, peer: PeerId): void {
     const { clock, settings } = this.#context.env

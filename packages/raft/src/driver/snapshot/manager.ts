@@ -41,9 +41,9 @@ interface Snapshot {
 }
 
 /**
- * A copy of the newest snapshot's state, rebuilt so that it has stamps. A stamp records which write stored a value, and
- * the states of two lineages cannot be merged without stamps. A member whose state lacks them fetches them from another
- * member, and builds this copy.
+ * A copy of the newest snapshot's state, with stamps added. A stamp records which write stored a value, and the states
+ * of two lineages cannot be merged without stamps. A member whose state has no stamps fetches them from another member,
+ * and then builds this copy.
  */
 export interface RebuiltState {
   readonly meta: SnapshotMeta
@@ -109,11 +109,13 @@ export class SnapshotManager {
   #fetch: SnapshotFetcher | undefined
   #annexFetch: { readonly root: string; readonly fetcher: AnnexFetcher; readonly onStopped: () => void } | undefined
   /**
-   * The latest request to fetch a snapshot. A new request cancels the previous one.
+   * The latest request to fetch a snapshot. A new request cancels the previous fetch, and this field tells whom to
+   * notify of that.
    *
-   * There are two kinds of fetch: from this member's own lineage, and from another lineage (`isOtherLineage`). The Raft
-   * core tracks the two kinds separately, so it does not know that one can cancel the other. When that happens, the
-   * core must be told. Otherwise it would keep waiting for the cancelled fetch.
+   * A snapshot is fetched either from this member's own lineage or from another one (`isOtherLineage`). The Raft core
+   * tracks these two kinds of fetch separately, and does not know that one can cancel the other. So when a fetch of one
+   * kind cancels a fetch of the other kind, the cancelled fetch's `listener` tells the core. Otherwise the core would
+   * keep waiting for that fetch.
    */
   #requested: { readonly listener: FetchCallbacks; readonly isOtherLineage: boolean } | undefined
   /** Progress of an unfinished fetch, from which a later fetch of the same snapshot resumes. */
@@ -140,10 +142,11 @@ export class SnapshotManager {
 
   /**
    * Takes a snapshot of the state and computes its root hash. `sections` holds read-only views of the parts of the
-   * state. Snapshots are hashed one after another. Each snapshot is kept until a majority confirms its root hash.
+   * state. The snapshot is kept until a majority confirms its root hash.
    *
-   * Resolves with undefined in these cases:
-   * - Too many snapshots are already waiting to be hashed.
+   * Snapshots are hashed one at a time, so this one may have to wait. The promise resolves with undefined in these
+   * cases:
+   * - Too many snapshots are already waiting.
    * - This member stops, or starts over with a new log, before the hashing is done.
    *
    * Throws `ERR_GROUP_FAILED`.
@@ -216,8 +219,10 @@ export class SnapshotManager {
 
   /**
    * Stores the snapshot of another lineage, to which this member is moving. The snapshot replaces everything in the
-   * store, and this member starts to offer it to other members. Some stores move the log of the member's old lineage to
-   * an archive. The promise then resolves with the archive's directory.
+   * store, and this member starts to offer it to other members.
+   *
+   * Some stores keep the log of the member's old lineage in an archive. The promise resolves with that archive's
+   * directory, or with undefined if the store keeps no archive.
    */
   async succeed(meta: SnapshotMeta, state: ChunkedState, { incarnation, ...next }: NextIncarnation): Promise<string | undefined> {
     const { store } = this.#context.env
@@ -259,11 +264,11 @@ export class SnapshotManager {
   }
 
   /**
-   * Builds a copy of the newest snapshot's state that includes stamps, which this member's state lacks. A stamp tells
+   * Rebuilds the state of the newest snapshot with stamps added, for a member whose own state has none. A stamp tells
    * which write stored an entry, and is needed to merge lineages.
    *
-   * The stamps are fetched from another member, which keeps them in the extra data saved with the same snapshot (its
-   * annex). Returns undefined if no member can provide them now.
+   * The stamps are fetched from another member's annex, the extra data that it has saved with the same snapshot.
+   * Returns undefined if no member can provide them now.
    */
   async rebuildWithAnnex(): Promise<RebuiltState | undefined> {
     const { background } = this.#context.env
@@ -293,8 +298,9 @@ export class SnapshotManager {
 
   /**
    * Starts to fetch a snapshot. A snapshot has two parts: the state, and an annex with the extra data that merges need.
-   * The annex is fetched first. In the opposite order, this member could be left with a state but no annex, if the
-   * sending member stopped right after sending the state.
+   *
+   * The annex is fetched first, because the sending member may stop between the two parts. In the opposite order, this
+   * member would then be left with a state but no annex.
    */
   #begin(meta: SnapshotMeta, listener: FetchCallbacks, isOtherLineage: boolean): void {
     const replaced = this.#fetch === undefined && this.#annexFetch === undefined ? undefined : this.#requested

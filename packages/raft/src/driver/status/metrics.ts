@@ -71,8 +71,8 @@ export class GroupMetrics implements TrafficCounter {
   readonly #bytesReceived: Counter
   readonly #counters = new Map<string, Counter>()
   /**
-   * Other components keep running totals, but a metrics counter takes increments. This map holds the last reported
-   * total for each metric name, so that an update adds only the increase.
+   * The last reported total for each metric name. Other components keep running totals, but a metrics counter takes
+   * increments. So an update adds only the difference between the new total and the one stored here.
    */
   readonly #reported = new Map<string, number>()
   #leader: PeerId | undefined

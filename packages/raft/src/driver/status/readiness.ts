@@ -19,36 +19,41 @@ export class Readiness {
    */
   #target: { readonly incarnation: Incarnation; index: Index; isReached: boolean } | undefined
   /**
-   * The latest incarnation (this member's identity for as long as its log survives) that has become ready. It is used
-   * to tell whether the member has been ready before.
+   * The latest incarnation of this member that has become ready. An incarnation is the member's identity for as long as
+   * its log survives. If this is the current one, the member has been ready before.
    *
-   * To become ready for the first time, a member also waits for merges of lineages to finish. After a later election,
-   * it only has to catch up with the log. A slow merge therefore does not take working replicas out of service.
+   * That matters because a member waits for merges of lineages to finish only when it becomes ready for the first time.
+   * After a later election, it only has to catch up with the log. A slow merge therefore does not take working replicas
+   * out of service.
    */
   #established: Incarnation | undefined
   /**
    * The peers that this member waits for before it is ready, because they may hold writes from another lineage. Each
-   * maps to the last time at which it was seen to be such a peer. A peer disconnects briefly while it moves to this
-   * lineage, and this map keeps it from being forgotten during that gap.
+   * peer maps to the last time at which this member confirmed that it still has to wait for that peer.
+   *
+   * A peer disconnects briefly while it moves to this lineage. Its entry is kept for one election timeout after the
+   * stored time, so the wait continues during that gap.
    */
   readonly #awaited = new Map<PeerId, number>()
   /**
-   * A marker that this member, if it is or becomes the leader, must wait for other members before it is ready. The
-   * marker is set while this field holds the member's current `Incarnation` (its running Raft instance).
+   * A marker that this member, whenever it is the leader, must wait for other members before it is ready.
    *
-   * The first leader of a new lineage must wait for the other members, because they may hold writes from an earlier
-   * lineage. If the leader changes during that wait, the next leader must continue it. So the marker is set in two
+   * The first leader of a new lineage waits for the other members, because they may hold writes from an earlier
+   * lineage. If the leader changes during that wait, the next leader must continue to wait. So the marker is set in two
    * cases:
    * - This member started the lineage itself.
    * - This member has seen that its leader is still waiting.
+   *
+   * The marker counts as set only while this field holds the member's current `Incarnation` (its running Raft
+   * instance).
    */
   #heir: Incarnation | undefined
   /**
-   * How long this member waits to hear whether a newly elected leader is ready. The leader may still be waiting for
-   * members that hold writes from another lineage, and announces it if so. This member must not become ready before
-   * that announcement has had time to arrive.
+   * This member's wait for news from a newly elected leader. `term` is the new leader's term, and `until` is the time
+   * at which this member stops waiting.
    *
-   * `term` is the new leader's term, and `until` is the time at which this member stops waiting.
+   * The new leader may not be ready, because it is still waiting for members that hold writes from another lineage. It
+   * announces that if so. This member must not become ready before such an announcement has had time to arrive.
    */
   #succession: { readonly term: Term; readonly until: number } | undefined
 
@@ -60,11 +65,12 @@ export class Readiness {
   check(incarnation: Incarnation, now: number, unfinishedMerge: () => string | undefined): string | undefined {
     const { state } = incarnation.core
     const { isCurrent, reached } = applyPositionOf(state)
-    // After a change of leader (`#target` is then unset), restart the timeouts of the peers in `#awaited`.
+    // `#awaited` holds the peers that may have writes from another lineage. This member is not ready while it waits for
+    // them, and each of these waits has a timeout.
     //
-    // This member is not ready while it waits for those peers, because they may hold writes from another lineage. The
-    // new leader needs time to announce that it waits for them too. Without the restart, the timeouts could expire
-    // first, and this member would become ready too early.
+    // Restart those timeouts after a change of leader, which is when `#target` is unset. The new leader needs time to
+    // announce that it waits for those peers too. Without the restart, the timeouts could expire before that
+    // announcement arrives, and this member would become ready too early.
     if (this.#target === undefined) for (const peerId of this.#awaited.keys()) this.#awaited.set(peerId, now)
     if (this.#target?.incarnation !== incarnation || this.#target.index > reached)
       this.#target = { incarnation, index: reached, isReached: false }
@@ -92,8 +98,10 @@ export class Readiness {
    * Whether this member is not ready yet because it must first connect to other members. Those members may hold writes
    * from another lineage, which must be merged first.
    *
-   * Only two kinds of member wait like this: one that has started a new lineage, and one that has no lineage yet and so
-   * may still start one. While a member waits, its peers do not count as ready either.
+   * A member waits like this only if it has started a new lineage, or if it has no lineage yet and so may still start
+   * one.
+   *
+   * The member reports the result to its peers. While it is true, they do not become ready either.
    */
   bootstrapsBesideOthers(incarnation: Incarnation): boolean {
     const { lineage } = incarnation.core.state
@@ -114,9 +122,9 @@ export class Readiness {
       this.#succession = { term: state.term, until: now + state.options.timing.electionTimeout }
     const successor = now < this.#succession.until ? state.leader : undefined
     if (this.#isFounder(incarnation) || (state.leader !== undefined && incarnation.handingOver.has(state.leader))) this.#heir = incarnation
-    // If this member leads a lineage that it bootstrapped itself, the group's real data may be in another lineage, on a
-    // member that it has not connected to yet. Add all unconnected members to `#awaited`, the members that this leader
-    // waits for before it becomes ready.
+    // A leader that has bootstrapped its lineage itself must wait for the members that it has not connected to yet. One
+    // of them may hold the group's real data, in another lineage. So add them to `#awaited`, the members that this
+    // leader waits for before it becomes ready.
     //
     // When such a member connects, the loop below keeps it in `#awaited` until it has said which lineage it belongs to.
     if (this.#isFounder(incarnation)) for (const peerId of unbondedMembers(incarnation)) this.#awaited.set(peerId, now)
@@ -140,8 +148,8 @@ export class Readiness {
 /**
  * Returns the members that this member must still connect to or merge with before it is ready.
  *
- * The wait guards against a member that is in a separate lineage, while the group's real data is in another one. That
- * is a risk in two cases:
+ * The wait keeps this member from becoming ready in a separate lineage, while other members hold the group's real data.
+ * That is a risk in two cases:
  * - This member started its lineage itself (`isFounder`).
  * - This member knows no other member of its lineage.
  *

@@ -32,9 +32,9 @@ function explainBootstrap(s: State): string {
     ({ introduction }) => introduction !== undefined && introduction.preference !== 'observer',
   )
   const here = 1 + candidates.length
-  // Choose the option that the message names as the cause of the wait. The variable `minMembers` is not the user's
-  // value: it holds the larger of the user's `minMembers` and `quorum`. So if it equals `quorum`, the `quorum` option
-  // is the cause.
+  // Find out which of the user's options, `quorum` or `minMembers`, causes the wait, so that the message can name it.
+  // The variable `minMembers` holds the larger of the two options. So if the variable equals `quorum`, the `quorum`
+  // option is the cause.
   const option = quorum === minMembers ? 'quorum' : 'minMembers'
   const absent = minMembers - here
   if (absent > 0)

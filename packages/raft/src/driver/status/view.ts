@@ -56,9 +56,9 @@ export class MemberView {
   update({ membership, core }: ViewSource): void {
     const bonds = membership.bonds.value
     if (!sameBonds(bonds, this.bonds.value)) this.bonds.set(bonds)
-    // Skip rebuilding the member list if it cannot have changed. While all members are voters, the list depends only on
-    // the Raft configuration. `#onlyVoters` holds the configuration from the last rebuild, or undefined if some member
-    // was not a voter then.
+    // Skip rebuilding the member list if it cannot have changed. That is the case if all members are voters, now and at
+    // the last rebuild, and the Raft configuration is still the same. `#onlyVoters` holds the configuration from the
+    // last rebuild, or undefined if some member was not a voter then.
     const onlyVoters = areAllVoters(core.state) ? core.state.log.configuration : undefined
     if (onlyVoters !== undefined && onlyVoters === this.#onlyVoters) return
     this.#onlyVoters = onlyVoters
@@ -116,11 +116,11 @@ class UnreachableMembers {
   #reported = ''
 
   /**
-   * Returns the nodes that are running, but have had no connection to the leader for `GRACE_MS`. Returns undefined if
-   * the result is the same as in the previous call.
+   * Returns the nodes that are still running, but have had no connection to the leader for `GRACE_MS`. Returns
+   * undefined if the result is the same as in the previous call.
    *
-   * `unbonded` holds the catalog entries of the nodes that lack such a connection now. A node counts as running if it
-   * has renewed its entry since it first appeared in that list.
+   * `unbonded` holds the catalog entries of all nodes that have no connection to the leader now. Some of them may be
+   * dead. So a node counts as running only if it has renewed its entry since it first appeared in `unbonded`.
    */
   update(unbonded: readonly PeerEntry[], now: number): readonly PeerId[] | undefined {
     if (unbonded.length === 0 && this.#seen.size === 0) return undefined

@@ -30,8 +30,8 @@ export interface Binding {
 }
 
 /**
- * Maximum number of ancestors (`Binding.line`) that a lineage remembers, and likewise of absorbed lineages
- * (`Binding.took`). When one more is added, the oldest is dropped.
+ * Maximum length of each of a lineage's two lists: its ancestors (`Binding.line`), and the lineages that it has
+ * absorbed in merges (`Binding.took`). Adding to a full list drops the oldest item.
  */
 const MAX_KNOWN = 16
 
@@ -63,9 +63,9 @@ export function snapshotFieldsOf({ index, line, bound, took }: Binding): Pick<Sn
  * Builds the `meets` field of a snapshot's metadata, which lists this lineage's merges. It has one record for each
  * lineage that this one has absorbed (`took`), and one for the lineage that it has promised to absorb next (`bound`).
  *
- * Snapshots from protocol version 1 hold records of the same format, and `bindingOf` must skip those when it reads a
- * snapshot. The field `facts.id` tells the two kinds apart. This function sets it to the other lineage's id, whereas
- * version 1 set it to the id of the snapshot's own lineage.
+ * In each record, `facts.id` repeats the other lineage's id. This lets `bindingOf` tell these records from those of
+ * protocol version 1, which it must skip. Version 1 used the same format, but set `facts.id` to the id of the
+ * snapshot's own lineage.
  */
 function meetsOf({ index, bound, took }: Pick<Binding, 'index' | 'bound' | 'took'>): Meet[] {
   const meet = (other: LineageId, isBound: boolean, entries: Index): Meet => ({

@@ -21,11 +21,11 @@ const NONCE_BYTES = 16
  */
 const GRANT_TIMEOUT = 2
 /**
- * Maximum time that a member waits for unresponsive nodes after it has joined the group, in ms. Time during which the
- * event loop is stalled does not count.
+ * Maximum time for which unresponsive nodes keep a member from starting a lineage, in ms. The member waits for those
+ * nodes because they may already have a lineage.
  *
- * After this time, the member may start a lineage without those nodes. That applies both to the group's first lineage,
- * and to a new one that it starts after the majority was lost.
+ * The limit applies both to starting the group's first lineage, and to starting a new one after the majority was lost.
+ * The time counts from when the member joined the group, and excludes periods in which the event loop was stalled.
  */
 const CONTACT_MS = 10_000
 
@@ -105,9 +105,11 @@ function ownRank({ options }: State): FounderRank {
 }
 
 /**
- * Whether member `a` is better suited than `b` to start (bootstrap) the group. A member with its log on disk is better;
- * after that, the one more willing to lead. A member must ask its peers for consent before it starts the group. If `a`
- * is better suited, it goes first even if `b` asked earlier.
+ * Whether member `a` is better suited than `b` to start (bootstrap) the group. A member with its log on disk is better
+ * than one with its log in memory. If they are alike in that, the one with the higher preference to lead is better.
+ *
+ * The result decides who starts the group: the better suited member goes first, even if the other one has already asked
+ * its peers for consent to start it.
  */
 function outranks(a: FounderRank, b: FounderRank): boolean {
   return a.durable === b.durable ? a.delayFactor < b.delayFactor : a.durable
@@ -119,9 +121,10 @@ function precedes(a: FounderRank, b: FounderRank): boolean {
 }
 
 /**
- * Asks the peers for consent to create a lineage. Does nothing during the retry delay, or with fewer than `minMembers`
- * members. It also does nothing while a newly connected peer's `hello` message is still expected, because that message
- * may reveal an existing lineage.
+ * Asks the peers for consent to create a lineage. Does nothing in these cases:
+ * - The delay before the next attempt has not passed yet.
+ * - There are fewer than `minMembers` members.
+ * - A newly connected peer's `hello` message is still expected. That message may reveal an existing lineage.
  */
 function requestBootstrap(s: State): void {
   const { heartbeatInterval } = s.options.timing
@@ -187,9 +190,11 @@ export function onBootstrapResponse(s: State, peer: Peer, m: BootstrapResponse):
 }
 
 /**
- * Decides this member's request to start a new lineage (bootstrap). It does so once every peer has responded, or once
- * the request has timed out (`isLate`). If enough peers have consented and none has declined, this member creates the
- * lineage. Otherwise it schedules a retry.
+ * Evaluates the responses to this member's request to start a new lineage (bootstrap). Does nothing until every peer
+ * has responded, or the request has timed out (`isLate`).
+ *
+ * If enough peers have consented and none has declined, this member creates the lineage. Otherwise it schedules a
+ * retry.
  */
 function concludeBootstrap(s: State, isLate: boolean): void {
   const { ask } = s.bootstrap

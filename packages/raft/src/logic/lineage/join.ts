@@ -50,13 +50,14 @@ export function abandonEmptyLineage(s: State): void {
 }
 
 /**
- * Moves this member to the peer's lineage, if that lineage is a child of the member's current one. A child is a new
- * lineage that continues the log of a parent that has lost its majority. Returns whether this member has moved.
+ * Moves this member to the peer's lineage, if that lineage is a child of the member's current one. Returns whether the
+ * member has moved. A child is a new lineage that continues the log of its parent, after the parent has lost its
+ * majority.
  *
  * The member moves only if both of these conditions hold too:
  * 1. It has consented to the child's creation, or it would otherwise have to create a child itself.
- * 2. Its log does not extend beyond the last entry that the child inherited from the parent. The member keeps its log
- *    when it moves, and later entries are not part of the child's log.
+ * 2. Its log ends at or before the last entry that the child inherited from the parent. The member keeps its log when
+ *    it moves, so that log must not contain later entries, which the child does not have.
  *
  * If a condition fails, the member stays in the parent lineage, and the two lineages merge later.
  */

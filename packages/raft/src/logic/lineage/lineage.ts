@@ -12,8 +12,8 @@ export interface Lineage {
   /** For a child lineage: the position of the last log entry that it inherited from its parent. */
   readonly fork?: Cursor
   /**
-   * For a child lineage: the index up to which its log is certain to match its parent's. It is the parent's commit
-   * index, as far as that was known when the child was created.
+   * For a child lineage: the index up to which its log is certain to match its parent's. This is the highest index that
+   * was known to be committed in the parent when the child was created.
    *
    * The child also inherited the entries after this index, up to `fork`. Those were not known to be committed, so the
    * parent may since have committed different entries at the same indexes.
@@ -54,9 +54,10 @@ export interface LineageSummary {
   /** Whether a majority of the voters keeps its log on disk. */
   readonly durable: boolean
   /**
-   * The ways in which this lineage can pass on its writes if another lineage absorbs it. It may be able to send its
-   * whole state for merging, or to resubmit the commands in its log. Members with a protocol version below 3 do not
-   * send this field.
+   * The ways in which this lineage can pass on its writes if another lineage absorbs it. There are two possible ways:
+   * sending its whole state for merging, and resubmitting the commands in its log.
+   *
+   * Undefined if the sender's protocol version is below 3.
    */
   readonly handover?: Handover
 }

@@ -72,11 +72,11 @@ export function onStateRequest(s: State, peer: Peer): void {
 }
 
 /**
- * Offers this lineage's snapshot to a member of another lineage.
+ * Offers this lineage's snapshot to a member of another lineage. Sends nothing unless this member is the leader, or is
+ * up to date with the leader.
  *
- * The offer also lists the terms in this member's log. The recipient compares that list with its own log, to find which
- * of its own commands this lineage lacks. An outdated list would give a wrong answer. So the offer is sent only if this
- * member is the leader, or is up to date with the leader.
+ * The member must be up to date because the offer also lists the terms in its log. The recipient compares that list
+ * with its own log, to find which of its own commands this lineage lacks. An outdated list would give a wrong answer.
  */
 function offerState(s: State, peer: Peer, snapshot: SnapshotMeta): void {
   const isLed = s.leading !== undefined || (s.leader !== undefined && s.now - s.lastContactAt < s.options.timing.electionTimeout)

@@ -19,8 +19,8 @@ import { lineageSummaryOf } from './summary.ts'
 // 3. The winner sends the loser an offer to absorb it.
 // 4. Only then does the loser commit a `yield` entry, which ends its log.
 //
-// A lineage that has made such a promise is called "bound", and does not yield while it is bound. That rules out
-// cycles, such as two lineages that each end their log in favour of the other.
+// While the promise of step 2 stands, the winner is called "bound", and never commits a `yield` entry itself. That
+// rules out cycles, such as two lineages that each end their log in favour of the other.
 
 /**
  * Maximum number of times that a `merge` message is relayed on its way between the leaders of two lineages. It normally
@@ -33,21 +33,20 @@ const MAX_HOPS = 4
  */
 const FORGET_PERIODS = 4
 /**
- * How long a leader keeps offering to absorb another lineage. The unit is a merge period, which is half an election
- * timeout.
+ * Timing of a leader's offer to absorb another lineage. The unit is a merge period, which is half an election timeout.
  *
- * The offer is a promise by the leader's lineage. If the other lineage does not accept it, the leader gives up in three
- * steps:
- * 1. It repeats the offer for a random 4 to 12 periods.
- * 2. It waits 3 more periods, after which its last offer can no longer be accepted.
+ * Before it makes the offer, the leader's lineage records a promise to absorb the other one. If the other lineage does
+ * not accept, the leader gives up in three steps:
+ * 1. It keeps repeating the offer for a random 4 to 12 periods (`MIN_OFFER_PERIODS` plus up to `OFFER_SPREAD_PERIODS`).
+ * 2. It waits 3 more periods (`RELEASE_PERIODS`), after which its last offer can no longer be accepted.
  * 3. It withdraws the promise.
  */
 const MIN_OFFER_PERIODS = 4
 const OFFER_SPREAD_PERIODS = 8
 const RELEASE_PERIODS = 3
 /**
- * How long the leader waits for another lineage's state after it has absorbed that lineage. The unit is half an
- * election timeout. The members of the absorbed lineage send their state so that it can be merged into the leader's.
+ * How long a leader waits for the state of a lineage that it has absorbed, in units of half an election timeout. The
+ * members of the absorbed lineage send that state, so that it can be merged into the leader's.
  */
 const STATE_WAIT_PERIODS = 30
 
@@ -176,11 +175,10 @@ function canMerge(s: State): boolean {
 
 /**
  * Whether this leader must delay a merge of lineages because its state has no stamps yet. A stamp records which command
- * wrote a value.
+ * wrote a value. Always false if the state machine cannot merge states.
  *
- * Waiting for the stamps is worthwhile. With them, the states of the two lineages can be merged directly. Without them,
- * the absorbed lineage's commands must be proposed again in the surviving lineage. Always false if the state machine
- * cannot merge states.
+ * The leader waits because stamps allow the states of the two lineages to be merged directly. Without them, the
+ * absorbed lineage's commands must be proposed again in the surviving lineage.
  */
 function awaitsStamps(s: State): boolean {
   return s.holdings?.mergesStates === true && !s.holdings.hasStamps && everyVoterKnows(s, STAMPS_VERSION)
@@ -213,8 +211,8 @@ function routeTo(s: State, other: LineageId): PeerId | undefined {
 }
 
 /**
- * Handles a `merge` message, with which the leaders of two lineages negotiate a merge. A follower only passes the
- * message on towards the leader that it is meant for. That leader responds to it.
+ * Handles a `merge` message, with which the leaders of two lineages negotiate a merge. If this member is the leader
+ * that the message is meant for, it responds. If it is a follower, it passes the message on towards that leader.
  */
 export function onMerge(s: State, peer: Peer, m: MergeMessage): void {
   if (s.lineage === undefined || m.hops > MAX_HOPS) return
@@ -246,19 +244,19 @@ function respondToMerge(s: State, { claim, stance, echo }: MergeMessage): void {
   const own = lineageSummaryOf(s, lineage.id)
   if (bound === other) {
     // If both lineages can merge whole states, the absorbed lineage will send its state to this one. Set the time until
-    // which this leader waits for that state. Meanwhile it refuses single commands that are resubmitted from the
-    // absorbed lineage, because they must be applied after the state.
+    // which this leader waits for that state.
     //
-    // Such commands come from observers (non-voting members) that still run protocol version 2, which cannot merge
-    // states. These observers halt later, when they reach the first log entry that carries the state.
+    // During the wait, the leader refuses commands that are resubmitted one by one from the absorbed lineage, because
+    // they must be applied after the state. Such commands come from observers (non-voting members) that still run
+    // protocol version 2. That version cannot merge states, so these observers halt later, at the first log entry that
+    // carries the state.
     if (own.handover?.mergesStates === true && claim.handover?.mergesStates === true)
       merge.expectsStateUntil = s.now + STATE_WAIT_PERIODS * periodOf(s)
     if (stance === 'yields') appendOwn(s, { kind: 'meet', other })
-    // This lineage has promised to absorb the other one. Cancel that promise if the other lineage should be the
-    // survivor instead:
-    // - If the other lineage has also promised to absorb this one (its stance is `takes`), the lineage with the lower
-    //   id survives.
-    // - Otherwise the function `outranks` picks the survivor.
+    // This lineage has promised to absorb the other one. Cancel that promise (`releaseBinding`) if the other lineage
+    // should be the survivor instead. The survivor is chosen as follows:
+    // - If each lineage has promised to absorb the other (`stance` is `takes`), the one with the lower id survives.
+    // - Otherwise the function `outranks` decides.
     else if (stance === 'takes' ? other < lineage.id : outranks(claim, own)) releaseBinding(s)
     else sendMerge(s, other)
   } else if (bound !== undefined) sendMerge(s, other)
@@ -320,9 +318,8 @@ export function afterMeet(s: State, index: Index, _: MeetData): void {
 
 /** Handles a committed `yield` entry, which ends this lineage so that the lineage `to` can absorb it. */
 export function afterYield(s: State, index: Index, { to }: YieldData): void {
-  // Ignore a `yield` entry that this lineage has inherited from its parent lineage. The inherited entries are those up
-  // to the index at which this lineage forked. Such an entry was meant to end the parent, which never committed it. It
-  // must not end this lineage.
+  // Ignore the entry if this lineage only inherited it from its parent lineage, that is, if it lies at or before the
+  // fork index. Such an entry was meant to end the parent, which never committed it. It must not end this lineage.
   if (index <= (s.lineage?.fork?.index ?? 0)) return
   endLineage(s, to, index)
   sendMerge(s, to)

@@ -2,11 +2,11 @@ import type { LineageSummary } from './lineage.ts'
 import { sharedIndex } from './summary.ts'
 
 /**
- * Largest number of commands that a lineage can have while its log is certain not to have been pruned.
+ * Number of commands up to which a lineage's log is certain not to have been pruned. A merge must know that, because
+ * pruned commands cannot be resubmitted to the other lineage.
  *
- * A merge must know whether a log is complete, because pruned commands cannot be resubmitted to the other lineage. A
- * leader normally reports the first index that its log still has. A leader with protocol version 2 does not. Its log
- * counts as complete if its number of commands is within this limit.
+ * The number is needed only for a leader with protocol version 2. Later versions report the first index that their log
+ * still has, which shows directly what has been pruned.
  */
 const UNPRUNED_COMMANDS = 4_096
 
@@ -32,14 +32,16 @@ export function prevails(a: LineageSummary, b: LineageSummary): boolean {
 }
 
 /**
- * Whether lineage `a` should survive a merge with `b`, and absorb it. The decision uses only facts that rarely change
- * while the two leaders negotiate the merge. The first rule that separates the two lineages decides:
- * 1. If only one of them can be absorbed without losing writes, the other one survives. This rule is skipped unless the
- *    software of both leaders supports it.
- * 2. If one was forked from the other, directly or indirectly, the ancestor survives. A lineage also counts as the
- *    ancestor if it has absorbed that ancestor.
+ * Whether lineage `a` should survive a merge with `b`, and absorb it. The first of these rules that separates the two
+ * lineages decides:
+ * 1. Avoid losing writes. If only one lineage can be absorbed without loss, the other one survives. This rule applies
+ *    only if the software of both leaders supports it.
+ * 2. An ancestor outranks a lineage that was forked from it, directly or indirectly. So does a lineage that has
+ *    absorbed such an ancestor.
  * 3. A lineage with commands outranks an empty one.
  * 4. A lineage on disk outranks one in memory.
+ *
+ * The rules use only facts that rarely change while the two leaders negotiate the merge.
  */
 export function outranks(a: LineageSummary, b: LineageSummary): boolean {
   if (a.handover !== undefined && b.handover !== undefined && canHandOver(a, b) !== canHandOver(b, a)) return canHandOver(b, a)
@@ -50,11 +52,11 @@ export function outranks(a: LineageSummary, b: LineageSummary): boolean {
 }
 
 /**
- * Whether the merge of two lineages must wait until members run newer software. It must wait if both conditions hold:
+ * Whether the merge of two lineages must wait until members run newer software. It must wait if merging now would lose
+ * some commands of the absorbed lineage, and an upgrade can prevent that loss.
  *
- * - Merging now would lose some commands of the absorbed lineage.
- * - An upgrade can prevent that loss. Nothing is lost if both lineages can merge whole states, rather than only
- *   resubmit logged commands. So an upgrade helps if at least one of them can already do so.
+ * Nothing is lost if both lineages can merge whole states, rather than only resubmit logged commands. So if one lineage
+ * can already merge states, upgrading the members of the other one helps. If neither can, the merge does not wait.
  */
 export function awaitsUpgrade(a: LineageSummary, b: LineageSummary): boolean {
   if (a.handover?.mergesStates !== true && b.handover?.mergesStates !== true) return false

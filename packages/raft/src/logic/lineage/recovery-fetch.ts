@@ -11,12 +11,12 @@ import type { State } from '../state.ts'
 import type { Cursor } from '../types.ts'
 import { MERGE_VERSION } from '../versions.ts'
 
-// This file copies log entries between members while their lineage has no leader. When a lineage has lost its majority,
-// a remaining member continues it as a new (child) lineage. That member first copies the most advanced log among the
-// remaining members.
+// This file copies log entries between members while their lineage has no leader. That is needed when the lineage has
+// lost its majority, and one of the remaining members is to continue it as a new (child) lineage. That member first
+// copies the most advanced log among the remaining members.
 //
-// Copying is safe because all entries of a term come from that term's leader. Fetching them from another member is the
-// same as receiving that leader's appends late.
+// Copying without a leader is safe, because every entry was originally created by the leader of its term. Fetching an
+// entry from another member has the same effect as receiving that leader's append late.
 
 /** Starts to fetch the entries that a peer has and this member lacks. */
 export function fetchFrom(s: State, peerId: PeerId): void {

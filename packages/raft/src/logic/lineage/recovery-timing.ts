@@ -9,11 +9,10 @@ import type { State } from '../state.ts'
  */
 const MIN_RECOVERY_DELAY = 2
 /**
- * How long a member looks for another lineage to move to, after its own lineage has been absorbed in a merge, in
- * election timeouts.
+ * How long a member of an absorbed lineage looks for another lineage to move to, in election timeouts.
  *
- * If it reaches no lineage with a leader in that time, it stops waiting for one. The members of the absorbed lineage
- * then start a new (child) lineage that continues their log.
+ * When a merge absorbs a lineage, its members must move to another lineage that has a leader. If they reach none within
+ * this time, they give up. They then start a new (child) lineage that continues their own log.
  */
 const ISOLATION_TIMEOUT = 3
 
@@ -43,18 +42,20 @@ export function isRecoveryDue(s: State, turn: number): boolean {
   // missing only because it has not connected to them yet.
   if (s.now < Math.min(bootstrapDelay, recoveryTimeout)) return false
   const { since = s.now } = s.recovery
-  // Choose how long to wait before recovering:
-  // - With an empty log, the member knows of no voters that could return, so it waits only one election timeout.
-  // - If it knows the voters, it waits only the minimum delay here. `voterWaitDeadline` adds the wait for missing
-  //   voters.
-  // - Otherwise it cannot tell which voters are missing, so it waits the whole `recoveryTimeout`.
+  // Choose how long to wait before recovering the group without its missing voters:
+  // - If the log is empty, this member knows of no voters that could return. It waits one election timeout.
+  // - If this member knows who the voters are, `voterWaitDeadline` below decides how long to wait for the missing ones.
+  //   `wait` is then only a lower limit.
+  // - Otherwise this member cannot tell which voters are missing. It waits the whole `recoveryTimeout`.
   const wait = s.log.lastIndex === 0 ? electionTimeout : knowsVoters(s) ? MIN_RECOVERY_DELAY * heartbeatInterval : recoveryTimeout
   return s.now >= Math.max(since + wait, voterWaitDeadline(s)) + turn * electionTimeout
 }
 
 /**
- * Whether this member knows the voters of its own lineage, that is, whether the log has a configuration that this
- * lineage wrote. A lineage that was forked from a parent starts with the parent's configuration. That one lists the
+ * Whether this member knows the voters of its own lineage. It does once its log has a configuration that was written in
+ * this lineage.
+ *
+ * A lineage that was forked from a parent starts with the parent's configuration, which does not count. It lists the
  * parent's voters, so it cannot show which of this lineage's voters are missing.
  */
 export function knowsVoters({ log, lineage }: State): boolean {

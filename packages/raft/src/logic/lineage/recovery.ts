@@ -53,9 +53,9 @@ export function tickRecovery(s: State): void {
 /**
  * Fetches newer log entries from a peer, so that this member learns who the current voters are.
  *
- * This is needed after a recovery, in which a group that has lost its majority continues in a new (child) lineage with
- * new voters. A member that has just joined the child may not have received the new configuration yet. Without the
- * fetch, it would wait for the old voters, which may all have left.
+ * A group that has lost its majority continues in a new (child) lineage, with new voters. A member that has just joined
+ * the child may not have received the log entry that names those voters. Without this fetch, it would wait for the old
+ * voters, which may all have left.
  */
 function learnVoters(s: State): void {
   if (knowsVoters(s) || s.log.lastIndex === 0 || s.recovery.fetching !== undefined) return
@@ -89,11 +89,11 @@ export function recoverNow(s: State): void {
 }
 
 /**
- * Passes on an operator's command to force a recovery from a lost majority. This member is an observer (it never votes
- * or leads), so its peers must carry out the recovery.
+ * Passes an operator's command to force a recovery from a lost majority on to this member's peers. This member cannot
+ * carry out the recovery itself, because it is an observer (it never votes or leads).
  *
- * The command is sent as an ordinary request for consent to a recovery, with the `forced` flag set. The peers decline
- * that request. But they remember the flag, and treat their own recovery as forced.
+ * The command has no message of its own. It is sent as an ordinary request for consent to a recovery, with the `forced`
+ * flag set. The peers decline that request. But they remember the flag, and treat their own recovery as forced.
  */
 function forwardForcedRecovery(s: State): void {
   if (s.leader !== undefined) return
@@ -162,11 +162,11 @@ export function onRecoveryRequest(s: State, peer: Peer, m: BootstrapRequest): vo
   if (stuck && m.forced === true) recovery.isForced = true
   const stands = s.options.preference !== 'observer' && s.closing === undefined && s.log.lastIndex > 0 && stuck && isRecoveryDue(s, 0)
   const isMine = (stands || recovery.ask !== undefined || recovery.fetching !== undefined) && !comesBefore(s, peer)
-  // A peer asks for consent to restart the group after it has lost its majority. Normally this member agrees only if it
-  // cannot reach a majority either (`stuck`).
-  //
-  // It may also agree if it has no leader and the peer's log is ahead of its own. That log may hold a newer set of
-  // voters. This member may then be counting the wrong voters, and only seem to reach a majority.
+  // The peer believes that the group has lost its majority, and asks for consent to restart it. Decide whether this
+  // member believes that too (`isLost`). It does in two cases:
+  // - It cannot reach a majority either (`stuck`).
+  // - It has no leader, and the peer's log is ahead of its own. This member may seem to reach a majority, but it may be
+  //   counting the wrong voters, because the peer's log may hold a newer set of voters.
   const isAhead = !isUpToDate(s.log.last, m.last)
   const isLost = s.lineage?.id === m.parent && (stuck || (s.leader === undefined && isAhead))
   const granted = isLost && isFree && !isMine && (isAhead || s.log.lastIndex === 0 || isRecoveryDue(s, 0))
@@ -188,8 +188,10 @@ export function onRecoveryResponse(s: State, peer: Peer, m: BootstrapResponse): 
 }
 
 /**
- * Takes the next step in recovering from a lost majority, after this member has asked its peers for consent. It
- * proceeds once every peer has responded or the request has timed out (`isLate`). The steps are:
+ * Continues the recovery from a lost majority. This member has already asked its peers to agree to the recovery. The
+ * function acts once every peer has responded, or the request has timed out (`isLate`).
+ *
+ * It takes the next of these steps:
  * 1. Fetch all entries that any peer knows to be committed.
  * 2. Fetch the entries of any log that is more up to date than this member's.
  * 3. Start a child lineage (a new history that continues this log) with the peers that have agreed.
@@ -213,8 +215,8 @@ function concludeRecovery(s: State, isLate: boolean): void {
   // At least one peer has declined the recovery, so try again later. A peer declines if it sees a leader or a majority,
   // has agreed to another member's request, or still waits for missing voters.
   //
-  // A declining peer may have a newer log, which lists voters that this member does not know yet. Before the retry,
-  // fetch the entries of the peer with the newest log (`best`), if any peer is ahead.
+  // Meanwhile, if any peer's log is ahead of this member's, fetch the entries of the peer with the newest log (`best`).
+  // That log may list voters that this member does not know yet.
   if (answers.length < present.length) {
     s.recovery.retryAt = s.now + s.options.timing.electionTimeout
     return best === undefined ? undefined : fetchFrom(s, best[0])

@@ -19,9 +19,10 @@ import { type Ancestry, ancestryOf, sharedIndex } from './summary.ts'
 // 3. If so, the member fetches the snapshot. It stays in its own lineage until the snapshot has arrived.
 
 /**
- * How long a member waits for another lineage to offer a snapshot, in election timeouts. This applies when the member's
- * own lineage has lost its majority. After the wait, the member stops trying to join the other lineage and may create a
- * child lineage instead.
+ * How long a member waits for another lineage to offer a snapshot, in election timeouts.
+ *
+ * A member whose own lineage has lost its majority first tries to join another lineage, and asks it for a snapshot. If
+ * no offer arrives within this time, the member gives up. It may then continue its own log in a new (child) lineage.
  */
 const OFFER_TIMEOUT = 3
 
@@ -69,9 +70,9 @@ export function onRejoinOffer(s: State, peer: Peer, { line, terms, snapshot }: S
   // This member's lineage has lost its majority. Decide whether the member has waited long enough for the missing
   // voters, and may join the other lineage instead.
   //
-  // It normally waits forever for voters that keep their log on disk. But if joining loses none of its writes
-  // (`isLossless`), it waits only for `recoveryTimeout`. That is safe even if the missing voters return later and
-  // continue the old lineage, because the two lineages then merge.
+  // Normally it would wait forever for voters that keep their log on disk. `isOverdue` ends the wait after
+  // `recoveryTimeout`, but only if joining loses none of this member's writes (`isLossless`). Joining is then safe even
+  // if the missing voters return later and continue the old lineage, because the two lineages will merge.
   const isOverdue = isLossless && s.now - (s.recovery.since ?? s.now) >= s.options.timing.recoveryTimeout
   if (!isDescendant && !isLastChance && !isOverdue && !isRecoveryDue(s, 0)) return
   rejoin.isMoving = true
@@ -111,8 +112,8 @@ function canContinueAlone(s: State): boolean {
  *
  * The deadlock arises as follows:
  * 1. The connected members are split over several lineages.
- * 2. Together they are as many as the `quorum` option requires, but this member's lineage alone has too few to elect a
- *    leader.
+ * 2. This member's lineage cannot elect a leader, because it has fewer members than the `quorum` option requires. All
+ *    lineages together would have enough.
  * 3. A member normally joins another lineage only if that lineage has a leader. If none has one, all members keep
  *    waiting.
  *

@@ -15,8 +15,8 @@ import { STAMPS_VERSION } from '../versions.ts'
 const ANNOUNCEMENT = 2
 
 /**
- * Makes the group start recording, for each stored value, the id of the write that stored it (client session and
- * sequence number). These ids are called stamps, and merging the states of two lineages needs them.
+ * Makes the group start recording stamps. A stamp is the id of the write that stored a value: its client session and
+ * sequence number. The states of two lineages can be merged only if they have stamps.
  *
  * - If no member has stamps yet, the leader appends a special log entry. Every member starts recording when it applies
  *   that entry, so all members get the same stamps.
@@ -44,9 +44,11 @@ export function hasAnnounced({ now, options }: Readonly<State>, peer: Peer): boo
 }
 
 /**
- * Whether every voter is connected and records stamps. A stamp is the id of the write that created an entry of the
- * state, and states cannot be merged without stamps. The leader accepts another lineage's state for merging only if
- * this function returns true.
+ * Whether every voter is connected and records stamps. Only then does the leader accept another lineage's state for
+ * merging.
+ *
+ * A stamp is kept with each entry of the state, and identifies the write that created the entry. A voter without stamps
+ * could not perform the merge.
  */
 export function everyVoterHasStamps(s: State): boolean {
   return s.log.configuration.voters.every((voter) => {
@@ -67,11 +69,11 @@ export function hasOlderVoter(s: Readonly<State>, lineage: LineageId): boolean {
 }
 
 /**
- * Returns the peers among `peerIds` that can be asked for a snapshot's annex: extra data that is saved with the
- * snapshot and is needed to merge lineages. The leader comes first. Peers whose protocol version is too old for annexes
- * are left out.
+ * Returns the peers among `peerIds` that can be asked for a snapshot's annex, the leader first. The annex is extra data
+ * that is saved with the snapshot and is needed to merge lineages.
  *
- * Returns undefined while any connected peer in `peerIds` has not announced its version yet.
+ * A peer can be asked only if its protocol version supports annexes. So the function returns undefined while any
+ * connected peer in `peerIds` has not announced its version yet.
  */
 export function annexSources(s: Readonly<State>, peerIds: readonly PeerId[]): readonly PeerId[] | undefined {
   const peers = peerIds.flatMap((peerId) => s.peers.get(peerId) ?? [])

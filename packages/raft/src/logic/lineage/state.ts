@@ -23,8 +23,9 @@ export interface BootstrapState {
   /**
    * Whether a peer has declined this member's request to create the group's first lineage (a bootstrap request).
    *
-   * While this is false, the member wants to start the group itself. It therefore declines the request of a peer that
-   * is less suited, for example one without a disk. Once this is true, it lets such a peer go ahead too.
+   * This decides how the member answers the same request from a peer that is less suited, for example one without a
+   * disk. At first the member declines, because it wants to start the group itself. Once its own request has been
+   * declined, it lets such a peer go ahead.
    */
   wasDeclined: boolean
   /**
@@ -63,9 +64,10 @@ export interface RecoveryState {
   isForced: boolean
   retryAt: number
   /**
-   * This member's attempt to recover from a lost majority by joining another lineage. The alternative would be to start
-   * a new (child) lineage that continues its own log. The field is set while this member is connected to a member of
-   * another lineage, and that lineage has a leader.
+   * This member's attempt to recover from a lost majority by joining another lineage. It is set while this member is
+   * connected to a member of another lineage that has a leader.
+   *
+   * The other way to recover is to start a new (child) lineage that continues this member's own log.
    */
   rejoin?: Rejoin | undefined
 }
@@ -74,9 +76,9 @@ interface Rejoin {
   /** Earliest time at which this member repeats its request for a snapshot of the lineage that it wants to join. */
   askAt: number
   /**
-   * Deadline for receiving a snapshot offer from the lineage that this member wants to join. This member's own lineage
-   * has lost its majority. If no offer arrives in time, the member may instead recover on its own, by starting a new
-   * (child) lineage that continues its log.
+   * Time until which this member waits for the lineage that it wants to join to offer a snapshot. If no offer has
+   * arrived by then, the member may recover from its lost majority without that lineage. It does so by starting a new
+   * (child) lineage that continues its own log.
    */
   awaitsUntil: number
   /** Whether the driver is fetching the snapshot of the lineage that this member wants to join. */
@@ -124,9 +126,12 @@ export interface MergeState {
   formerRound: number
   sentAt: number
   /**
-   * The timing of a merge in which this lineage is to absorb another. The leader first commits a log entry that
-   * promises the merge, and then offers the merge to the other lineage for a limited time. `at` is when this leader
-   * first saw that entry committed, and `offerMs` is how long it keeps offering. Undefined if no merge is promised.
+   * The timing of this leader's offer to absorb another lineage. Undefined if no such merge is promised.
+   *
+   * The leader first commits a log entry that promises the merge. It then offers the merge to the other lineage for a
+   * limited time.
+   * - `at` is when this leader first saw that entry committed.
+   * - `offerMs` is how long it keeps offering, counted from `at`.
    */
   bound: { readonly at: number; readonly offerMs: number } | undefined
   /** Members of other lineages that are waiting for a snapshot of this one. */
@@ -147,8 +152,9 @@ export interface MergeState {
    */
   readonly postponed: Set<LineageId>
   /**
-   * The time until which this leader expects to receive the whole state of a lineage that it has absorbed. While it
-   * waits, the leader refuses individual commands that are resubmitted from that lineage.
+   * The time until which this leader expects to receive the whole state of a lineage that it has absorbed. That state
+   * must be applied before any individual commands that are resubmitted from the same lineage. So the leader refuses
+   * such commands while it waits.
    */
   expectsStateUntil: number
 }

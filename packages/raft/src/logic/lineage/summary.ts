@@ -33,9 +33,8 @@ export function ancestryOf(id: LineageId, line: readonly Lineage[], took: readon
 }
 
 /**
- * Returns how much of lineage `a`'s log is already in lineage `b`, as an index in `a`'s log. `b` is known to have every
- * command up to that index. It may have inherited those commands from a common ancestor, or received them in an earlier
- * merge.
+ * Returns the highest index in lineage `a`'s log up to which lineage `b` is known to have all of `a`'s commands. `b`
+ * may have inherited those commands from a common ancestor, or received them in an earlier merge.
  */
 export function sharedIndex(a: Ancestry, b: Ancestry): Index {
   const shared = [...a.ancestors, a.id].map((lineage, i) => {

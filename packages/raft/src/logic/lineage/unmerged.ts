@@ -62,11 +62,14 @@ export function unmergedCommandsOf(own: readonly Lineage[], by: LogOutline, entr
 export type BatchName = Pick<CommandsData, 'session' | 'number'>
 
 /**
- * Returns an id for the last log entry that changed a lineage's state. The id helps to avoid a needless merge: if
- * another lineage's log already contains that entry, that lineage already has everything in this state.
+ * Returns an id for the last log entry that changed a lineage's state. The id is derived from that entry's lineage,
+ * term and index.
  *
- * The id is derived from the entry's lineage, term and index. `entries` holds the log entries that were applied to the
- * state. `line` lists the state's lineage and its ancestors, oldest first.
+ * The id helps to avoid a needless merge. If lineage B's log already contains the last entry that changed lineage A's
+ * state, then B already has everything in A's state.
+ *
+ * `line` lists the state's lineage and its ancestors, oldest first. `entries` holds the log entries that were applied
+ * to the state.
  */
 export function lastWriteOf(line: readonly Lineage[], entries: readonly Entry[]): BatchName | undefined {
   const last = entries.findLast(({ data }) => data.kind === 'commands' || data.kind === 'piece') ?? entries[0]
@@ -86,23 +89,26 @@ export function hasMergeName({ session }: BatchName): boolean {
 }
 
 /**
- * Maximum number of command batches that a member has in flight while it resubmits them. Further batches wait. After
- * two lineages merge, members resubmit the commands of the absorbed lineage to the surviving one.
+ * Maximum number of command batches that a member has in flight while it resubmits an absorbed lineage's commands to
+ * the lineage that survived the merge. Further batches wait.
  */
 export const MAX_AWAITED = 256
 
 /**
- * Returns the client session name under which the command batches of one term are resubmitted after a merge. The name
- * depends only on the lineage and the term, so every member derives the same one. Together with a batch's log index, it
- * lets the group recognize a batch that several members resubmit.
+ * Returns the client session name under which the command batches of one term are resubmitted after a merge.
+ *
+ * Several members may resubmit the same batch, and the group recognizes a duplicate by this name and the batch's log
+ * index. Every member must therefore derive the same name, so it depends only on the lineage and the term.
  */
 function nameOf(lineage: LineageId, term: Term): string {
   return deriveId(lineage, `term ${term}`)
 }
 
 /**
- * Returns the id of the lineage in which the entries of `term` were written. `line` lists a lineage and its ancestors.
- * The term is enough to tell them apart, because a child lineage's own terms are higher than all the terms that it
+ * Returns the id of the lineage in which the entries of `term` were written. `line` lists the candidates: a lineage and
+ * its ancestors.
+ *
+ * The term identifies the lineage, because a child lineage writes only in terms that are higher than all those that it
  * inherited.
  */
 function ownerOf(line: readonly Lineage[], term: Term): LineageId {
@@ -138,9 +144,11 @@ class BatchNamer {
    * tells the group that all batches with lower numbers have finished, so the group may discard their cached results. A
    * batch's number is its log index in the ended lineage.
    *
-   * At most `MAX_AWAITED` batches are in flight at once. A batch that was sent `MAX_AWAITED` batches before this one
-   * must therefore have finished, and this method returns its number. Only batches from the same term of the old log
-   * count. If that term has too few earlier batches, the result is 0.
+   * The result is the number of the batch that was sent `MAX_AWAITED` batches before this one. That batch must have
+   * finished, because at most `MAX_AWAITED` batches are in flight at once.
+   *
+   * Each term of the old log is resubmitted as a separate client session, so the count restarts with each term. If the
+   * term has fewer than `MAX_AWAITED` earlier batches, the result is 0.
    */
   settledBefore({ number }: BatchName): Index {
     this.#numbers.push(number)
@@ -149,18 +157,18 @@ class BatchNamer {
 }
 
 /**
- * Tracks which command batches may still be unapplied while a member resubmits batches after a merge.
+ * Remembers the last `MAX_AWAITED` command batches that a member resubmits after a merge.
  *
- * Up to `MAX_AWAITED` batches are in flight at once, and they may be applied out of order. So when a batch is proposed,
- * any of the last `MAX_AWAITED` batches may still be unapplied. This class remembers that window of batches.
+ * Up to `MAX_AWAITED` batches are in flight at once, and they may be applied out of order. So when the member proposes
+ * a batch, any of these recent batches may still be unapplied.
  */
 class RecentBatches {
   readonly #bySession = new Map<string, { readonly at: number; readonly number: number }[]>()
   #at = 0
 
   /**
-   * Records a batch of commands as the most recent one. Then looks at the last `MAX_AWAITED` batches, and returns the
-   * lowest sequence number among those that have the same client session as this batch.
+   * Records a batch of commands as the most recent one. Returns the lowest sequence number of its client session that
+   * may still be unapplied. That is the session's lowest number among the last `MAX_AWAITED` batches.
    */
   lowest({ session, number }: BatchName): number {
     const at = this.#at++
@@ -175,10 +183,11 @@ class RecentBatches {
 }
 
 /**
- * Number of old terms that `containmentTestOf` assumes another lineage's log to contain.
+ * Number of unlisted terms that `containmentTestOf` takes into account.
  *
- * That function sees only a summary of the other log (`LogOutline`), which lists just the recent terms. It assumes that
- * the log also has this many terms before the oldest listed one.
+ * That function checks whether another lineage's log contains a batch of commands. It has only a summary of that log
+ * (`LogOutline`), which lists just the recent terms. It assumes that the log also contains this many terms before the
+ * oldest listed one.
  */
 const MAX_EARLIER = 1_024
 
@@ -186,20 +195,21 @@ const MAX_EARLIER = 1_024
  * Returns a function that checks whether another lineage's log already contains a batch of commands. If it does, the
  * batch need not be resubmitted to that lineage. The argument is a summary of the other lineage's log.
  *
- * Callers must check every batch before they resubmit it, even one that was resubmitted before. For example, a batch
- * from lineage A may be resubmitted to B. If B ends too, the batch must be checked again before it is resubmitted to C.
+ * Callers must repeat the check for each lineage to which they resubmit a batch. For example, a batch from lineage A is
+ * checked and resubmitted to B. If B ends too, the batch must be checked again before it is resubmitted to C.
  */
 export function containmentTestOf({ line, terms }: LogOutline): (name: BatchName) => boolean {
   const natives = new Map<string, readonly [from: Index, to: Index]>()
   const [oldest] = terms
   if (oldest !== undefined && oldest.index > 1) {
     for (let term = Math.max(0, oldest.term - MAX_EARLIER); term < oldest.term; term++) {
-      // The summary of the other lineage's log lists only recent terms, so estimate which indexes this older term
-      // covers. The range ends before the oldest listed term begins.
+      // Estimate the range of indexes at which the other lineage's log has entries of this term. The summary of that
+      // log lists only recent terms, and this term is older.
       //
-      // It may end even earlier, at a fork: the point at which a child lineage branched off from its parent's log. The
-      // parent may have written more entries after the fork, but the child did not inherit them. So end the range no
-      // later than the first fork that happened in this term or a later one.
+      // The range ends at the earlier of two points:
+      // - Just before the oldest listed term begins.
+      // - At the first fork in this term or a later one. A fork is the index at which a child lineage branched off from
+      //   its parent's log. The parent may have written more entries after it, but the child did not inherit them.
       const fork = line.find((each) => each.fork !== undefined && each.fork.term >= term)?.fork
       natives.set(nameOf(ownerOf(line, term), term), [0, Math.min(oldest.index - 1, fork?.index ?? Infinity)])
     }

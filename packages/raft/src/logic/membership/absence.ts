@@ -17,11 +17,11 @@ export function noteAbsences(s: State): void {
     if (voter.peerId === s.options.me.peerId || sameMember(peer?.id, voter)) continue
     const absence = absenceOf(s, voter)
     // Check whether the missing voter is gone for good. If `peer` is defined here, the voter's node is connected, but
-    // under a different identity (incarnation). That usually means that the node has restarted without the voter's log,
-    // so the voter cannot return.
+    // under a different identity (incarnation). That usually proves that the node has restarted without the voter's
+    // log, so that the voter cannot return.
     //
-    // But `peer` could also be a dead connection, left over from an even earlier run of the node. So treat it as proof
-    // only if it was opened or active after the voter went missing.
+    // But `peer` could also be older than the voter: a dead connection, left over from an earlier run of the node. So
+    // accept the proof only if the connection was opened or active after the voter went missing.
     if (peer !== undefined && (peer.since >= absence.notedAt || peer.lastContactAt > absence.notedAt)) prove(s, absence)
     for (const { reports } of s.peers.values()) {
       const report = reports.get(voter.peerId)
@@ -89,8 +89,8 @@ export function sendAbsences(s: State, to: PeerId): void {
 /**
  * Stores a peer's reports about absent voters, replacing that peer's earlier reports.
  *
- * The reports are stored with the peer that sent them (`peer.reports`). They cannot be stored with the voters that they
- * concern, because a new member may not know yet who the voters are.
+ * The reports are kept per reporting peer (`peer.reports`), and not per absent voter. The reason is that this member
+ * may be new, and may not know yet who the voters are.
  */
 export function onAbsences(s: State, peer: Peer, { voters }: AbsencesMessage): void {
   peer.reports.clear()

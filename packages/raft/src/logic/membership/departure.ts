@@ -93,9 +93,8 @@ function holdsVote({ log, commit }: State, member: MemberId): boolean {
 /**
  * Returns the peers that must catch up with the log before this leader leaves.
  *
- * Until they have done so, the latest entries may exist only on the leader, and would be lost if it left. That is true
- * if the leader keeps its log in memory. It can also be true if the log is on disk, because that disk may never be used
- * again.
+ * Until they have caught up, the latest entries may exist only on the leader, and could be lost when it leaves. The
+ * leader waits for them even if its own log is on disk, because that disk may never be used again.
  */
 export function laggingPeers(s: State): Peer[] {
   if (s.leading === undefined) return []
@@ -113,8 +112,10 @@ function outlivesLeader(s: State, { introduction, progress }: Peer): boolean {
 }
 
 /**
- * Whether this member, if it left now, would stay in the configuration as a voter while other members carry on. The
- * absent voter would still count when the size of a majority is computed, so those members might be unable to form one.
+ * Whether this member would still be listed as a voter if it left now, while other members carry on.
+ *
+ * That would put those members at risk. An absent voter still counts towards the size of a majority but never votes, so
+ * they might be unable to form one.
  */
 export function leavesVoteBehind(s: State): boolean {
   return !s.isReleased && standingOf(s) === 'voter' && leaderSuccessors(s).length > 0

@@ -17,15 +17,17 @@ export function peerOfVoter(s: State, voter: Voter): Peer | undefined {
 /**
  * Whether the peer has missed several heartbeats.
  *
- * The threshold is shorter than the election timeout, so that the leader notices a dead voter before it has to step
- * down. A leader steps down after one election timeout without a majority. In a group of two voters, one dead voter is
- * enough to cause that.
+ * A leader steps down after one election timeout without a majority. In a group of two voters, one dead voter is enough
+ * to cause that. The threshold here is shorter than the election timeout, so that the leader notices the dead voter
+ * before it has to step down.
  */
 export function isSilent(s: State, peer: Peer): boolean {
   const { electionTimeout, heartbeatInterval } = s.options.timing
-  // A new leader may not have had any contact with the peer yet, so `lastContactAt` may not show that the peer is dead.
-  // This is the case while the peer has acknowledged no entry (`match === 0`) and the leader is waiting for its
-  // response (`isProbed`). Then also check how long the connection to the peer has been silent (`s.heard`).
+  // On a new leader, `lastContactAt` may not reveal a dead peer, because the leader may have had no contact with it
+  // yet. So in that case, also check how long the connection to the peer has been silent (`s.heard`).
+  //
+  // The case applies while the peer has acknowledged no entry (`match === 0`) and the leader is waiting for its
+  // response (`isProbed`).
   const ofBond = peer.progress?.match === 0 && peer.isProbed ? (s.heard?.get(peer.id.peerId) ?? 0) : 0
   return Math.max(s.now - peer.lastContactAt, ofBond) >= Math.max(0.75 * electionTimeout, 3 * heartbeatInterval)
 }

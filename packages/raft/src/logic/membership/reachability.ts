@@ -58,8 +58,12 @@ export function reachesEnoughMembers(s: State): boolean {
 }
 
 /**
- * Whether this voter can never vote again under its current identity (incarnation). That is the case if the incarnation
- * has ended, has been replaced by a new one, has become an observer, or has joined another lineage.
+ * Whether this voter can never vote again under the identity (incarnation) that the configuration lists for it. That is
+ * the case if any of these holds:
+ * - That incarnation has ended.
+ * - The node now runs a different incarnation.
+ * - The voter has become an observer, which never votes.
+ * - The voter has joined another lineage.
  */
 export function isGoneForGood(s: State, voter: Voter): boolean {
   if (observes(s, voter)) return true

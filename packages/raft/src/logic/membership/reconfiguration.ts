@@ -34,9 +34,12 @@ export function isInTransition(s: State): boolean {
 }
 
 /**
- * Makes the leader add or remove one voter, if a change is due. If the leader itself should not be a voter, it
- * transfers leadership and its successor removes it. `responder` is the peer whose heartbeat response triggered this
- * call, if any.
+ * Makes the leader add or remove one voter, if a change is due.
+ *
+ * The leader never removes itself. If it should no longer be a voter, it transfers leadership, and the new leader then
+ * removes it.
+ *
+ * `responder` is the peer whose heartbeat response triggered this call, if any.
  */
 export function reviewMembership(s: State, responder?: Peer): void {
   if (!mayReconfigure(s) || isSettled(s) || handOverToSuccessor(s)) return
@@ -65,12 +68,12 @@ export function areAllVoters(s: State): boolean {
 }
 
 /**
- * Whether the leader must wait for a response from a learner before it promotes that learner to voter. `responder` is
- * the peer that has just responded, if any.
+ * Whether the leader must postpone promoting a learner to voter until that learner responds. `responder` is the peer
+ * that has just responded, if any.
  *
- * The wait applies when the leader is the only voter. After the promotion there are two voters, and a majority needs
- * both, so promoting a dead learner would stop the group. The leader therefore promotes a learner only right after the
- * learner has responded.
+ * This matters only when the leader is the only voter. The promotion makes two voters, and a majority of two needs
+ * both. Promoting a dead learner would therefore stop the group. So the leader promotes a learner only right after a
+ * response has shown that it is alive.
  */
 function awaitsResponse(s: State, next: Configuration, responder: Peer | undefined): boolean {
   if (s.log.configuration.voters.length > 1 || s.isQuiescent || isInTransition(s)) return false
@@ -98,9 +101,9 @@ export function nextConfiguration(s: State): Configuration | undefined {
   const eligible = eligibleMembers(s, learners)
   const electorate = selectVoters(eligible, s.options.maxVoters)
   const missing = s.closing === undefined ? electorate.find((member) => !member.isVoter) : missingSuccessor(s, learners)
-  // If voters are leaving, remove one of them before adding a voter. A member that has just joined must normally wait
-  // for `newcomerDelay` before it becomes a voter. But a removal leaves a free seat (`s.vacancy`), which such a member
-  // may take at once.
+  // If voters are leaving, remove one of them before adding a voter. That gets the replacement in sooner: a removal
+  // leaves a free seat (`s.vacancy`), which even a member that has just joined may take at once. Without a free seat,
+  // such a member must wait for `newcomerDelay` before it becomes a voter.
   //
   // This order is not enforced while this leader is itself leaving (`s.closing`).
   const mayAdd = leavers.length === 0 || s.vacancy !== undefined || s.closing !== undefined
@@ -143,12 +146,12 @@ function leavingSince(s: State, voter: Voter): number | undefined {
 }
 
 /**
- * Whether the leader should wait before it removes a leaving voter, because the whole group may be shutting down. In a
- * shutdown, voters are not removed, so that they can resume the group after a restart.
+ * Whether the leader should wait before it removes a leaving voter, because the whole group may be shutting down.
  *
- * The leader recognizes a shutdown when all members have announced their departure. The wait gives the other
- * announcements time to arrive. It applies only to a voter with its log on disk, and lasts half a heartbeat interval
- * from that voter's announcement.
+ * When the whole group shuts down, its voters must not be removed, so that they can resume the group after a restart.
+ * But the leader recognizes a shutdown only once all members have announced their departure. So after one voter's
+ * announcement, it waits half a heartbeat interval for the other announcements. It waits only for a voter whose log is
+ * on disk.
  */
 function mayBeShuttingDown(s: State, voter: Voter): boolean {
   return voter.durable && s.now - (leavingSince(s, voter) as number) < s.options.timing.heartbeatInterval / 2
@@ -187,12 +190,12 @@ function eligibleMembers(s: State, learners: readonly Peer[]): Candidate[] {
   const stayed = learners.filter((peer) => !isNew(peer)).map(candidateOf)
   const newcomers = learners.filter(isNew).map(candidateOf)
   const early = fillVacancy(s, stayed, newcomers)
-  // `early` lists the newcomers that could become voters without waiting for `newcomerDelay`. Promote them only if the
-  // group can then reach three voters. Two voters are fragile, because losing either one stops the group. For example,
-  // a sole voter promotes no newcomer early until two newcomers are available.
+  // Promote the newcomers in `early` without their usual wait, but only if the group can then reach three voters. Two
+  // voters are fragile, because losing either one stops the group. For example, a sole voter promotes no newcomer early
+  // until two newcomers are available.
   //
-  // `coming` is the number of newcomers that can become voters soon. It counts those in `early`, plus one more newcomer
-  // for each voter that is leaving and will need a replacement.
+  // To judge that, count the newcomers that can become voters soon (`coming`). They are those in `early`, plus one more
+  // newcomer for each voter that is leaving and will need a replacement.
   const coming = Math.min(newcomers.length, early.length + s.log.configuration.voters.length - voters.length)
   return [...voters, ...stayed, ...(voters.length + stayed.length + coming < 3 ? [] : early)]
 }

@@ -5,11 +5,11 @@ import { isSilent } from './follower-health.ts'
 import { isOfOtherLineage, reachesEnoughMembers } from './reachability.ts'
 
 /**
- * Returns the peers that are expected to stay in the group. Such a peer has not announced that it is leaving, and it
- * belongs to this lineage or is about to join it.
- *
- * If this member is the leader, it also leaves out voters that have stopped responding. It does not leave out silent
- * learners, because a learner may respond late while it catches up.
+ * Returns the peers that are expected to stay in the group. A peer must meet all of these conditions:
+ * - It has not announced that it is leaving.
+ * - It belongs to this lineage, or is about to join it.
+ * - It is not a voter that has stopped responding. Only a leader checks this. A silent learner still counts as staying,
+ *   because a learner may respond late while it catches up.
  */
 export function stayingPeers(s: State): Peer[] {
   return [...s.peers.values()].filter((peer) => {
@@ -40,16 +40,20 @@ export function leaderSuccessors(s: State): Peer[] {
 }
 
 /**
- * Whether a majority of the voters keeps its log on disk. If so, a leader never hands leadership to a member that keeps
- * its log only in memory. If no member with a log on disk is available, the group waits for those voters to return.
+ * Whether a majority of the voters keeps its log on disk.
+ *
+ * In such a group, a leader hands leadership only to a member that also keeps its log on disk. If there is no such
+ * member, the group waits for the voters with a log on disk to return.
  */
 export function hasDurableMajority({ log }: State): boolean {
   return countDurable(log.configuration) >= majorityOf(log.configuration)
 }
 
 /**
- * Whether the whole group is shutting down. That is the case if no peer that could lead the group is staying, and this
- * member will not go on leading it either.
+ * Whether the whole group is shutting down, which means that nobody is left to lead it. Both of these must hold:
+ * - This member will not go on leading. Either it is closing, or it keeps its log only in memory while a majority of
+ *   the voters keeps theirs on disk.
+ * - No peer that could lead the group is staying.
  *
  * During such a shutdown, leaving voters are not removed from the configuration. Any majority of them can therefore
  * restart later and resume the group.

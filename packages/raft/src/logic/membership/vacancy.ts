@@ -2,8 +2,8 @@ import { type Configuration, countDurable } from '../configuration.ts'
 import type { State } from '../state.ts'
 
 /**
- * Time in ms for which the group tries to replace a removed voter quickly. A newly joined member normally waits for
- * `newcomerDelay` before it becomes a voter. During this time, it may replace the removed voter without that wait.
+ * Time after the removal of a voter during which a newly joined member may take its place at once, in ms. At other
+ * times, a new member waits for `newcomerDelay` before it becomes a voter.
  */
 const VACANCY_MS = 60_000
 
@@ -32,12 +32,12 @@ export function ageVacancy(s: State, elapsed: number): void {
 }
 
 /**
- * Returns those of the newly joined members (`newcomers`) that may become voters at once, because they replace a
- * recently removed voter. A new member normally has to wait before it becomes a voter.
+ * Returns the newly joined members (`newcomers`) that may become voters at once. A new member normally has to wait
+ * first, but not if it takes the place of a recently removed voter.
  *
  * Two rules limit the result:
- * - Learners that have been in the group for longer (`stayed`) replace the removed voters first. Newcomers get only the
- *   places that are left.
+ * - Learners that have been in the group for longer (`stayed`) take those places first. Newcomers get only the places
+ *   that are left.
  * - If a removed voter kept its log on disk, its replacement must keep its log on disk too.
  */
 export function fillVacancy<T extends { readonly durable: boolean }>(s: State, stayed: readonly T[], newcomers: readonly T[]): T[] {

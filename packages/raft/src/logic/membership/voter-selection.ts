@@ -32,11 +32,11 @@ export function voterTarget(eligible: number, maxVoters: number): number {
 /**
  * Returns the members that should vote, in the order of `byVotingPriority`.
  *
- * A durable member keeps its log on disk. The other members keep it in memory, and are typically clients. In-memory
- * members do not vote in two cases:
+ * A durable member keeps its log on disk. The other members keep it in memory, and are typically clients. Only the
+ * durable members vote in two cases:
  * - There are three or more durable members.
- * - There is just one durable and one in-memory member. If both voted, every commit would need both, so the durable
- *   member could not commit while the in-memory one is down.
+ * - There is just one durable and one in-memory member. If both voted, a majority would need both. The durable member
+ *   could then not commit while the in-memory one is down.
  */
 export function selectVoters<T extends VoterCandidate>(eligible: readonly T[], maxVoters: number): T[] {
   const durable = eligible.filter((member) => member.durable)
@@ -46,8 +46,12 @@ export function selectVoters<T extends VoterCandidate>(eligible: readonly T[], m
 }
 
 /**
- * Sorts members so that the best choices for voter come first. The criteria are, in order: having a durable log, being
- * the leader, being a voter already (to avoid needless replacements), a higher preference, and a lower peer id.
+ * Sorts members so that the best choices for voter come first. The criteria are, in order:
+ * 1. The member has a durable log.
+ * 2. It is the leader.
+ * 3. It is already a voter, which avoids needless replacements.
+ * 4. It has a higher preference.
+ * 5. It has a lower peer id.
  */
 export function byVotingPriority(a: VoterCandidate, b: VoterCandidate): number {
   const first = (holds: (member: VoterCandidate) => boolean): number => Number(holds(b)) - Number(holds(a))

@@ -37,9 +37,10 @@ export function isMarked({ marks }: SegmentBytes, from: number, to: number): boo
  * Decides whether the unreadable frame at `at` is torn (partly written before a crash) or corrupt. `expected` is the
  * sequence number that the frame should have.
  *
- * Preallocated space is filled with zeros, but a completely written sector or frame always ends with a non-zero byte. A
- * zero at the end of the frame, or of one of its sectors, therefore shows that the frame is torn. The frame is also
- * torn if the file ends inside it.
+ * The frame is torn in two cases:
+ * - The file ends inside it.
+ * - The frame, or one of its disk sectors, ends with a zero. A completely written frame or sector always ends with a
+ *   non-zero byte, so that zero must be left from when the space was preallocated.
  */
 export function diagnoseFrame(segment: SegmentBytes, at: number, expected: number): Diagnosis {
   const { bytes, marks, salt } = segment
@@ -73,10 +74,9 @@ export function diagnoseSegment(raw: Buffer, expected: number): Diagnosis {
 /**
  * Decides whether an unreadable segment header or frame header is torn (partly written before a crash) or corrupt.
  *
- * A crash leaves the rest of the last disk sector zero. So the header was written completely, and is therefore corrupt,
- * if either of these holds:
- * - The header's sectors are complete. Each sector ends in a marker byte, which is non-zero once the sector is
- *   completely written. `marks` holds these bytes.
+ * The header is corrupt if it was written completely. A write that a crash interrupts leaves the rest of its last disk
+ * sector zero. So either of these signs shows that the header was written completely:
+ * - The header's sectors each end in a non-zero marker byte. `marks` holds these bytes.
  * - A non-zero byte follows the header in the same sector. That byte belongs to the data that always comes after a
  *   header, so the write got past the header.
  */
@@ -91,11 +91,14 @@ function diagnoseHead(bytes: Buffer, marks: Uint8Array, at: number, length: numb
 }
 
 /**
- * Decides whether an unreadable frame in the old file format 1 is torn (partly written before a crash) or corrupt. That
- * format has no marker byte at the end of each sector, so an all-zero sector may be either unwritten or real data.
+ * Decides whether an unreadable frame in the old file format 1 is torn (partly written before a crash) or corrupt.
  *
- * The frame counts as corrupt if flipping one bit would make it valid. This test has a limit: a frame with several
- * corrupt bits and an all-zero sector looks the same as a torn frame.
+ * Format 1 has no marker byte that shows whether a disk sector was written. An all-zero sector in the frame suggests a
+ * torn write, but may also be real data. So the function first tests whether flipping one bit would make the frame
+ * valid. If so, the frame is corrupt.
+ *
+ * One case cannot be told apart: a frame with an all-zero sector and several corrupt bits looks the same as a torn
+ * frame.
  */
 function diagnoseFirstFormat(bytes: Buffer, at: number, head: FrameHead | undefined, expected: number): Diagnosis {
   if (hasFlippedBit(bytes, at, expected)) return corrupt('one bit of the frame has changed since it was written')
@@ -147,11 +150,13 @@ function areZero(bytes: Uint8Array, from: number, to: number): boolean {
 }
 
 /**
- * Maximum size of a record that is tested for a single flipped bit. If flipping one bit makes an unreadable record
- * valid, the record is reported as corrupt rather than as partly written before a crash.
+ * Maximum size of a record that is tested for a single flipped bit.
  *
- * A partly written record can pass this test by chance, which causes a false report of corruption. The chance grows
- * with the record's size. At this limit, it is 1 in 8 000.
+ * The test tells corruption from a crash in mid-write. If flipping one bit makes an unreadable record valid, the record
+ * is reported as corrupt rather than as partly written.
+ *
+ * The size is limited because a partly written record can pass the test by chance, and is then falsely reported as
+ * corrupt. That chance grows with the record's size. At this limit, it is 1 in 8 000.
  */
 const MAX_BYTES = 64 * 1024
 

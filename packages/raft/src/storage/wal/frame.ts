@@ -22,15 +22,15 @@ import { stripMarks, fileOffset, insertMarks } from './sectors.ts'
  * - sequence number: u64;
  * - CRC-32 of the fields above: u32. It is seeded with the salt in the segment file's header.
  *
- * A frame is written only after the previous one is durable. A valid head therefore proves that all earlier frames were
- * once complete on disk. So if unreadable bytes are followed by a valid head, they were corrupted later, and not left
- * by a crash.
+ * Heads also help to tell corruption from a crash. A frame is written only after the previous one is durable, so a
+ * valid head proves that all earlier frames were once complete on disk. Unreadable bytes before a valid head were
+ * therefore corrupted later, and not left by a crash.
  */
 export const FRAME_HEAD = 20
 export const MAGIC: Buffer = Buffer.from([0xb7, 0x4d, 0x53, 0x4b])
 /**
- * Last byte of every frame. No single flipped bit turns it into zero, so a zero in its place means that the end of the
- * frame never reached the disk.
+ * Last byte of every frame. If recovery finds a zero in its place, the end of the frame never reached the disk. The
+ * value has several bits set, so that a single flipped bit cannot turn it into zero.
  */
 export const END_BYTE = 0xa5
 
@@ -132,9 +132,8 @@ export interface FramePosition {
    */
   readonly end: number
   /**
-   * The value with which the checksums of all frame headers in this segment are seeded. The field is ignored for a
-   * segment's first frame, because the segment has no such value yet. The value is then computed from the content of
-   * that first frame.
+   * Seed for the checksums of all frame headers in this segment. The seed is computed from the content of the segment's
+   * first frame, so this field is ignored when that first frame is appended.
    */
   readonly salt: number
 }

@@ -10,9 +10,11 @@ import { newSegment, type Segment } from './segment.ts'
 import type { LogState } from './state.ts'
 
 /**
- * Block of zeros that is written ahead of small frames to preallocate file space. A sync is faster when the file does
- * not grow. Large frames get no preallocation, because their space would be written twice: first with zeros, then with
- * the frame.
+ * Block of zeros that is written to the end of the log file to preallocate space. Later frames overwrite the zeros, so
+ * they do not make the file grow, and that makes syncing them faster.
+ *
+ * Space is preallocated only for small frames. For large frames it would cost too much, because their space would be
+ * written twice: first with zeros, then with the frame.
  */
 const PREALLOCATION = Buffer.alloc(512 * 1024)
 const SMALL_FRAME_BYTES = 64 * 1024
@@ -277,11 +279,11 @@ export class Journal {
   }
 
   /**
-   * Grows the segment file with zeros ahead of a write, because later syncs are faster if the file need not grow. `at`
-   * and `after` are the offsets at which that write will start and end.
+   * Extends the segment file with zeros before a write, so that later writes need not grow the file. A sync is faster
+   * if the file has not grown. The write will start at offset `at` and end at offset `after`.
    *
-   * Returns false if the zeros would not reach beyond `after`, or if writing them fails because the disk is nearly
-   * full.
+   * Returns false if the file was not extended. Either the zeros would not have reached beyond `after`, or the disk is
+   * too full for them.
    */
   async #preallocate(active: ActiveSegment, at: number, after: number): Promise<boolean> {
     const end = Math.min(at + PREALLOCATION.length, this.#options.segmentBytes)

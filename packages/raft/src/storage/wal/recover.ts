@@ -166,8 +166,9 @@ class SegmentReader {
    * Makes the log's last frame durable, and truncates any partly written data after it. `lastFrame` and `end` are the
    * offsets at which that frame starts and ends.
    *
-   * The frame may exist only in the page cache, because its sync was never requested or has failed. Repeating a failed
-   * sync has no effect without a new write. The frame is therefore written again before it is synced.
+   * The frame may exist only in the page cache, because its sync was never requested or has failed. Syncing alone would
+   * not be enough: after a failed sync, another sync has no effect unless the data is written again. So this method
+   * first rewrites the frame, and then syncs it.
    */
   async #settle(reading: Reading, lastFrame: number, end: number): Promise<void> {
     const at = lastFrame === reading.begin ? 0 : lastFrame // If the last frame is also the segment's first, rewrite the segment's header too, because the two were written together.

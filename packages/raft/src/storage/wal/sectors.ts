@@ -6,9 +6,11 @@ const SECTOR_BYTES = 512
  */
 const LOG_BYTES = SECTOR_BYTES - 1
 /**
- * Value of the last byte of every completely written sector. An unfinished sector ends with a zero instead, because
- * preallocated space is filled with zeros. Recovery can therefore tell an unfinished sector from a corrupted one,
- * whatever the entries contain. No single flipped bit turns this value into zero, or zero into this value.
+ * Value of the last byte of every completely written sector. It lets recovery tell an unfinished sector from a
+ * corrupted one, whatever the entries contain.
+ *
+ * An unfinished sector ends with a zero instead, because preallocated space is filled with zeros. The value is chosen
+ * so that no single flipped bit turns it into zero, or zero into it.
  */
 export const SECTOR_MARK = 0xa5
 
@@ -28,12 +30,13 @@ export function sectorEnd(sector: number): number {
 }
 
 /**
- * Spreads out the data in `block`, in place, and puts a marker byte at the end of each disk sector. A marker later
+ * Inserts a marker byte at the end of each disk sector of the data in `block`. When the file is read later, a marker
  * shows that its sector was written completely.
  *
- * `marks` is the number of markers to insert. `at` is the offset of the data in the segment file, not counting markers.
- * Before the call, `block` holds `marks` spare bytes followed by the data. After the call, data and markers fill the
- * whole block.
+ * The function works in place. Before the call, `block` holds `marks` spare bytes, one for each marker, followed by the
+ * data. After the call, data and markers fill the whole block.
+ *
+ * `at` is the offset of the data in the segment file, not counting markers.
  */
 export function insertMarks(block: Buffer, marks: number, at: number): void {
   let [from, to, length] = [marks, 0, LOG_BYTES - (at % LOG_BYTES)]

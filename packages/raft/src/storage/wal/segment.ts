@@ -7,9 +7,11 @@ export interface Segment {
   /** Number of entries in the segment that have not been pruned, truncated or replaced. */
   live: number
   /**
-   * Whether this segment can be deleted. It is set when the next segment is started, if all entries of this segment
-   * have been removed from the log by then. Deleting the segment loses nothing else, because the next segment repeats
-   * everything that is not a log entry, such as the hard state.
+   * Whether this segment can be deleted. It becomes true when the next segment is started, provided that all entries of
+   * this segment have been removed from the log by then.
+   *
+   * A segment also holds other data, such as the hard state. That data is not lost, because the next segment repeats
+   * it.
    */
   isObsolete: boolean
 }

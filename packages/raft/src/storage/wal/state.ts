@@ -126,8 +126,8 @@ export class LogState {
    * Applies a segment's start record while the log is being replayed. The record holds the store's state at the time
    * when the segment was created, including the log's last index (`last`).
    *
-   * The log replayed so far should end at `last`. It may not, because earlier segments may have been deleted, together
-   * with their records of appends and truncations. This method corrects the difference:
+   * This method also makes the replayed log end at `last`. So far it may end elsewhere, because earlier segments may
+   * have been deleted. The appends and truncations that they recorded were then not replayed.
    * - If the log is too long, the entries after `last` are dropped.
    * - If the log is too short, all entries up to `last` count as pruned.
    */

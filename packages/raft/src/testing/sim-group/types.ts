@@ -75,8 +75,10 @@ export type SimMembers<M extends SimMachine> = SimMember<M> | readonly SimMember
 
 export interface SettledOptions {
   /**
-   * Number of voters that the group must have to count as settled. The default is the number of members that may vote,
-   * capped at `maxVoters`. If that number is even and above two, the default is one less.
+   * Number of voters that the group must have to count as settled.
+   *
+   * The default is the number of members that may vote, capped at `maxVoters`. An even result above two is rounded down
+   * to an odd number: 4 such members give 3 voters, but 2 give 2.
    */
   readonly voters?: number
   /** Timeout in virtual time. Default 60 s. */

@@ -26,9 +26,9 @@ export interface StateMachineBuilder<M extends SimMachine> {
   /** Returns a random query. Without this method, the test cases for queries are skipped. */
   query?(prng: Prng): QueryOf<M>
   /**
-   * Whether the machine reads its `ApplyContext`, such as a command's log index. A command's context depends on how the
-   * commands are batched. So if this is true, the suite accepts that the same commands may give different results when
-   * they are batched differently.
+   * Whether the machine reads its `ApplyContext`, such as a command's log index. If true, the suite allows the same
+   * commands to give different results when they are batched differently. That is needed because batching changes a
+   * command's context.
    */
   readonly usesContext?: boolean
 }

@@ -64,12 +64,12 @@ export class CollectionRun extends MemberRun implements CollectionObserver {
   /** The background tasks that observe the handle until it closes. */
   readonly following: Promise<void>[] = []
   /**
-   * Whether the simulator's checks of this member's state are suspended, because a merge is moving the member to
-   * another lineage. The flag is cleared when the member's log position changes.
+   * Whether a merge is moving this member to another lineage. While this is true, the simulator does not check the
+   * member's state.
    *
-   * Just before the move, the member applies its uncommitted entries, or state left over from an earlier merge. It does
-   * so without advancing its log position. Its state therefore no longer matches the version that it reports, and a
-   * check would fail.
+   * Just before the move, the member applies its uncommitted entries, or state left over from an earlier merge, without
+   * advancing its log position. Its state then no longer matches the version that it reports, so a check would fail.
+   * The flag is cleared when the log position changes.
    */
   isLeaving = false
   /**
@@ -137,8 +137,8 @@ export class CollectionRun extends MemberRun implements CollectionObserver {
 
   merged(isCovered: (stamp: Stamp) => boolean): void {
     this.#isCovered = isCovered
-    // A merge has changed this member's state, so the state no longer matches the member's log position. Set
-    // `isLeaving`, which suspends the simulator's checks of the state until the position changes.
+    // Suspend the simulator's checks of this member's state until its log position changes. Setting `isLeaving` does
+    // that. The checks would fail now, because the merge has changed the state but not yet the position.
     //
     // If the merge came from applying a committed log entry, the position advances at once, so the checks resume at
     // once too.

@@ -9,8 +9,10 @@ import { CALL_MS } from './calling.ts'
  */
 const EVERY_MS = 2_000
 /**
- * Sizes of large commands, in bytes. Each size just exceeds one of three limits: a follower's initial send window, the
- * size at which frames between members are fragmented, or the size of an append message.
+ * Sizes of large commands, in bytes. Each size is just above one of three limits:
+ * - 17 000: a follower's initial send window;
+ * - 70 000: the size at which frames between members are fragmented;
+ * - 270 000: the size of an append message.
  */
 const LARGE_BYTES = [17_000, 17_000, 17_000, 70_000, 70_000, 270_000]
 /**
@@ -71,8 +73,8 @@ export class Bursts<Run extends MemberRun> {
    */
   async last(timeout: number): Promise<void> {
     const sim = this.#sim
-    // Every write of this burst must succeed. But a member's very first call is allowed to end with an unknown outcome.
-    // So pick a member that has already completed a write.
+    // Pick a member that has already completed a write. A member's very first call is allowed to end with an unknown
+    // outcome, but every write of this burst must succeed.
     const writers = new Set(sim.calls.filter(({ state }) => state === 'done').map(({ run }) => run))
     const runs = this.#running().filter((run) => writers.has(run))
     if (!sim.plan.hasBursts || runs.length === 0) return
@@ -107,8 +109,8 @@ export class Bursts<Run extends MemberRun> {
     // Pick a member that makes linearizable reads during the burst of calls: some at random times, and some right after
     // a write has ended.
     //
-    // This tests that each read has the leader confirm its read index anew. If a read reused the confirmation of an
-    // earlier read, it could miss a write that ended in between.
+    // These reads test that the leader confirms a new read index for each of them. A read that reused the index of an
+    // earlier read could miss a write that ended between the two reads.
     const reader = draw.pick(this.#running().filter(({ plan }) => plan === run.plan))
     const read = async (): Promise<void> => {
       if (reader.proc.state === 'running') await readStrongly(reader, draw, { timeout, signal: undefined })

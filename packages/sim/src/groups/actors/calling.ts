@@ -5,8 +5,8 @@ import { type CallState, type MemberRun, type MembersSim, elapse } from '../worl
 
 export const CALL_MS = 6_000
 /**
- * How long after its deadline a call may still be pending, in ms. A member checks deadlines only every half heartbeat
- * interval (50 ms).
+ * How long after its deadline a call may still be pending, in ms. Some delay is normal, because a member checks
+ * deadlines only every 50 ms (half a heartbeat interval).
  */
 const SETTLE_MS = 200
 

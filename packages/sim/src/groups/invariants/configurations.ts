@@ -15,7 +15,7 @@ export const configurations: MemberInvariant = {
       if (before === undefined || known === undefined) return
       const changes = difference(known, entry.data.configuration) + difference(entry.data.configuration, known)
       if (changes !== 1) fail(`the configuration at index ${entry.index} on ${run.name} changes ${changes} voters instead of exactly one`)
-      if (entry.askedOf.size > 1) return // another member was asked to append this entry before, so this one is a follower; the remaining checks already ran for the leader
+      if (entry.askedOf.size > 1) return // Run the remaining checks only for the leader, which is the first member to append the entry. `askedOf` holds the members that were asked to append it, so a size above 1 means that this member is a follower.
       const isOf = (one: SeenEntry): boolean => run.lineage !== undefined && run.oracle.isCommittedIn(run.lineage, one)
       if (!isOf(before) && !hasMajority(known, before.holders))
         fail(
@@ -27,12 +27,12 @@ export const configurations: MemberInvariant = {
       // - Earlier entries of this term have been pruned from the log. Only committed entries are pruned.
       // - The previous configuration is from this term. The check above has shown that it is committed.
       if (opening?.previousTerm === entry.term || before.term === entry.term) return
-      // Check that the first entry of this term (`opening`) is committed. The entry counts as committed if, for at
-      // least one configuration in the log, a majority of that configuration's voters has stored it.
+      // Check that the first entry of this term (`opening`) is committed, which means that a majority of the voters has
+      // stored it. Accept a majority of any configuration in the log, not just of the current one.
       //
-      // Checking only the current configuration could raise a false alarm. `holders` lists the members that have stored
-      // the entry. A voter that was added later may have received the entry only as part of a snapshot, and is then
-      // missing from that list.
+      // Using only the current configuration could raise a false alarm. A recently added voter may have received the
+      // entry only as part of a snapshot. It is then missing from `holders`, the list of members that have stored the
+      // entry.
       const choices = entries.flatMap((one) => configurationOf(one) ?? [])
       if (opening !== undefined && !isOf(opening) && !choices.some((choice) => hasMajority(choice, opening.holders)))
         fail(`${run.name} appends a configuration at index ${entry.index}, before any entry of term ${entry.term} is committed`)

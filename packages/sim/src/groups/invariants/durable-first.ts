@@ -16,9 +16,10 @@ export const durableFirst: MemberInvariant = {
 }
 
 /**
- * Returns every state in which the store may legitimately be after a crash. Any prefix of the pending log writes may
- * have completed. Any subset of the pending snapshot saves and prunes may also have completed, before or after those
- * writes.
+ * Returns every state in which the store may legitimately be after a crash. The states differ in three ways:
+ * - how many of the pending log writes have completed, in their order;
+ * - which of the pending snapshot saves and prunes have completed, in any combination;
+ * - whether those saves and prunes took effect before or after the log writes.
  */
 function possible({ durable, pending }: MemberRun): StoreContents[] {
   const writes = [...pending].filter(({ isWrite }) => isWrite)

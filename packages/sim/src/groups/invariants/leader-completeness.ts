@@ -8,8 +8,9 @@ export const leaderCompleteness: MemberInvariant = {
   watch: (_sim, fail) => {
     /**
      * The term in which each entry was first known to be committed. Only leaders of later terms must have the entry.
-     * Terms are compared instead of times, because the election for an earlier term can finish after the commit. The
-     * winner of that election may lack the entry.
+     *
+     * It would be wrong to require the entry of every leader that is elected later in time. The election for an earlier
+     * term can finish after the commit, and its winner may lack the entry.
      */
     const under = new WeakMap<SeenEntry, Term>()
     return {

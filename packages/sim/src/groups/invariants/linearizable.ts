@@ -40,7 +40,8 @@ function operationsOf(sim: GroupsSim, { oracle, history, key }: Part): TimedOper
     const call = sim.callOf(change.id)
     if (call?.change.key !== key) continue
     const reply = call.kind !== 'feed' && oracle.placeOf(call)?.entry === entry ? call.reply : undefined
-    // `feed` resolves when its command is appended, so the command may take effect at any later time.
+    // Treat a call without a reply as never ending, because its command may take effect at any later time. That
+    // includes every `feed` call, which already resolves when its command is appended.
     const endedAt = reply === undefined ? Number.POSITIVE_INFINITY : call.endedAt
     operations.push({
       index: entry.index,

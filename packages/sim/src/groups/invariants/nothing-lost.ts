@@ -19,18 +19,17 @@ interface LineageSwitch {
   /** Whether the `superseded` event included the state machine's whole state. */
   readonly hasState: boolean
   /**
-   * The count of disk replacements on the member's machine, as it was when the member switched lineages. If the count
-   * is still the same later, the machine still has the same disk.
+   * Number of times that the disk of the member's machine had been replaced when the member switched lineages. A later
+   * check compares this with the current number, to tell whether the machine still has the same disk.
    */
   readonly wiped: number
 }
 
 /**
- * Checks that every acknowledged change is applied in the lineage that survives a merge. A change may be lost only if
- * all processes and disks that held it are gone.
- *
- * A member normally resubmits the commands of its ended lineage to the surviving one. If resubmission is turned off,
- * the member must report all those commands to its application instead.
+ * Checks that every acknowledged change is applied in the lineage that survives a merge. To achieve that, members
+ * resubmit the commands of their ended lineage to the surviving one. There are two exceptions:
+ * - A change may be lost if all processes and disks that held it are gone.
+ * - If resubmission is turned off, a member must instead report all those commands to its application.
  */
 export const nothingLost: MemberInvariant = {
   name: 'no-silent-loss',
@@ -81,9 +80,11 @@ function problemOf(sim: MembersSim, { oracle, plan }: MemberRun, id: number, pas
   for (const passage of passages) {
     const { run, from, to, upTo, told, hasState } = passage
     if (run.oracle !== oracle) continue
-    // The write with this `id` is missing at the end, and this loop looks for a member that lost it while switching
-    // lineages. This member is not to blame if the lineage that it moved to includes the write. From then on, the
-    // members of that lineage were responsible for keeping it.
+    // The write `id` is missing at the end of the run. This loop looks for a member that lost it while moving from one
+    // lineage (`from`) to another (`to`).
+    //
+    // If `to` includes the write, this member is not to blame. The write survived the move, and keeping it was then up
+    // to the members of `to`.
     if (oracle.includes(to, id)) continue
     const hadIt = places.some(({ entry }) => entry.index <= upTo && oracle.isCommittedIn(from, entry))
     if (!hadIt || (hasState && !told.has(id))) continue

@@ -5,8 +5,9 @@ import { configurationOf, type SeenEntry, type GroupOracle } from '../world/orac
 /**
  * Checks that an entry is stored on a majority of the voters by the time that any member first considers it committed.
  *
- * The voters may change, so the check accepts a majority of any of these configurations: the one in effect at the
- * entry's index, or a later one in that member's log.
+ * The set of voters can change over time. A majority of any one of these configurations is enough:
+ * - the configuration in effect at the entry's index;
+ * - a later configuration in the log of the member that considers the entry committed.
  */
 export const onAQuorum: MemberInvariant = {
   name: 'committed-by-a-majority',

@@ -21,8 +21,8 @@ export const ownTerm: MemberInvariant = {
         const then = before.get(run)
         const entry = run.asked.log.at(index)
         if (!isLeader || then?.term !== term || index <= then.index || entry === undefined || entry.term === term) return
-        // Allow one exception: a leader may commit a `yield` entry of an earlier term without also committing an entry
-        // of its own term.
+        // Normally a leader may commit an entry of an earlier term only together with an entry of its own term. A
+        // `yield` entry is the one exception.
         //
         // A `yield` entry ends the lineage, so that another lineage can absorb it. No entry after it ever commits. The
         // leader's commit index therefore stops at the `yield` entry, even when a majority has stored a later entry of

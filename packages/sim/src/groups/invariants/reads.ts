@@ -9,12 +9,11 @@ export const reads: RegisterInvariant = {
   watch: (sim, fail) => {
     const newest = new WeakMap<MemberRun, { readonly member: string; readonly index: number }>()
     return {
-      // On every event, check that the member's state is not ahead of the log position that the member reports.
-      // Otherwise a weak query (a read of the local state) at this moment would return the state together with a wrong
-      // position.
+      // Check that the member's state is not ahead of the log position that the member reports. Otherwise a weak query
+      // (a read of the local state) would return the state with a wrong position.
       //
-      // Checking only the simulation's actual queries would not be enough. They would miss a mismatch right after a
-      // restart, because few queries run at that moment.
+      // The check runs on every event, not only when the simulation makes a query. Few queries run right after a
+      // restart, so checking only queries would miss a mismatch at that moment.
       onEvent: (run) => {
         const { index } = run.group.position.value
         if (run.isOpen && !run.mayFail && index < run.applied.index)

@@ -19,9 +19,9 @@ export const snapshots: RegisterInvariant = {
         // Choose the lineage in which to look up the state that the snapshot should hold. Normally that is the lineage
         // that the snapshot names.
         //
-        // There is one exception. A child lineage continues its parent's log, and so inherits the parent's entries. If
-        // a member of the child has a snapshot of inherited entries only, the snapshot names the parent. But those
-        // entries may have been committed only later, in the child. In that case, use the member's own lineage.
+        // Use the member's own lineage instead if the snapshot holds only entries that this lineage has inherited from
+        // its parent. Such a snapshot names the parent. But the parent may never have committed those entries: they may
+        // have been committed only later, in the member's lineage.
         const isOfParent = run.lineage !== undefined && run.oracle.ownerOf(run.lineage, index) === named.id
         const lineage = isOfParent ? { id: run.lineage } : named
         const key = `${run.plan.index} ${run.oracle.ownerOf(lineage.id, index)} ${index}`

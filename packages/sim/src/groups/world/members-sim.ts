@@ -428,9 +428,11 @@ export abstract class MemberRun {
 }
 
 /**
- * Returns the position just before the first entry of a log that was reopened after a restart. `index` is the index of
- * that position. The term is looked up in `left`, the log as it was before the restart, and is 0 if it cannot be found
- * there.
+ * Returns the position (index, term and lineage) just before the first entry of a log that was reopened after a
+ * restart.
+ *
+ * The caller gives the `index`. The term is looked up in `left`, the log as it was before the restart. It is 0 if it
+ * cannot be found there.
  */
 function boundaryOf(oracle: GroupOracle, left: LogMirror | undefined, state: StoredState | undefined, index: Index): Boundary {
   const lineage = state?.lineage === undefined ? undefined : oracle.ownerOf(state.lineage.id, index)

@@ -99,9 +99,9 @@ async function sync(sim: NetworkSim, proc: NodeProcess, other: NodeProcess): Pro
     if (MosaikError.is(error)) return
     throw error
   }
-  // Below, the peer's catalog is used to work out which entries the sync must have delivered. Skip that check if the
-  // peer stopped or a clock jumped during `syncWith`, which may take seconds. The peer's catalog is then unreliable: it
-  // may have lost entries, or replaced an entry with a version dated too far in the future.
+  // Skip the check below if the peer stopped or a clock jumped during `syncWith`, which may take seconds. The check
+  // uses the peer's catalog to work out which entries the sync must have delivered. After a stop or a jump, that
+  // catalog is unreliable: it may have lost entries, or replaced an entry with a version dated too far in the future.
   if (!other.isOpen || offsets().some((offset, i) => Math.abs(offset - (before[i] ?? 0)) > LEAP_MS)) return
   const { catalog, me } = other.network.discovery
   const latest = began + sim.plan.discovery.maxTimeDrift

@@ -10,8 +10,9 @@ export const bounds: NetworkInvariant = {
   watch: (sim, fail) => ({
     onArrival: ({ run, arrived }, { item }, { plan }) => {
       const waiting = run.waiting.reduce((sum, one) => sum + (one.run === item.run ? 1 : 0), 1)
-      // Allow one item more than the limit. A `receive` call may already have taken an item from the queue, while its
-      // caller has not run yet. The simulator still counts that item as waiting.
+      // Allow one item more than the limit, because the simulator's count of waiting items can be one too high. A
+      // `receive` call may already have taken an item from the queue. The simulator counts that item as waiting until
+      // the caller of `receive` runs.
       const allowed = 1 + (plan.lagging === 'wait' ? sharedLimit(run, Math.max(0, waiting - 1 - arrived)) : run.plan.bufferSize)
       if (waiting > allowed)
         fail(
@@ -49,11 +50,13 @@ function criteriaOf(sim: NetworkSim, peer: PeerId, stream: number): number {
  * Returns the maximum number of items that may be queued for a consumer. Normally that is the consumer's own buffer
  * size.
  *
- * If several consumers on one node share a subscription, the limit is the largest of their buffer sizes. For example, a
- * consumer with a buffer of 100 allows the producer to send 100 items. A consumer with a buffer of 10 then joins the
- * subscription. The permission is never revoked, so the second consumer may receive all 100 items too.
+ * If several consumers on one node share a subscription, the limit is the largest of their buffer sizes. For example:
+ * 1. A consumer with a buffer of 100 allows the producer to send 100 items.
+ * 2. A consumer with a buffer of 10 joins the subscription.
+ * 3. The producer's permission is never revoked, so the second consumer may receive all 100 items too.
  *
- * `left` is the number of items that are still queued from this consumer's earlier subscriptions.
+ * For a shared subscription, `left` is added to the limit. It is the number of items that are still queued from this
+ * consumer's earlier subscriptions.
  */
 function sharedLimit(run: ConsumerRun, left: number): number {
   const sharing = run.proc.machine.plan.consumers.filter(({ stream, where }) => stream === run.plan.stream && where === run.plan.where)

@@ -3,8 +3,9 @@ import type { ConsumerChannel, ProducerChannel } from '../world/records.ts'
 
 /**
  * Time after a fault during which the two ends of a channel may report different close reasons, in ms. The fault may
- * have kept one end from receiving the other's reason. The value exceeds 3.7 s, the silence after which a connection is
- * dropped.
+ * have kept one end from receiving the other's reason.
+ *
+ * The value must exceed 3.7 s, because a connection is dropped only after that much silence.
  */
 const AFTERMATH_MS = 5_000
 

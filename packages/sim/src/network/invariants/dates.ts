@@ -9,7 +9,8 @@ export const dates: NetworkInvariant = {
     /**
      * For each process, the date (`updatedAt`) of the last catalog entry that it accepted from each peer.
      *
-     * An event with the same date is not checked. It brings no new entry, but only marks the peer as unreachable.
+     * It is used to skip events whose entry has the same date as before. Such an event brings no new entry, but only
+     * marks the peer as unreachable.
      */
     const taken = new WeakMap<NodeProcess, Map<PeerId, number>>()
     return {

@@ -15,8 +15,9 @@ interface Memory {
 /**
  * Checks that a process does not reappear in a node's catalog after that node has received its departure announcement.
  *
- * A `departed` event usually shows that the node has received the announcement. But the same event is emitted when a
- * catalog entry simply expires. The check therefore counts the event only if the entry was too recent to have expired.
+ * The check learns from a `departed` event that the node has received the announcement. But the node emits the same
+ * event when a catalog entry simply expires. The event is therefore taken as proof only if the entry was too recent to
+ * have expired.
  */
 export const departures: NetworkInvariant = {
   name: 'departed-stay-away',

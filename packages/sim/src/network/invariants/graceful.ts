@@ -3,11 +3,11 @@ import type { NetworkInvariant } from '../world/network-sim.ts'
 import type { ConsumerChannel, ProducerRun } from '../world/records.ts'
 
 /**
- * Duration below which a producer's `close` must have delivered all items to all consumers, in ms. The invariant does
- * not check slower closes.
+ * Threshold for checking a producer's `close`, in ms. A close that takes less time must have delivered all items to all
+ * consumers.
  *
- * `close` may give up on undelivered items when one of its two timeouts expires, after 2 s or 1.5 s. A close that is
- * faster than this value cannot have reached either timeout.
+ * A slower close is not checked, because it may have timed out. `close` has two timeouts, of 2 s and 1.5 s, after which
+ * it may give up on undelivered items. This value is just below both.
  */
 const UNHURRIED_MS = 1_450
 

@@ -55,8 +55,8 @@ function differs(shown: PeerEntry | undefined, { network, clock }: NodeProcess):
   // - The node changed its entry in the last three seconds.
   // - The copy is at most three seconds plus `RENEW_EVERY_MS` old.
   //
-  // The second condition is needed because some nodes renew a ticket every `RENEW_EVERY_MS`, which changes their entry.
-  // They meet the first condition most of the time, however old the copy is.
+  // The first condition alone would be too lenient. Some nodes change their entry every `RENEW_EVERY_MS`, by renewing a
+  // ticket. For them, it would tolerate a copy of any age most of the time.
   const lately = clock.now() - 3_000
   const isUnderWay = me.updatedAt >= lately && shown.updatedAt >= lately - RENEW_EVERY_MS
   return isOld && !isUnderWay ? `has outdated content (version ${shown.updatedAt}, but the current version is ${me.updatedAt})` : undefined
@@ -179,8 +179,10 @@ export const partingsEnd: NetworkGoal = {
         return `consumer ${consumer.id} on ${consumer.proc.name} is still connected to ${sim.nameOf(left.info.peerId)}, which has closed its producer`
     }
     // Check that no producer still keeps a channel for a disconnected consumer. Such a channel is in the state
-    // `connecting`. With `lagging: 'wait'`, a producer keeps it for a while so that the consumer can resume, even if
-    // that consumer has closed in the meantime.
+    // `connecting`.
+    //
+    // This may take time. With `lagging: 'wait'`, a producer keeps the channel for a while so that the consumer can
+    // resume, even if that consumer has closed in the meantime.
     for (const { id, proc, channels } of sim.open.flatMap(({ producers }) => [...producers])) {
       const away = [...channels.values()].find(({ info }) => info.state === 'connecting')
       if (away !== undefined)

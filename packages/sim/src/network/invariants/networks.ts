@@ -13,11 +13,11 @@ export const networks: NetworkInvariant = {
       const network = sim.machineOf(entry.peerId)?.plan.network
       if (entry.signed && network !== proc.machine.plan.network)
         fail(`${proc.name} of network ${proc.machine.plan.network} has ${sim.nameOf(entry.peerId)} of network ${network} in its catalog`)
-      // For an unsigned entry, check here only that its node is in the same network.
-      //
-      // Such an entry must also have been added by this process, with `insert()`. The `tick` callback below checks that
-      // later. It cannot be checked here, because this event fires before `insert()` returns, and so before the
-      // simulator has recorded the insertion.
+      // An unsigned entry must meet two conditions:
+      // 1. Its node is in the same network. That is checked here.
+      // 2. This process has added the entry with `insert()`. The `tick` callback below checks that later. It cannot be
+      //    checked here, because this event fires before `insert()` returns, and so before the simulator has recorded
+      //    the insertion.
       if (!entry.signed && sim.machineOf(entry.peerId) !== undefined && network !== proc.machine.plan.network)
         fail(`${proc.name} accepted an unsigned entry of another network`)
     },

@@ -21,9 +21,9 @@ export const order: NetworkInvariant = {
         // The producer must accept items in call order. So when it accepts this item, the previous one must no longer
         // be pending.
         //
-        // Check this only if this item was passed to `send` (`waits` is true), and not to `trySend`. The simulator
-        // learns the result of `trySend` a microtask earlier than that of `send`. An item passed to `trySend` can
-        // therefore seem to overtake the previous item, although it has not.
+        // Skip the check for an item passed to `trySend` (`waits` is false). The simulator learns the result of
+        // `trySend` a microtask earlier than that of `send`. Such an item can therefore seem to overtake the previous
+        // one, although it has not.
         const before = run.sendings[sending.item.seq - 1]
         if (sending.waits && before?.state === 'pending')
           fail(`producer ${run.id} accepted item #${sending.item.seq} before the earlier item #${before.item.seq}`)

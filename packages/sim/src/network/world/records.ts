@@ -150,8 +150,11 @@ export interface ConsumerChannel extends ChannelRecord {
   /** Number of items that should have arrived but did not, according to the simulator's records. */
   missed: number
   /**
-   * Two counts of the items that this channel had already lost when its first item arrived. `dropped` is the count that
-   * the library reported, and `missed` is the simulator's own count.
+   * The number of items that this channel had already lost when its first item arrived. Later losses are measured from
+   * this baseline.
+   *
+   * The number is recorded from two sources: `dropped` is what the library reported, and `missed` is the simulator's
+   * own count.
    */
   first: { readonly dropped: number; readonly missed: number } | undefined
   /**

@@ -22,8 +22,9 @@ export class CallResults {
   /** The completed calls of each lineage, in the order in which they were made. */
   readonly #answered = new Map<string, (Outcome & { readonly number: number })[]>()
   /**
-   * Each write is seen twice, as a call's result and in `changes()`, and the two must match. These maps hold whichever
-   * came first, by version: `#returned` for call results, `#reported` for `changes()`.
+   * The outcomes of writes that have been seen only once so far, by version. Each write is seen twice: as the result of
+   * its call, and in `changes()`. The outcome that arrives first is kept until the second can be compared with it.
+   * `#returned` holds the call results, and `#reported` the outcomes from `changes()`.
    */
   readonly #returned = new Map<string, Outcome>()
   readonly #reported = new Map<string, Outcome>()

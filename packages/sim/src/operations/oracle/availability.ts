@@ -85,11 +85,12 @@ export class Availability {
   }
 
   /**
-   * Reports a violation if a pending call has been waiting too long. Returns whether the call was checked. It is not
-   * checked if the simulation currently tolerates any delay, or if the call was made before the group had recovered
-   * from the last disruption.
+   * Reports a violation if a pending call has been waiting too long. Use this method only for calls on a replica that
+   * has been online before.
    *
-   * Use this method only for calls on a replica that has been online before.
+   * Returns false if the check was skipped, and true otherwise. It is skipped in two cases:
+   * - The simulation currently tolerates any delay.
+   * - The call was made before the group had recovered from the last disruption.
    */
   checkWait(collection: string, call: RecordedCall): boolean {
     if (!this.isCalm || call.at < this.#settledAt) return false
@@ -110,10 +111,13 @@ export class Availability {
     turn.lastEndedAt = call.endedAt
     turn.lastCalledAt = Math.max(turn.lastCalledAt, call.at)
     const [before, other] = [turns.at(-3), turns.at(-2)]
-    // Detect two lineages that both accept writes. A "turn" is a series of consecutive call results from one lineage.
-    // The pattern to find is three turns in a row: this lineage (`before`), another one (`other`), then this one again.
+    // Detect two lineages that both accept writes. The sign is that call results alternate between them. A "turn" is a
+    // series of consecutive results from one lineage, and the pattern to find is three turns in a row:
+    // 1. this lineage (`before`);
+    // 2. another lineage (`other`);
+    // 3. this lineage again.
     //
-    // A result that merely arrives late could produce the same pattern. So the second and the third turn must each
+    // A result that merely arrives late could produce the same pattern. To rule that out, turns 2 and 3 must each
     // include a call that began after the first result of the preceding turn had arrived.
     if (before?.lineage !== lineage || other === undefined) return
     if (other.lastCalledAt <= before.firstEndedAt || call.at <= other.firstEndedAt) return

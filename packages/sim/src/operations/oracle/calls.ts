@@ -74,15 +74,16 @@ export class CallLog {
    * Returns how many of the `missing` entries are really lost. An entry does not count as lost if a call may have
    * removed it without the simulator noticing.
    *
-   * The simulator learns that a call has run only from the `changes()` of a replica. So it can miss a call like this:
+   * The simulator learns that a call has run only from the `changes()` of a replica. So it can overlook a call in this
+   * way:
    * 1. A process begins to close, and stops reporting changes.
    * 2. The call runs on that process, and on no other.
    * 3. The other replicas receive the call's effect as part of a snapshot, so they do not report the call either.
    *
-   * Only a call that began before the time `blindUntil` can have been missed.
+   * Only a call that began before the time `blindUntil` can have been overlooked.
    *
-   * `isBounded` is true if the collection has a capacity. A missed insertion can then explain a missing entry too,
-   * because it may have evicted that entry.
+   * `isBounded` is true if the collection has a capacity. In such a collection, an overlooked insertion can remove an
+   * entry too, by evicting it.
    */
   unexplained(missing: readonly { readonly key: number; readonly at: number }[], blindUntil: number, isBounded: boolean): number {
     let rest = [...missing]
@@ -102,12 +103,13 @@ export class CallLog {
   }
 
   /**
-   * Checks that every execution of a write was caused by a call. Normally a caller has received the result of that
-   * execution, which is proof enough. If none has, there must be a call with the same method and arguments that
-   * explains it:
-   * - a call that is still pending, or whose outcome is unknown; or
-   * - a call that was in flight when the group split. It may have run in both lineages, and returned the result from
-   *   the other one.
+   * Checks that every execution of a write was caused by a call.
+   *
+   * An execution is accounted for if a caller has received its result. For any other execution, there must be a call
+   * with the same method and arguments, of one of two kinds:
+   * - A call that is still pending, or whose outcome is unknown.
+   * - A call that was in flight when the group split into two lineages. It may have run in both, but its caller
+   *   received only the result from the other lineage.
    */
   checkRuns(): void {
     for (const [text, { calls, runs }] of this.#alike) {

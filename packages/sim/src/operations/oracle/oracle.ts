@@ -43,14 +43,15 @@ interface Value {
 const UNSYNCED_MS = 100
 
 /**
- * Checks that one collection loses no values, and that removed values do not come back. It records the insertions and
- * removals (called facts) that each replica has seen, and checks that the collection's state reflects them. It observes
- * only calls, changes and states, never the library's internal metadata.
+ * Checks that one collection loses no values, and that removed values do not come back.
  *
- * It assumes that a replica comes online only after all its data has been merged into its current lineage. So from the
- * moment a replica is online, both of these must be true:
+ * It records the insertions and removals (called facts) that each replica has seen. It assumes that a replica comes
+ * online only after all its data has been merged into its current lineage. So from the moment a replica is online, both
+ * of these must be true:
  * - The lineage's state reflects every fact that the replica has seen.
  * - The replica's state reflects every fact that holds in the lineage.
+ *
+ * The checker observes only calls, changes and states, never the library's internal metadata.
  */
 export class Oracle {
   readonly kind: OperationsKind
@@ -66,13 +67,13 @@ export class Oracle {
   readonly #valuesOfKey = new Map<number, number[]>()
   readonly #copies: DataCopy[] = []
   /**
-   * The insertions and removals (`Fact`s) that each lineage's state reflects, by lineage id. The inner map gives a log
-   * index for each fact. The state reflects the fact at that index and all later ones.
+   * The insertions and removals (`Fact`s) that each lineage's state reflects, by lineage id. The inner map gives, for
+   * each fact, the log index from which on the state reflects it.
    */
   readonly #lineages = new Map<string, Map<Fact, number>>()
   /**
-   * All insertions and removals that any replica's copy of the data has ever seen. Some of them were lost later,
-   * because every copy that had seen them was destroyed. Those are also listed in `#forfeited`.
+   * All insertions and removals that any replica's copy of the data has ever seen. This includes those that were lost
+   * later, because every copy that had seen them was destroyed. The lost ones are also listed in `#forfeited`.
    */
   readonly #facts = new Set<Fact>()
   readonly #forfeited = new Set<Fact>()
@@ -102,9 +103,9 @@ export class Oracle {
   }
 
   /**
-   * Records that a replica has applied a write. The values that the write inserted and removed are noted in `copy`, the
-   * simulator's record of what this replica has seen. If the replica is online (`isCurrent`), they are also noted in a
-   * similar record for the replica's lineage.
+   * Records that a replica has applied a write. The values that the write inserted and removed are noted in two places:
+   * - Always in `copy`, the simulator's record of what this replica has seen.
+   * - If the replica is online (`isCurrent`), also in the simulator's record of what the replica's lineage has seen.
    */
   applied(copy: DataCopy, write: Pick<DrawnWrite, 'method' | 'args'>, version: Version, effect: WriteEffect, isCurrent: boolean): void {
     const { added, removed, touched } = effect
@@ -127,11 +128,11 @@ export class Oracle {
       this.#value(loser).droppedAt = this.#reporter.now
       if (kept !== undefined) this.#value(kept).successorOf.add(loser)
       this.#learn(copy, loser)
-      // Record that the value that lost the merge conflict was removed. The checker writes the removal of a value as
+      // Record the removal of the value that lost the merge conflict. The checker represents the removal of a value by
       // its negative, here `-loser`.
       //
-      // Skip this if the winning entry has the same value, because the value is then still present. That can happen in
-      // a priority queue, where two conflicting entries may differ only in priority.
+      // If the winning entry has the same value, the value is still present, so no removal is recorded. That can happen
+      // in a priority queue, where two conflicting entries may differ only in priority.
       if (loser !== kept) this.#learn(copy, -loser)
     }
     for (const [key, value] of content.entries()) {
@@ -161,11 +162,11 @@ export class Oracle {
   }
 
   /**
-   * Makes the checker tolerate the loss of the insertions and removals that no surviving copy of the data has seen.
-   * Called when a copy (in a process's memory or on a disk) is destroyed.
+   * Called when a copy of the data (in a process's memory or on a disk) is destroyed. Finds the insertions and removals
+   * that no surviving copy has seen, and makes the checker tolerate their loss.
    *
-   * The simulator skips this call when no loss is acceptable: when a majority of the voters still has the data, or when
-   * the stopped process has handed its data over to another member.
+   * The simulator does not call this method when no loss is acceptable. That is the case if a majority of the voters
+   * still has the data, or if the stopped process has handed its data over to another member.
    */
   forfeitOrphans(): void {
     const alive = this.#copies.filter(({ isAlive }) => isAlive)
@@ -179,11 +180,12 @@ export class Oracle {
    */
   checkEnd(content: Content): void {
     const present = new Set(content.entries().map(([, value]) => value))
-    // Work out which insertions and removals (facts) the final state must reflect. These are all recorded facts, except
-    // those in `#forfeited`. A fact is put there when the last copy of the data that was known to hold it is destroyed.
+    // Work out which insertions and removals (facts) the final state must reflect. A fact is required unless it may
+    // have been lost. It counts as lost (`#forfeited`) once the last copy of the data that was known to hold it has
+    // been destroyed.
     //
-    // If a surviving copy turns out to have seen such a fact, the fact is required after all. This is decided by
-    // looking at the copies, because nothing else proves that a removal was committed.
+    // But a surviving copy may turn out to have seen such a fact, and the fact is then required after all. The
+    // surviving copies have to be searched for it, because nothing else proves that a removal was committed.
     const alive = this.#copies.filter(({ isAlive }) => isAlive)
     const owed = [...this.#facts].filter((fact) => !this.#forfeited.has(fact) || alive.some(({ facts }) => facts.has(fact)))
     this.#check(new Set(owed), content, 'the final state')
@@ -194,9 +196,8 @@ export class Oracle {
       if (wasShown && calls.every(({ state, spansLeaders }) => state === 'unsent' || (state === 'refused' && !spansLeaders))) {
         this.#reporter.violate('refusals-hold', `${this.#describe(number)} was stored, although its call was refused or never sent`)
       }
-      // Check values that were inserted more than once. `since` is the last time at which the value could have been
-      // removed or lost. If a repeated insert was made after that time and was acknowledged, the final state must
-      // contain the value.
+      // Check that a value that was inserted again is in the final state. That is required only if the repeated insert
+      // was acknowledged, and was made after `since`: the last time at which the value could have been removed or lost.
       const since = Math.max(droppedAt ?? Infinity, this.#lastLossAt, this.blindUntil)
       if (!present.has(number) && calls.slice(1).some(({ state, at }) => state === 'acknowledged' && at > since)) {
         this.#reporter.violate('nothing-lost', `the final state lacks ${this.#describe(number)}, which was inserted again`)
@@ -224,9 +225,10 @@ export class Oracle {
 
   #checkLoss(missing: readonly number[], where: string): void {
     const entries = missing.map((number) => {
-      // The key of a value is unknown if no replica ever showed that value. In that case, take the key from the call
-      // that wrote the value. Such a call always exists, because a value counts as missing only if its write was
-      // acknowledged.
+      // Find the key under which the missing value was written. `key` is undefined if no replica ever showed the value.
+      // In that case, take the key from the call that wrote the value.
+      //
+      // `calls[0]` always exists, because a value counts as missing only if a call wrote it and was acknowledged.
       const { key, calls } = this.#value(number)
       const call = calls[0] as RecordedCall
       return { key: key ?? this.#keyOf(call, number), at: call.at }

@@ -37,8 +37,8 @@ export interface Subscriber {
    * Called with each item. Unless `isOwned` is true, the bytes are valid only during the call, and must not be
    * modified.
    *
-   * The item is delivered even if the subscriber's queue is full. The subscriber must then decide itself what to do
-   * with the item. It follows `lagging`, the producer's policy for slow consumers.
+   * This method is called even if the subscriber's queue is full. In that case the subscriber itself must apply
+   * `lagging`, the producer's policy for slow consumers. With `drop`, for example, it discards the item.
    */
   onItem(bytes: Uint8Array, lagging: Lagging, isOwned: boolean): void
   /**
@@ -250,9 +250,11 @@ export class Subscription {
   #subscribe(producer: PeerId): Uint8Array {
     const { context, stream, where } = this.#options
     const { endpoint, discovery } = context
-    // Choose the initial credit: how much the producer may send. Several local consumers may share this subscription.
-    // If the producer waits for slow consumers, the credit must fit into the fullest of their queues. This node may not
-    // know yet whether the producer waits, so it assumes that it does (`true`).
+    // Choose the initial credit (how much the producer may send) so that it fits into every queue of the local
+    // consumers that share this subscription.
+    //
+    // That is required only if the producer waits for slow consumers. This node may not know yet whether it does, so
+    // assume that it does (`true`).
     const credit = commonCapacity(
       this.#subscribers.map(({ room }) => room),
       true,
@@ -292,9 +294,10 @@ export class Subscription {
     this.#lagging = lagging
     this.#setSubscribers(this.#subscribers)
     const { context, producer } = this.#options
-    // Tell the producer that this node can resume the subscription after a lost connection. Resuming is supported only
-    // with `lagging: 'wait'`, where the producer waits for slow consumers instead of dropping items. A producer on the
-    // same node is not told, since an in-process link is never lost.
+    // Tell the producer that this node can resume the subscription after a lost connection. Skip this in two cases:
+    // - The producer does not use `lagging: 'wait'`, the mode in which it waits for slow consumers instead of dropping
+    //   items. Only that mode supports resuming.
+    // - The producer is on this node. An in-process link is never lost.
     if (lagging === 'wait' && this.#id === undefined && producer !== context.endpoint.id) this.#link?.send(encodeCredit(CAN_RESUME))
     for (const subscriber of this.#subscribers) subscriber.onStart()
     this.roomChanged()

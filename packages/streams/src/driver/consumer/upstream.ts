@@ -73,8 +73,9 @@ export class Upstream implements Subscriber {
   #seenRtt: number | undefined
   /**
    * Whether this node has already synced catalogs with the producer after an `UnknownPeer` (401) refusal. That refusal
-   * means that this node is missing from the producer's catalog. The flag is reset when the subscription starts, or
-   * when either node's catalog entry changes.
+   * means that this node is missing from the producer's catalog, which a sync can repair.
+   *
+   * The flag is reset when the subscription starts, or when either node's catalog entry changes.
    */
   #synced = false
   /** Whether the previous subscription ended because the connection was lost, and not by the producer's decision. */
@@ -84,9 +85,11 @@ export class Upstream implements Subscriber {
   /** Whether this consumer was disconnected as `TooSlow`, and has not yet been told how many items it missed. */
   #wasCutOff = false
   /**
-   * The shared subscription that this consumer had to leave because its queue was full. `received` is the
-   * subscription's item count just before the first item that the consumer missed. On rejoining, the consumer subtracts
-   * `received` from the current count to learn how many items it missed.
+   * The subscription that this consumer had to leave because its queue was full. It is shared with other consumers on
+   * this node.
+   *
+   * `received` is the subscription's item count just before the first item that this consumer missed. On rejoining, the
+   * consumer subtracts `received` from the current count to learn how many items it missed.
    */
   #left: { readonly subscription: Subscription; readonly received: number } | undefined
   #cancelRetry: () => void = () => {}
@@ -155,9 +158,10 @@ export class Upstream implements Subscriber {
   }
 
   /**
-   * Called when the application has emptied the queue while there is no subscription. Reconnects if the producer had
-   * disconnected this consumer as too slow and the consumer had given up retrying. The empty queue shows that the
-   * consumer has caught up.
+   * Called when the application has emptied the queue while there is no subscription.
+   *
+   * The producer may have disconnected this consumer for being too slow, and the consumer may since have given up
+   * retrying. In that case, this method reconnects, because the empty queue shows that the consumer has caught up.
    */
   #drained(): void {
     if (this.#phase === 'dormant' && this.#slow) {
@@ -180,7 +184,7 @@ export class Upstream implements Subscriber {
   }
 
   onItem(bytes: Uint8Array, lagging: Lagging, isOwned: boolean): void {
-    if (this.#subscription === undefined) return // This consumer was unsubscribed while the item was being delivered. Several local consumers share one subscription and get each item in turn, so an earlier consumer's callback can do that.
+    if (this.#subscription === undefined) return // Ignore the item if this consumer has just been unsubscribed. That can happen during delivery: local consumers that share a subscription get each item in turn, and an earlier consumer's callback may unsubscribe this one.
     const isFull = this.#queued >= this.bufferSize || this.#queuedBytes >= WINDOW_BYTES
     if (isFull && lagging === 'drop') return this.onDropped(1, lagging)
     if (isFull && lagging === 'disconnect') return this.#leaveTooSlow(this.#subscription)
@@ -203,9 +207,11 @@ export class Upstream implements Subscriber {
   }
 
   onDropped(count: number, lagging: Lagging): void {
+    // Ignore a count of missed items that is meant for another consumer.
+    //
     // With `lagging: 'disconnect'`, the producer disconnects a consumer that is too slow. When that consumer subscribes
-    // again, `count` is the number of items that it missed in between. Other consumers on this node may share the new
-    // subscription, and get the same count. So ignore the count unless this consumer is the one that was disconnected.
+    // again, the producer sends `count`, the number of items that it missed in between. Other consumers on this node
+    // may share the new subscription, so they get this call too, although they were not disconnected.
     if (lagging === 'disconnect' && !this.#wasCutOff) return
     this.#wasCutOff = false
     if (lagging !== 'disconnect' && this.channel !== undefined) this.channel.dropped += count
@@ -302,8 +308,9 @@ export class Upstream implements Subscriber {
   /**
    * Cleans up after the channel to the producer has ended, and plans a retry if the producer still offers the stream.
    *
-   * `reason` is the close reason known so far, and determines how to retry. `held` is the final close reason, which the
-   * channel reports to the application. It is a promise if the final reason is not known yet.
+   * There are two close reasons, because the final one may not be known yet:
+   * - `reason` is the reason known so far. It determines how to retry.
+   * - `held` is the final reason, or a promise of it. The channel reports it to the application.
    */
   #afterEnd(reason: CloseReason, held: CloseReason | Promise<CloseReason>): void {
     const { context } = this.#host
@@ -317,10 +324,10 @@ export class Upstream implements Subscriber {
     channel?.terminate(held)
     this.#host.onFault(reason, this.peerId)
     context.logger.debug('channel to %s ended: %s %s', this.peerId, reason.name, reason.detail ?? '')
-    // `proven` is the time at which the ended connection was established. `#planNext` uses it to reset the retry
-    // backoff if the connection lasted long.
+    // Decide whether the ended connection may reset the retry backoff. `#planNext` resets it if the connection lasted
+    // long. For that, it gets `proven`, the time at which the connection was established.
     //
-    // Pass undefined instead if the connection delivered no items and was closed with `TooSlow`. This consumer's queue
+    // `proven` is undefined if the connection delivered no items and was closed with `TooSlow`. This consumer's queue
     // was full all that time, so the connection must not count as a success, however long it lasted.
     const proven = this.#slow && channel?.datums === 0 ? undefined : channel?.connectedAt
     if (this.#entry?.streams.has(this.#host.stream) === true) this.#planNext(reason, proven)
@@ -352,11 +359,11 @@ export class Upstream implements Subscriber {
   }
 
   /**
-   * Whether the consumer was disconnected for being slow, but has since emptied its queue.
+   * Whether the consumer was disconnected for being slow, but has since emptied its queue. In that state, it must not
+   * give up reconnecting.
    *
-   * In that state, the consumer must not give up reconnecting. A slow consumer that has given up makes its next attempt
-   * only when the application reads an item from the queue. An empty queue has no item to read, so the consumer would
-   * stay disconnected forever.
+   * Once a slow consumer has given up, it tries again only when the application reads an item from the queue. An empty
+   * queue has no item to read, so the consumer would stay disconnected forever.
    */
   get #hasCaughtUp(): boolean {
     return this.#slow && this.#queued === 0

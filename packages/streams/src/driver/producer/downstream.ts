@@ -120,12 +120,11 @@ export class Downstream implements Countable {
     this.grace = new GracePeriod({
       clock: context.clock,
       sent: this.channel,
-      // When a consumer's queue is full, the producer may wait for that consumer. `from` is the earliest time at which
-      // it does so.
+      // The earliest time at which the producer may wait for this consumer when the consumer's queue is full. Normally
+      // that is now.
       //
-      // Normally that is now. But if this consumer was disconnected earlier for being too slow (`missed > 0`), the
-      // producer does not wait for it during the first `STABLE_CONNECTION_MS`. Otherwise it would delay the other
-      // consumers each time it reconnects.
+      // A consumer that was disconnected earlier for being too slow (`missed > 0`) must first stay connected for
+      // `STABLE_CONNECTION_MS`. Otherwise it would delay the other consumers each time it reconnects.
       from: context.clock.monotonic() + (options.missed > 0 ? STABLE_CONNECTION_MS : 0),
       rtt: () => context.rttOf(entry.peerId),
       onSpent: () => this.#host.onRoom(),
@@ -138,8 +137,8 @@ export class Downstream implements Countable {
   /**
    * Whether this consumer's queue can take another item. The queue normally holds `bufferSize` items.
    *
-   * While the connection is lost, higher limits apply. The consumer may have crashed, and its full queue would
-   * otherwise block the producer's sends to all other consumers.
+   * While the connection is lost, the queue may grow larger. A full queue blocks the producer's sends to all consumers,
+   * and that should not happen because of a consumer that may have crashed.
    */
   get hasRoom(): boolean {
     const { waiting, bytes } = this.#backlog
@@ -324,12 +323,12 @@ export class Downstream implements Countable {
     const { items, bytes } = this.#window
     if (items > MAX_CREDIT_ITEMS || bytes > WINDOW_BYTES)
       throw protocolViolation('the consumer granted more flow-control credit than the protocol allows')
-    // Limit the sum of unused credit (permission to send more items) and unacknowledged items. The producer keeps each
-    // sent item until the consumer node acknowledges it. Without the limit, a consumer node that keeps granting credit
-    // but never acknowledges could exhaust the producer's memory.
+    // Protect the producer's memory from a consumer node that keeps granting credit (permission to send more items),
+    // but never acknowledges any items. The producer keeps each sent item until it is acknowledged. So limit the sum of
+    // the unused credit and the unacknowledged items.
     //
     // The limit is twice the maximum credit, because even a correct consumer node may grant credit once without
-    // acknowledging anything. It does so if the id for resuming the subscription has not reached it yet.
+    // acknowledging anything. That happens if it has not yet received the id for resuming the subscription.
     if (items + sent > 2 * MAX_CREDIT_ITEMS || bytes + sentBytes > 2 * WINDOW_BYTES)
       throw protocolViolation('the consumer keeps granting credit without acknowledging the items it received')
   }

@@ -71,8 +71,11 @@ export class Fanout {
   }
 
   /**
-   * Removes a subscription. If its consumer was disconnected for being slow, pass the number of unsent items as
-   * `missed`. Items sent afterwards are added to that number, and the consumer is told the total when it reconnects.
+   * Removes a subscription.
+   *
+   * Pass `missed` if the consumer was disconnected for being slow. It is the number of items that were still unsent to
+   * that consumer. The items that the consumer misses afterwards are added to it, and the consumer is told the total
+   * when it reconnects.
    */
   remove(downstream: Downstream, missed?: number): void {
     if (missed !== undefined)
@@ -222,9 +225,10 @@ export class Fanout {
   }
 
   /**
-   * Keeps stalled consumers from blocking the producer forever. Applies only with `lagging: 'disconnect'`. A timer runs
-   * while a send is waiting for queue space. After `STALL_MS`, it disconnects the consumers whose full queues block the
-   * send.
+   * Starts or stops the timer that keeps stalled consumers from blocking the producer forever.
+   *
+   * The timer runs while a send is waiting for queue space, and only with `lagging: 'disconnect'`. After `STALL_MS`, it
+   * disconnects the consumers whose full queues block the send.
    */
   #watchStall(): void {
     const blocked = this.#options.lagging === 'disconnect' && this.#waiting.size > 0 && this.#options.isOnline()
@@ -275,9 +279,12 @@ export interface HasRoom {
 }
 
 /**
- * Whether a datum for these consumers can be accepted now. With `lagging: 'wait'`, all their queues must have room.
- * Otherwise one is enough, and consumers with a full queue miss the datum or are disconnected. A datum that matches no
- * consumer is always accepted.
+ * Whether a datum can be accepted now. `matching` holds the consumers that should receive it. If there are none, the
+ * datum is always accepted.
+ *
+ * - With `lagging: 'wait'`, every consumer's queue must have room.
+ * - Otherwise it is enough that one queue has room. The consumers whose queues are full then miss the datum or are
+ *   disconnected.
  */
 export function mayTake(lagging: Lagging, matching: readonly HasRoom[]): boolean {
   const needsAll = lagging === 'wait'

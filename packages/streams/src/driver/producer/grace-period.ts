@@ -1,14 +1,15 @@
 import type { Clock } from '@mosaik/core'
 
 /**
- * Base length of a consumer's grace period, in ms; twice its round-trip time is added. The grace period is how long
- * sends may wait for a consumer with a full queue while other consumers have room.
+ * Base length of the grace period, in ms. The grace period is how long sends may wait for a consumer with a full queue
+ * while other consumers have room. Its full length is this value plus twice the consumer's round-trip time.
  */
 export const GRACE_MS = 500
 /**
- * Amount of data that must be sent to a consumer before its grace period is reset to the full length: either this many
- * items or this many bytes. The grace period is the total time for which sends may wait while the consumer's queue is
- * full.
+ * Amount of data after which a consumer gets a fresh grace period.
+ *
+ * The grace period is the total time for which sends may wait while the consumer's queue is full. It is reset to its
+ * full length once this many items, or this many bytes, have been sent to the consumer.
  */
 const RENEWAL = { datums: 1_024, bytes: 1024 * 1024 }
 
@@ -28,12 +29,11 @@ export interface GracePeriodOptions {
 /**
  * Limits how long sends wait for a consumer with a full queue, before that consumer is treated as slow.
  *
- * A full queue alone does not prove that a consumer is slow. In a burst, the queues of all consumers fill up. The
- * nearest consumer makes room first, and distant ones need up to a round trip longer.
+ * Sends wait at first because a full queue alone does not prove that a consumer is slow. In a burst, the queues of all
+ * consumers fill up. The nearest consumer makes room first, and distant ones need up to a round trip longer.
  *
- * Only the time that sends spend waiting counts towards the limit. While no send waits, the producer may be keeping its
- * own event loop busy. It then cannot receive the messages in which consumers report free room, which is not their
- * fault.
+ * Only the time that sends spend waiting counts towards the limit. At other times, the producer's own event loop may be
+ * too busy to receive the messages in which consumers report free room. That delay is not the consumers' fault.
  */
 export class GracePeriod {
   readonly #options: GracePeriodOptions

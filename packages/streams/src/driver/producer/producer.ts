@@ -222,11 +222,11 @@ export class StreamProducer implements Producer<unknown> {
   }
 
   /**
-   * Ends a suspended subscription: one whose consumer has disconnected, and which this producer keeps so that it can be
-   * resumed.
+   * Ends a consumer's suspended subscription, because the consumer has just been refused.
    *
-   * Called when that consumer subscribes again, but is refused by the producer's rules or by a ticket check. Only the
-   * subscription with the same filter as the refused request is ended.
+   * A subscription is suspended when its consumer disconnects: this producer keeps it so that it can be resumed. The
+   * consumer may then subscribe again, and be refused by the producer's rules or by a ticket check. `subscribe` is that
+   * refused request. Only the subscription with the same filter is ended.
    */
   dismiss(peerId: PeerId, subscribe: Subscribe, reason: CloseReason): void {
     const key = subscriptionKey(peerId, subscribe)
