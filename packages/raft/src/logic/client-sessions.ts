@@ -1,7 +1,7 @@
 import type { Caller } from './entry.ts'
 import type { Log } from './log.ts'
+import { SequenceMap } from './sequence-map.ts'
 import type { Index } from './types.ts'
-import { YoungMap } from './young-map.ts'
 
 /** Maximum number of client sessions in a group. Opening one more evicts the least recently used session. */
 export const MAX_SESSIONS = 4_096
@@ -38,7 +38,7 @@ interface ClientSession {
    */
   lowWater: number
   /** The cached result of each applied batch of commands, keyed by the sequence number of the batch's first command. */
-  readonly outcomes: YoungMap<number, BatchOutcome>
+  readonly outcomes: SequenceMap<BatchOutcome>
 }
 
 /** A client session as it is stored in a snapshot. */
@@ -69,7 +69,7 @@ export class ClientSessions {
    */
   open(session: string, index: Index): string | undefined {
     if (this.#sessions.has(session)) return undefined
-    this.#sessions.set(session, { lastUsed: index, lowWater: 0, outcomes: new YoungMap() })
+    this.#sessions.set(session, { lastUsed: index, lowWater: 0, outcomes: new SequenceMap() })
     return this.#sessions.size > MAX_SESSIONS ? this.#forgetSilent() : undefined
   }
 
@@ -100,7 +100,7 @@ export class ClientSessions {
     this.#outcomes++
     if (lowWater > found.lowWater) {
       const before = outcomes.size
-      dropBetween(outcomes, found.lowWater, lowWater)
+      outcomes.deleteBelow(lowWater)
       this.#outcomes -= before - outcomes.size
       found.lowWater = lowWater
     }
@@ -154,7 +154,7 @@ export class ClientSessions {
         session,
         lastUsed,
         lowWater,
-        outcomes: [...outcomes].map(([number, outcome]) => ({ number, outcome })).sort((a, b) => a.number - b.number),
+        outcomes: outcomes.keys().map((number) => ({ number, outcome: outcomes.get(number) as BatchOutcome })),
       }))
       .sort((a, b) => (a.session < b.session ? -1 : 1))
   }
@@ -163,7 +163,9 @@ export class ClientSessions {
     this.#sessions.clear()
     this.#outcomes = 0
     for (const { session, lastUsed, lowWater, outcomes } of stored) {
-      this.#sessions.set(session, { lastUsed, lowWater, outcomes: new YoungMap(outcomes.map(({ number, outcome }) => [number, outcome])) })
+      const cache = new SequenceMap<BatchOutcome>()
+      for (const { number, outcome } of outcomes) cache.set(number, outcome)
+      this.#sessions.set(session, { lastUsed, lowWater, outcomes: cache })
       this.#outcomes += outcomes.length
     }
   }
@@ -181,15 +183,6 @@ export class ClientSessions {
  */
 function proxySessionOf(session: string): string {
   return `~${session}`
-}
-
-/**
- * Deletes the cached command results whose sequence numbers are in [from, to). Iterates over the range or over the map,
- * whichever is smaller.
- */
-function dropBetween(outcomes: YoungMap<number, BatchOutcome>, from: number, to: number): void {
-  if (to - from <= outcomes.size) for (let number = from; number < to; number++) outcomes.delete(number)
-  else for (const number of outcomes.keys()) if (number < to) outcomes.delete(number)
 }
 
 /**

@@ -40,7 +40,7 @@ export type SnapshotFrame =
   /** The sender cannot serve this part now, so the requester should ask another member. */
   | (PartName & { readonly type: 'gone' })
 
-/** Encodes a frame that must be sent only once; see `allocateSingleUse`. */
+/** Encodes a frame. The caller may send the result only once, because its memory is reused afterwards. */
 export function encodeSnapshotFrame(frame: SnapshotFrame): Uint8Array {
   const { annexOf } = frame
   const size = HEADER_BYTES + (annexOf === undefined ? 0 : HASH_BYTES) + (frame.type === 'part' ? frame.bytes.length : 0)

@@ -2,8 +2,8 @@ import { type CallSite, type Clock, createFifo, MosaikError } from '@mosaik/core
 import { type ApplyPosition, applyPositionOf } from '../../logic/apply-position.ts'
 import { entryCountOf } from '../../logic/entry.ts'
 import type { Proposal } from '../../logic/messages.ts'
+import { SequenceMap } from '../../logic/sequence-map.ts'
 import type { Index, Term } from '../../logic/types.ts'
-import { YoungMap } from '../../logic/young-map.ts'
 import { CommandSealer, gatherRuns } from '../../wire/run-codec.ts'
 import type { DriverContext } from '../context.ts'
 import { AbortTracker } from './abort-tracker.ts'
@@ -47,7 +47,7 @@ export class PendingProposals {
   readonly #context: DriverContext
   readonly #clock: Clock
   /** Pending calls by the number of their first command, in call order. */
-  readonly #calls = new YoungMap<number, AnyCall>()
+  readonly #calls = new SequenceMap<AnyCall>()
   /** Calls that have not been proposed yet, in order. The queue may still hold calls that have finished. */
   readonly #waiting = createFifo<AnyCall>()
   readonly #sealer = new CommandSealer()
@@ -154,7 +154,7 @@ export class PendingProposals {
    */
   #lowest(next: number): number {
     if (this.#isFlushDue && next - this.#low < MAX_STALE_CALLS) return this.#low
-    while (this.#low < next && !this.#calls.has(this.#low)) this.#low++
+    this.#low = this.#calls.firstKey ?? next
     return this.#low
   }
 
@@ -257,9 +257,9 @@ export class PendingProposals {
     if (this.size === 0 && !this.#mustRetry) return
     const now = this.#clock.monotonic()
     const again: AnyCall[] = []
-    for (const [number, call] of this.#calls) {
+    for (const call of this.#calls.values()) {
       if (now >= call.deadline) {
-        this.#forget(number)
+        this.#forget(call.data.number)
         this.#reject(call, call.sent ? unknown('its deadline has passed', call) : this.#offline(call))
       } else if (call.triedAt !== undefined && now - call.triedAt >= this.#context.env.settings.forwardTimeout) again.push(call)
     }
@@ -299,7 +299,7 @@ export class PendingProposals {
    * there. Calls that were never sent stay pending. Calls that were already sent are removed and returned.
    */
   #reopenSession(): readonly AnyCall[] {
-    const sent = [...this.#calls.values()].filter((call) => call.sent)
+    const sent = this.#calls.values().filter((call) => call.sent)
     for (const { data } of sent) this.#calls.delete(data.number)
     this.#session = new ClientSession(this.#session.name)
     this.#requeue()
@@ -311,7 +311,7 @@ export class PendingProposals {
    * removed and returned.
    */
   #beginSession(): readonly AnyCall[] {
-    const calls = [...this.#calls.values()]
+    const calls = this.#calls.values()
     this.#calls.clear()
     this.#session = new ClientSession(this.#newSessionName())
     this.#next = 1
