@@ -1,11 +1,10 @@
-import type { Build } from '../builds.ts'
 import { LISTEN } from '../listen.ts'
 import { pause } from '../pause.ts'
 import { untilIdle } from '../processes.ts'
 import { alternate } from '../rows/alternate.ts'
 import { sample, startStream, startSubject, warm } from '../rows/flows.ts'
 import type { Ends, Start } from '../rows/flows.ts'
-import { RELEASE, select } from './section.ts'
+import { select } from './section.ts'
 import type { Row, Section } from './section.ts'
 
 /** Further warm-up for each consumer, since all of them compile their code on the same cores. */
@@ -19,7 +18,6 @@ export const oneToOne: Section = section(1, [
 
 export const fanOut: Section = section(8, [
   { name: 'stream of bytes, 1 → 8 ÷ NATS', ours: 'bytes', peer: 'NATS', unit: '/s', floor: 1.5, goal: 2 },
-  { name: `stream of bytes, 1 → 8 ÷ release ${RELEASE}`, ours: 'bytes', peer: 'release', unit: '/s', floor: 0.9 },
 ])
 
 /** Starts and warms each flow once. A flow is paused while another one is measured. */
@@ -29,17 +27,13 @@ function section(consumers: number, rows: readonly Row[]): Section {
     title,
     rows,
     async run(context) {
-      const { runs, ms, nats, current, release } = context
+      const { runs, ms, nats, current } = context
       await using stack = new AsyncDisposableStack()
-      const on =
-        ({ launch }: Build): Start =>
-        (role, options) =>
-          stack.adopt(launch(title, role, options), (child) => child.stop())
+      const start: Start = (role, options) => stack.adopt(current.launch(title, role, options), (child) => child.stop())
       const flows = select<() => Promise<Ends>>(context, {
-        bytes: () => startStream(on(current), { listen: LISTEN, items: 'bytes', consumers }),
-        objects: () => startStream(on(current), { listen: LISTEN, items: 'objects', consumers }),
-        release: release !== undefined && (() => startStream(on(release), { listen: LISTEN, items: 'bytes', consumers })),
-        NATS: nats !== undefined && (() => startSubject(on(current), nats.port, consumers)),
+        bytes: () => startStream(start, { listen: LISTEN, items: 'bytes', consumers }),
+        objects: () => startStream(start, { listen: LISTEN, items: 'objects', consumers }),
+        NATS: nats !== undefined && (() => startSubject(start, nats.port, consumers)),
       })
       const trials: Record<string, () => Promise<number>> = {}
       for (const [name, startFlow] of Object.entries(flows)) {
