@@ -4,7 +4,7 @@ import { SequenceMap } from '../../src/logic/sequence-map.ts'
 
 test.for([1, 2, 3, 4])('a SequenceMap behaves like a sorted Map under random changes, seed %d', (seed) => {
   const random = seededPrng(seed)
-  const below = (limit) => Math.floor(random.float() * limit)
+  const below = (limit: number) => Math.floor(random.float() * limit)
   const [map, model] = [new SequenceMap(), new Map()]
   let next = 0
   for (let step = 0; step < 5_000; step++) {
