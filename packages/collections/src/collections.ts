@@ -173,7 +173,8 @@ class NodeCollections implements Collections {
     warnUnknownOptions(logger, DEFINITION, parts.options)
     warnUnknownOptions(logger, OPEN, options)
     const machine = parts.machine({ id })
-    const shown = { name: parts.options.secret === undefined && name, kind: machine.kind } // a collection with a secret does not publish its name
+    // A collection with a secret does not publish its name.
+    const shown = { name: parts.options.secret === undefined && name, kind: machine.kind }
     const local = {
       ...(storage !== undefined && { storage }),
       ...(retention !== undefined && { retention }),
@@ -215,7 +216,10 @@ class NodeCollections implements Collections {
         shared.replica.publicName,
       )
     }
-    void group.close() // The collection is already open on this node, so keep its existing group handle and close the new one. The node stays in the group, because the existing handle is still open. Closing the new handle does not undo the `preference` option with which it joined.
+    // The collection is already open on this node, so keep its existing group handle and close the new one. The node
+    // stays in the group, because the existing handle is still open. Closing the new handle does not undo the
+    // `preference` option with which it joined.
+    void group.close()
     return shared
   }
 

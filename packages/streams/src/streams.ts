@@ -168,7 +168,8 @@ class NodeStreams implements Streams, PeerFollower {
     // close.
     this.#context.discovery.catalog.until(() => false).catch(() => this.#leaving.forEach((_, producer) => producer.cutOff()))
     await Promise.all([...consumers, ...this.#leaving.values()])
-    this.#context.endpoint.unhandle(STREAMS_PROTOCOL) // unregister the protocol last, so that consumers can still reconnect while queued items are being delivered
+    // Unregister the protocol last, so that consumers can still reconnect while queued items are being delivered.
+    this.#context.endpoint.unhandle(STREAMS_PROTOCOL)
   }
 
   #warnUnknown(names: OptionNames, given: object): void {

@@ -143,7 +143,13 @@ async function load(run: Run<RestoreFlags>): Promise<void> {
           '%s was restored, but its options or secret in the running program differ from those in the backup',
           collectionTitle(each),
         )
-      if (differing > 0) logger.warn('%s was written to during the restore and differs from the file in %s; for an exact and verified copy, stop the writers and repeat the restore', collectionTitle(each), plural(differing, 'entry', 'entries')) // prettier-ignore
+      // prettier-ignore.
+      if (differing > 0)
+        logger.warn(
+          '%s was written to during the restore and differs from the file in %s; for an exact and verified copy, stop the writers and repeat the restore',
+          collectionTitle(each),
+          plural(differing, 'entry', 'entries'),
+        )
     },
   })
   createScreen(output, options).line(`restored ${summary}`)

@@ -125,7 +125,11 @@ const HANDLERS: Readonly<Record<Exclude<Action, 'export' | 'import'>, (open: Act
     const entries = [...adapter.entries(handle)]
     for (const entry of entries) output.value(plain(entry))
     const columns = adapter.fields.map((field) => ({ title: field.toUpperCase(), min: 12 }))
-    createScreen(output, options).table(columns, entries.map((entry) => adapter.fields.map((field) => sanitize(displayText(entry[field]))))) // prettier-ignore
+    // prettier-ignore.
+    createScreen(output, options).table(
+      columns,
+      entries.map((entry) => adapter.fields.map((field) => sanitize(displayText(entry[field])))),
+    )
   },
   async watch({ run: { options, output, signal }, handle }) {
     const screen = createScreen(output, options)

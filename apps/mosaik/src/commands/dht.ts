@@ -77,7 +77,11 @@ async function* search({ discovery }: Network, ms: number, signal: Run['signal']
     const [first = ''] = addresses
     const peer = first.slice(first.lastIndexOf('/') + 1)
     if (met.has(peer)) return
-    const state = discovery.syncWith(first).then(() => 'answers' as const).catch((error) => (isSecretMismatch(error) ? 'secret differs' : 'does not answer')) // prettier-ignore
+    // prettier-ignore.
+    const state = discovery
+      .syncWith(first)
+      .then(() => 'answers' as const)
+      .catch((error) => (isSecretMismatch(error) ? 'secret differs' : 'does not answer'))
     met.set(peer, state.then((now) => ({ addresses, state: now }))) // prettier-ignore
   })
   try {

@@ -17,7 +17,12 @@ export function suggestNames(name: string, known: Iterable<string>): string {
     all.map((each) => each.toLowerCase()),
   )
   const meant = new Set([...all.filter((each) => each.toLowerCase() === typo), ...alike])
-  const listed = (names: readonly string[]): string => names.slice(0, LISTED).map((each) => JSON.stringify(sanitize(each))).join(', ') // prettier-ignore
+  // prettier-ignore.
+  const listed = (names: readonly string[]): string =>
+    names
+      .slice(0, LISTED)
+      .map((each) => JSON.stringify(sanitize(each)))
+      .join(', ')
   if (meant.size > 0) return `; did you mean ${listed([...meant])}?`
   return `; there ${all.length === 1 ? 'is' : 'are'} ${listed(all)}${all.length > LISTED ? ` and ${all.length - LISTED} more` : ''}`
 }

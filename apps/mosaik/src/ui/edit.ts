@@ -26,7 +26,9 @@ export interface CollectionEdit {
 /** Validates the body of an edit request. Throws `ERR_INVALID_OPTION`. */
 export function editIn(body: unknown): CollectionEdit & { readonly group: string } {
   const { group, old, put } = (body ?? {}) as Partial<CollectionEdit & { readonly group: string }>
-  const isEntry = (entry: unknown): boolean => typeof entry === 'object' && entry !== null && Object.values(entry).every((text) => typeof text === 'string') // prettier-ignore
+  // prettier-ignore.
+  const isEntry = (entry: unknown): boolean =>
+    typeof entry === 'object' && entry !== null && Object.values(entry).every((text) => typeof text === 'string')
   if (typeof group !== 'string' || !Array.isArray(old) || !old.every(isEntry) || (put !== undefined && !isEntry(put)))
     return fail('ERR_INVALID_OPTION', 'an edit must have the form {"group": id, "old": [{field: json}], "put": {field: text}}')
   return { group, old: old as readonly DisplayedEntry[], ...(put !== undefined && { put }) }
@@ -185,7 +187,9 @@ async function removeEach(
   isAsShown: (entry: Fields) => boolean,
 ): Promise<Committed<unknown>> {
   const [probe = {}] = old
-  await exchange(probe, probe['value']) // Bring this replica up to date, by writing the first entry's value back unchanged. A write completes only once the replica has applied all earlier writes.
+  // Bring this replica up to date, by writing the first entry's value back unchanged. A write completes only once the
+  // replica has applied all earlier writes.
+  await exchange(probe, probe['value'])
   if (!old.every(isAsShown)) changed()
   const written = await Promise.all(old.map((entry) => exchange(entry, undefined)))
   const kept = old.filter((_, i) => written[i]?.result !== true).map(({ key }) => textOf(key))
@@ -199,7 +203,9 @@ function isQueued(handle: Queue, { priority, key, value }: Fields): boolean {
 }
 
 async function indexOf(handle: VecWriter<unknown>, { index, value }: Fields): Promise<number> {
-  await handle.truncate(Number.MAX_SAFE_INTEGER) // Bring this node's replica up to date with a write that changes nothing. Once a write has returned, the replica is current.
+  // Bring this node's replica up to date with a write that changes nothing. Once a write has returned, the replica is
+  // current.
+  await handle.truncate(Number.MAX_SAFE_INTEGER)
   return typeof index === 'number' && isEqual(handle.get(index), value) ? index : changed()
 }
 

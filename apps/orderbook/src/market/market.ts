@@ -179,7 +179,8 @@ export class OpenOrders {
 
   /** Returns up to `limit` orders in sequence order, starting at `sequence`. */
   from(sequence: number, limit: number): Resting[] {
-    if (!this.#isInOrder) this.#sort() // The orders may not be sorted by sequence number yet, because a snapshot restores them in price order.
+    // The orders may not be sorted by sequence number yet, because a snapshot restores them in price order.
+    if (!this.#isInOrder) this.#sort()
     return this.#bySequence
       .values()
       .filter(({ id }) => id.sequence >= sequence)

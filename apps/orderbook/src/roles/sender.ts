@@ -85,7 +85,9 @@ export class OrderSender {
     const { clock, client, onSend } = this.#options
     const source = new ReadAhead(this.#options.source, WINDOW)
     try {
-      await abortable(source.begun, signal) // start reading before waiting for the market, so that an unreadable source fails at once, even if no market is running
+      // Start reading before waiting for the market, so that an unreadable source fails at once, even if no market is
+      // running.
+      await abortable(source.begun, signal)
       this.#progressAt = this.#rewoundAt = this.#now
       this.#hasWork = !source.isOver()
       if (!this.#hasWork) return

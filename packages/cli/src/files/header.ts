@@ -149,7 +149,8 @@ async function countTitles(peek: Peek): Promise<number> {
     if (row === undefined || next === undefined) break
     const isSetOff = next.line > row.line + 1 || readings.some(({ cells }) => cells.length > 1)
     if (isSetOff && (await isWide(index + 1)) && (await isWide(index + 2))) return index + 1
-    if (!isSetOff && index > 0) break // The file is a table with one column. Stop here, because reading further ahead could block if the input is a pipe.
+    // The file is a table with one column. Stop here, because reading further ahead could block if the input is a pipe.
+    if (!isSetOff && index > 0) break
   }
   return 0
 }

@@ -86,6 +86,7 @@ function textsOf({ key, kept, value }: Displaced): DisplacedText {
 }
 
 function textOf(value: unknown): string {
-  const text = inspect(value, { ...FORMAT, customInspect: false }) // disable custom inspect methods, because one could throw in the middle of the merge
+  // Disable custom inspect methods, because one could throw in the middle of the merge.
+  const text = inspect(value, { ...FORMAT, customInspect: false })
   return text.length <= MAX_TEXT ? text : `${text.slice(0, MAX_TEXT - 1).toWellFormed()}…`
 }

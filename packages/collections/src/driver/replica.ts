@@ -76,7 +76,9 @@ export class CollectionReplica<State> {
     this.#wakeups.until(() => false).catch((error: unknown) => this.#end(error as Error))
     init.machine.observe(this.#observer)
     void this.#followLineages(init.group.events())
-    this.#keepCurrent(this.#ending.signal).catch(() => {}) // `#keepCurrent` rejects when the group ends. That error can be ignored here, because `#end` already passes it to waiting callers.
+    // `#keepCurrent` rejects when the group ends. That error can be ignored here, because `#end` already passes it to
+    // waiting callers.
+    this.#keepCurrent(this.#ending.signal).catch(() => {})
   }
 
   get version(): Version {
@@ -152,7 +154,10 @@ export class CollectionReplica<State> {
   }
 
   #onApplied(write: () => AppliedWrite, { index }: ApplyContext): void {
-    if (index <= this.group.position.value.index) return // Skip a write that is being applied for the second time, because it has already been published as a change. Writes are applied again when a member rebuilds its state from a snapshot, to add the metadata that merges need, and then replays the later log entries.
+    // Skip a write that is being applied for the second time, because it has already been published as a change. Writes
+    // are applied again when a member rebuilds its state from a snapshot, to add the metadata that merges need, and
+    // then replays the later log entries.
+    if (index <= this.group.position.value.index) return
     this.#publishReset()
     const lineage = this.group.lineage ?? NO_LINEAGE
     this.#changes.publish(() => ({ type: 'write', version: { lineage, index }, ...write() }))

@@ -19,7 +19,9 @@ export function setMachine<T>(options: MachineOptions, type?: Datum<T>): Collect
     draft: () => treeDraft(state.tree, (tree) => (state.tree = tree)),
     encode: () => NO_BYTES,
     decode: (text, _, misfit) => void receiveElement(element, keyOfText(text), misfit),
-    displaced: undefined, // a Set has no merge conflicts to report: each element is its own key, so two entries with the same key are always equal
+    // A Set has no merge conflicts to report: each element is its own key, so two entries with the same key are always
+    // equal.
+    displaced: undefined,
   }
   return createMachine<SetState<T>>(options, {
     kind: 'set',

@@ -89,7 +89,9 @@ class ValueWatch<T> implements WatchSource<T> {
     this.#value = value
     const version = ++this.#version
     for (const subscriber of [...this.#subscribers]) {
-      if (this.#version !== version) return // Stop if a subscriber has set a newer value during this loop. That nested `set` has already notified all subscribers.
+      // Stop if a subscriber has set a newer value during this loop. That nested `set` has already notified all
+      // subscribers.
+      if (this.#version !== version) return
       if (this.#subscribers.has(subscriber)) subscriber.next(value)
     }
   }

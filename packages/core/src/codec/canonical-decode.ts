@@ -75,7 +75,8 @@ class Reader {
     const argument = this.#argument(initial & 31)
     if (major <= 1) return integer(major, argument)
     if (typeof argument === 'bigint') return refuse('a length beyond the end')
-    if (major === 2) return new Uint8Array(this.#take(argument)) // `new Uint8Array` copies the bytes; `slice` would only return a view if they are a Buffer
+    // `new Uint8Array` copies the bytes; `slice` would only return a view if they are a Buffer.
+    if (major === 2) return new Uint8Array(this.#take(argument))
     if (major === 3) return this.#text(argument)
     if (depth >= this.#depth) return refuse(`nested deeper than ${this.#depth}`)
     if (major === 4) return this.#array(argument, depth + 1)

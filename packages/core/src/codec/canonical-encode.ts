@@ -153,7 +153,9 @@ function writeRecord(out: ByteWriter, value: Record<string, unknown>, depth: num
     if (key === '__proto__') return refuse('has a property __proto__')
     const property = value[key]
     if (property === undefined) {
-      out.rewind(start) // Undefined properties must be omitted, but the CBOR header has already counted this one. Rewind and write the object again without it.
+      // Undefined properties must be omitted, but the CBOR header has already counted this one. Rewind and write the
+      // object again without it.
+      out.rewind(start)
       return writeRecord(out, definedOf(value), depth)
     }
     out.text(key)

@@ -86,7 +86,8 @@ function* partsOf(value: unknown): Generator<readonly [step: string, part: unkno
     for (const each of form) yield ['.values()', each]
   } else if (!ArrayBuffer.isView(form)) {
     for (const [name, each] of Object.entries(form)) {
-      if (each !== undefined) yield [NAME.test(name) ? `.${name}` : `[${JSON.stringify(name)}]`, each] // skip undefined properties, which cannot be the cause of an encoding error
+      // Skip undefined properties, which cannot be the cause of an encoding error.
+      if (each !== undefined) yield [NAME.test(name) ? `.${name}` : `[${JSON.stringify(name)}]`, each]
     }
   }
 }

@@ -48,7 +48,8 @@ function isPlainTag(tag: number, major: number): boolean {
  */
 export function scanCbor(bytes: Uint8Array, limits: ScanLimits, int64?: number[]): string | undefined {
   const length = bytes.length
-  const open: number[] = [] // The stack of open arrays, maps and tags. Each number is the count of items still to be read in that container.
+  // The stack of open arrays, maps and tags. Each number is the count of items still to be read in that container.
+  const open: number[] = []
   let position = 0
   let needed = 1
 

@@ -57,7 +57,8 @@ export function typedArrayBytes(value: TypedArray): Uint8Array {
 export function typedArrayOf(tag: number, bytes: Uint8Array): TypedArray | undefined {
   const form = FORMS.get(tag)
   if (form === undefined || bytes.length % form.size !== 0) return undefined
-  const own = IS_LITTLE ? new Uint8Array(bytes) : swapped(bytes, form.size) // `new Uint8Array` copies the bytes; `slice` would only return a view if they are a Buffer
+  // `new Uint8Array` copies the bytes; `slice` would only return a view if they are a Buffer.
+  const own = IS_LITTLE ? new Uint8Array(bytes) : swapped(bytes, form.size)
   return new form.make(own.buffer as ArrayBuffer)
 }
 

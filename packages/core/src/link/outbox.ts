@@ -154,7 +154,9 @@ export class LinkOutbox {
       this.#encode()
       const batch = all ? this.#writer.take() : this.#writer.takeFull()
       if (batch === undefined) break
-      this.#blocked = true // Set the flag before calling the stream's `send`. That call may report a drain synchronously, which clears the flag.
+      // Set the flag before calling the stream's `send`. That call may report a drain synchronously, which clears the
+      // flag.
+      this.#blocked = true
       if (this.#stream.send(batch.bytes, batch.done)) this.#blocked = false
     }
     if (this.#dropped || this.#finished || !this.#closeWritten || this.#writer.bytes > 0) return

@@ -93,7 +93,9 @@ async function takeRecordLock(path: string): Promise<Disposable | undefined> {
     return {
       [Symbol.dispose]: () => {
         clearInterval(renewal)
-        query.return?.() // Release the lock by ending the SQLite query that holds it. This reference to `query` also keeps the query from being garbage-collected while the lock is held.
+        // Release the lock by ending the SQLite query that holds it. This reference to `query` also keeps the query
+        // from being garbage-collected while the lock is held.
+        query.return?.()
         opened.close()
       },
     }

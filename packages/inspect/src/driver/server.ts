@@ -117,7 +117,8 @@ export class ReportServer {
   async #refusal(peer: PeerId): Promise<CloseReason | undefined> {
     if (this.#validators.length === 0) return undefined
     const { catalog, endpoint } = this.#discovery
-    if (!catalog.value.has(peer)) await this.#discovery.syncWith(peer).catch(() => {}) // The peer may have joined too recently to be in the catalog.
+    // The peer may have joined too recently to be in the catalog.
+    if (!catalog.value.has(peer)) await this.#discovery.syncWith(peer).catch(() => {})
     const entry = catalog.value.get(peer)
     const holder = { peerId: peer, networkId: endpoint.networkId, now: endpoint.clock.now(), logger: endpoint.logger }
     try {

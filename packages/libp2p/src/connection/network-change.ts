@@ -53,7 +53,9 @@ export function watchNetworkChanges(
       const stream = await conn.connection.newStream(PROBE_PROTOCOL, { signal, runOnLimitedConnection: true })
       stream.abort(new Error('the stream was opened only to test the connection'))
     } catch {
-      if (!signal.aborted || !conn.usable) return // Act only if the probe timed out and the connection is still open. Any other error means that the peer has refused the stream, which is expected and shows that the peer is alive.
+      // Act only if the probe timed out and the connection is still open. Any other error means that the peer has
+      // refused the stream, which is expected and shows that the peer is alive.
+      if (!signal.aborted || !conn.usable) return
       metrics.lost('silent').add()
       conn.abort(new MosaikError('ERR_TIMEOUT', `${conn.peer} did not answer within ${PROBE_MS} ms after this machine's network changed`))
     } finally {

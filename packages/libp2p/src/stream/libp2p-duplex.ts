@@ -56,7 +56,9 @@ export class Libp2pDuplex implements Duplex {
 
   attach(sink: DuplexSink): void {
     this.#sink = sink
-    this.#onRoom() // `send` may have returned false before a sink was attached. Call the new sink's `onDrain` if there is room now, because the writer is still waiting for it.
+    // `send` may have returned false before a sink was attached. Call the new sink's `onDrain` if there is room now,
+    // because the writer is still waiting for it.
+    this.#onRoom()
     this.resume()
   }
 

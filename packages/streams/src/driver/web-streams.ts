@@ -79,7 +79,9 @@ export function receivingStream(source: DatumSource, onCancelled: () => void): R
           const received = source.tryReceive()
           if (received.ok) return controller.enqueue(received.datum)
           if (received.reason === 'closed') return end()
-          await source.ready(cancelled.signal).catch(() => {}) // Ignore a rejection. It means that the consumer was closed or the stream was cancelled, and the loop checks for both.
+          // Ignore a rejection. It means that the consumer was closed or the stream was cancelled, and the loop checks
+          // for both.
+          await source.ready(cancelled.signal).catch(() => {})
         }
       },
       cancel: () => {

@@ -59,7 +59,8 @@ export async function readDistribution(options: DistributionOptions): Promise<Ba
   for (const unpacked of await collectPackages({ ...options, names: options.hasSsh ? [...packages, ssh] : packages })) {
     const image = unpacked.files.get(FIRMWARE)
     firmware ??= image?.data
-    if (image !== undefined) continue // Take nothing else from the firmware package: its other files are firmware for other kinds of machine.
+    // Take nothing else from the firmware package: its other files are firmware for other kinds of machine.
+    if (image !== undefined) continue
     for (const [path, file] of unpacked.files) {
       if (KERNEL.test(path) || MODULES.test(path)) kernelFiles.set(path, file)
       else if (file.kind !== 'directory' && !path.startsWith('boot/') && !NOT_NEEDED.test(path)) put(files, path, file)

@@ -18,7 +18,9 @@ export interface RevocationList {
 
 /** Parses a revocation list. Throws an `Error` unless the bytes are exactly one list with a `nextUpdate` time. */
 export function readRevocationList(der: Uint8Array): RevocationList {
-  const [list, , signature] = childrenOf(readDer(Buffer.from(der))) // Copy the bytes so that the caller cannot change them after the signature check. That check runs only once, but every lookup reads serial numbers from these bytes.
+  // Copy the bytes so that the caller cannot change them after the signature check. That check runs only once, but
+  // every lookup reads serial numbers from these bytes.
+  const [list, , signature] = childrenOf(readDer(Buffer.from(der)))
   const fields = childrenOf(list)
   // A revocation list may begin with an optional version field. Skip it if it is present.
   const first = fields[0]?.tag === INTEGER ? 1 : 0

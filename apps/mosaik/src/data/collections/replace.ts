@@ -58,7 +58,14 @@ export async function replaceEntries(
       onProgress((done += batch.length))
     }
   }
-  const write = (): Promise<void> => apply('written', (items) => KIND_ADAPTERS[kind].add(handle as never, items.map((item) => decodeItem(kind, item)))) // prettier-ignore
+  // prettier-ignore.
+  const write = (): Promise<void> =>
+    apply('written', (items) =>
+      KIND_ADAPTERS[kind].add(
+        handle as never,
+        items.map((item) => decodeItem(kind, item)),
+      ),
+    )
   const remove = (): Promise<void> => apply('removed', (items) => removeItems(handle, kind, items))
   if (kind === 'vec') {
     const [, first] = differences(replacement).next().value ?? []

@@ -17,7 +17,8 @@ export async function writeOutput(
 ): Promise<void> {
   if (file === undefined || file === '/dev/stdout') return pipeline(chunks, process.stdout, { signal, end: false })
   const old = await stat(file).catch(() => undefined)
-  if (old?.isFile() === false) return pipeline(chunks, createWriteStream(file), { signal }) // A device or a pipe is written to directly, because renaming a temporary file over it (as below) would replace it.
+  // A device or a pipe is written to directly, because renaming a temporary file over it (as below) would replace it.
+  if (old?.isFile() === false) return pipeline(chunks, createWriteStream(file), { signal })
   const target = old === undefined ? file : await realpath(file)
   const part = `${target}.${randomBytes(4).toString('hex')}.part`
   const handle = await open(part, 'wx', mode ?? old?.mode ?? 0o666)

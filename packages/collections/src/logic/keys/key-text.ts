@@ -32,7 +32,9 @@ const ABOVE = '\xff'
 export function keyText(key: CanonicalValue): string {
   if (typeof key === 'string') return isPlain(key) ? utf8Latin1(key) : MARK + TEXT + utf8Latin1(key)
   if (typeof key === 'number') return MARK + NUMBER + numberText(key)
-  return latin1(Buffer.concat([OTHER_HEAD, canonical(key)])) // join the bytes rather than two strings: V8 compares a string that was built in one piece faster than one built with `+`
+  // Join the bytes rather than two strings: V8 compares a string that was built in one piece faster than one built with
+  // `+`.
+  return latin1(Buffer.concat([OTHER_HEAD, canonical(key)]))
 }
 
 /** The inverse of `keyText`. Throws `ERR_INVALID_DATUM` or `ERR_PROTOCOL` for a malformed text. */

@@ -82,7 +82,9 @@ export class SortedTree<V> {
     let root = this.#editable(this.#root)
     this.#take(root, key)
     while (root.children?.length === 1) root = root.children[0] as TreeNode<V>
-    this.#root = root.keys.length === 0 ? new TreeNode(this.#owner, [], []) : root // If the tree is now empty, give it a new root. The old root cannot be reused: it caches the length of the prefix that its former keys shared, and that length is now wrong.
+    // If the tree is now empty, give it a new root. The old root cannot be reused: it caches the length of the prefix
+    // that its former keys shared, and that length is now wrong.
+    this.#root = root.keys.length === 0 ? new TreeNode(this.#owner, [], []) : root
     this.#size--
     return previous
   }

@@ -160,7 +160,8 @@ export class TreeNode<V> {
     right.heads = heads.splice(middle)
     right.skip = this.skip
     right.stamps = this.stamps.slice(middle)
-    this.stamps = this.stamps.slice(0, middle) // Use `slice` instead of `splice`, because the copy does not keep the old array's spare capacity.
+    // Use `slice` instead of `splice`, because the copy does not keep the old array's spare capacity.
+    this.stamps = this.stamps.slice(0, middle)
     this.#narrow()
     right.#narrow()
     return right

@@ -31,7 +31,8 @@ export class FileContent {
   }
 
   write(offset: number, bytes: Uint8Array): void {
-    const change = { offset, bytes: new Uint8Array(bytes) } // `new Uint8Array` copies the bytes; `slice` would only return a view if they are a Buffer
+    // `new Uint8Array` copies the bytes; `slice` would only return a view if they are a Buffer.
+    const change = { offset, bytes: new Uint8Array(bytes) }
     this.#unsynced.push(change)
     this.#change(change)
   }
@@ -113,7 +114,8 @@ function survivors(change: Change, prng: Prng): Change[] {
   if (fate < 0.5 || 'size' in change) return [change]
   const { offset, bytes } = change
   if (fate < 0.75) return [{ offset, bytes: bytes.subarray(0, Math.floor(prng.float() * (bytes.length + 1))) }]
-  const grown: Change = { offset: offset + bytes.length, bytes: new Uint8Array() } // in a power cut, the file's new size may have reached the disk although the written data has not
+  // In a power cut, the file's new size may have reached the disk although the written data has not.
+  const grown: Change = { offset: offset + bytes.length, bytes: new Uint8Array() }
   const kept: Change[] = []
   for (let at = 0; at < bytes.length;) {
     const end = Math.min(bytes.length, SECTOR_BYTES - ((offset + at) % SECTOR_BYTES) + at)

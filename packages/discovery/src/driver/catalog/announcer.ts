@@ -108,7 +108,9 @@ export class Announcer {
         this.onUnfetched(head as Head, from)
         return 'accept'
       case 'taken':
-      case 'same': // this node already has this version of the entry; accept it anyway, so that gossip forwards it to peers that may lack it
+      // This node already has this version of the entry; accept it anyway, so that gossip forwards it to peers that may
+      // lack it.
+      case 'same':
         return details === null || isOf(head as Head, details) ? 'accept' : this.#rejectDetails()
       case 'invalid':
         return 'reject'

@@ -133,7 +133,9 @@ export class CatalogState {
    * catalog snapshot.
    */
   commit(change: StoreChange | undefined): void {
-    if (change === undefined) return this.#armPurge() // There is no visible change, so publish no event, but do set the expiry timer. The store may have recorded the departure of an unknown peer, and that record must expire.
+    // There is no visible change, so publish no event, but do set the expiry timer. The store may have recorded the
+    // departure of an unknown peer, and that record must expire.
+    if (change === undefined) return this.#armPurge()
     const peerId = change.type === 'departed' ? change.peerId : change.entry.peerId
     if (change.type === 'departed') {
       this.rtts.forget(peerId)

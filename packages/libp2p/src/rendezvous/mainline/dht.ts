@@ -151,7 +151,9 @@ class ReadOnlySocket extends EventEmitter {
     try {
       this.#socket.send(parts, port, host, (error) => void (error !== null && this.emit('error', error)))
     } catch (error) {
-      this.emit('error', error) // Emit the error instead of throwing it. The DHT library also calls `send` from its timers, where nothing would catch an exception.
+      // Emit the error instead of throwing it. The DHT library also calls `send` from its timers, where nothing would
+      // catch an exception.
+      this.emit('error', error)
     }
   }
 

@@ -45,7 +45,8 @@ export async function createCertificate(identity: PrivateKey): Promise<{ readonl
   const algorithm = der(TAG.sequence, OID.signature)
   const name = der(TAG.sequence, der(TAG.set, der(TAG.sequence, OID.commonName, der(TAG.text, Buffer.from('libp2p')))))
   const serial = randomBytes(SERIAL_BYTES)
-  serial[0] = ((serial[0] as number) & 0x7f) | 0x40 // Clear the top bit, so that the DER integer is positive. Set the next bit, so that it has no leading zero byte.
+  // Clear the top bit, so that the DER integer is positive. Set the next bit, so that it has no leading zero byte.
+  serial[0] = ((serial[0] as number) & 0x7f) | 0x40
   const content = der(
     TAG.sequence,
     der(TAG.version, der(TAG.integer, Uint8Array.of(2))),

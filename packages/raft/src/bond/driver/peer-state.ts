@@ -274,7 +274,8 @@ export class PeerState implements BondHost {
     const before = this.#bond
     this.#bond = undefined // Cleared first, so that the end of the old bond does not trigger a redial.
     void before?.close(GroupCloseReasons.Replaced)
-    if (this.#isClosed) return void link.close(CloseReasons.GracefulShutdown) // Closing the old bond runs the groups' callbacks, and one of them may have closed this node.
+    // Closing the old bond runs the groups' callbacks, and one of them may have closed this node.
+    if (this.#isClosed) return void link.close(CloseReasons.GracefulShutdown)
     this.#seen = start.token
     link.send(encodeFrame({ type: 'welcome', run: this.#context.run }))
     this.#begin(link, { dialledBy: 'them', started: true, token: start.token, run: start.run })

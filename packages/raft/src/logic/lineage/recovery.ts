@@ -234,7 +234,9 @@ function concludeRecovery(s: State, isLate: boolean): void {
     else s.recovery.retryAt = s.now + s.options.timing.electionTimeout
     return
   }
-  if (s.now - ask.at >= GRANT_TIMEOUT * electionTimeout) return // The peers have agreed that this member may start a new lineage, but their answers are too old to rely on. The next tick asks them again.
+  // The peers have agreed that this member may start a new lineage, but their answers are too old to rely on. The next
+  // tick asks them again.
+  if (s.now - ask.at >= GRANT_TIMEOUT * electionTimeout) return
   const granters = answers.map(([peerId]) => s.peers.get(peerId) as Peer).filter((peer) => isSurvivor(s, peer))
   if (1 + granters.length < s.options.quorum) return void (s.recovery.retryAt = s.now + s.options.timing.electionTimeout)
   const fork = s.log.last

@@ -171,7 +171,9 @@ class SegmentReader {
    * first rewrites the frame, and then syncs it.
    */
   async #settle(reading: Reading, lastFrame: number, end: number): Promise<void> {
-    const at = lastFrame === reading.begin ? 0 : lastFrame // If the last frame is also the segment's first, rewrite the segment's header too, because the two were written together.
+    // If the last frame is also the segment's first, rewrite the segment's header too, because the two were written
+    // together.
+    const at = lastFrame === reading.begin ? 0 : lastFrame
     const [from, to] = [fileOffsetIn(reading, at), fileOffsetIn(reading, end)]
     const block = Buffer.alloc(to - from)
     reading.bytes.copy(block, block.length - (end - at), at, end)

@@ -11,7 +11,8 @@ export async function runLogCase(testCase: LogStoreCase, builder: LogStoreBuilde
   try {
     await testCase.run(rig)
   } finally {
-    for (const store of places.keys()) await store.close().catch(() => {}) // Ignore errors, because a crashed store may have nothing left to close.
+    // Ignore errors, because a crashed store may have nothing left to close.
+    for (const store of places.keys()) await store.close().catch(() => {})
     await builder[Symbol.asyncDispose]?.()
   }
 }

@@ -15,7 +15,9 @@ export const configurations: MemberInvariant = {
       if (before === undefined || known === undefined) return
       const changes = difference(known, entry.data.configuration) + difference(entry.data.configuration, known)
       if (changes !== 1) fail(`the configuration at index ${entry.index} on ${run.name} changes ${changes} voters instead of exactly one`)
-      if (entry.askedOf.size > 1) return // Run the remaining checks only for the leader, which is the first member to append the entry. `askedOf` holds the members that were asked to append it, so a size above 1 means that this member is a follower.
+      // Run the remaining checks only for the leader, which is the first member to append the entry. `askedOf` holds
+      // the members that were asked to append it, so a size above 1 means that this member is a follower.
+      if (entry.askedOf.size > 1) return
       const isOf = (one: SeenEntry): boolean => run.lineage !== undefined && run.oracle.isCommittedIn(run.lineage, one)
       if (!isOf(before) && !hasMajority(known, before.holders))
         fail(

@@ -143,7 +143,9 @@ export class Upstream implements Subscriber {
   connected(): void {
     this.#subscription?.reachable()
     if (!this.#lost) return
-    this.#retry.reset() // Reset the backoff, whose delay has grown during the outage. If the attempt below fails, the next retry should follow soon.
+    // Reset the backoff, whose delay has grown during the outage. If the attempt below fails, the next retry should
+    // follow soon.
+    this.#retry.reset()
     if (this.#phase !== 'waiting' && this.#phase !== 'dormant') return
     this.#consider(false)
     if (this.#phase === 'waiting' || this.#phase === 'dormant') this.#connect()
@@ -184,7 +186,9 @@ export class Upstream implements Subscriber {
   }
 
   onItem(bytes: Uint8Array, lagging: Lagging, isOwned: boolean): void {
-    if (this.#subscription === undefined) return // Ignore the item if this consumer has just been unsubscribed. That can happen during delivery: local consumers that share a subscription get each item in turn, and an earlier consumer's callback may unsubscribe this one.
+    // Ignore the item if this consumer has just been unsubscribed. That can happen during delivery: local consumers
+    // that share a subscription get each item in turn, and an earlier consumer's callback may unsubscribe this one.
+    if (this.#subscription === undefined) return
     const isFull = this.#queued >= this.bufferSize || this.#queuedBytes >= WINDOW_BYTES
     if (isFull && lagging === 'drop') return this.onDropped(1, lagging)
     if (isFull && lagging === 'disconnect') return this.#leaveTooSlow(this.#subscription)
@@ -201,7 +205,9 @@ export class Upstream implements Subscriber {
     this.#queued += 1
     this.#queuedBytes += bytes
     const channel = this.channel
-    if (channel === undefined) return // the channel can be gone here, because the application's codec may have closed the consumer while it decoded the item
+    // The channel can be gone here, because the application's codec may have closed the consumer while it decoded the
+    // item.
+    if (channel === undefined) return
     channel.datums += 1
     channel.bytes += bytes
   }

@@ -162,7 +162,9 @@ export class Fanout {
     // item compactly in a pooled buffer here, so that all subscriptions share one copy instead of making their own.
     const item = this.#options.lagging === 'wait' ? this.#slabs.adopt(bytes) : bytes
     for (const downstream of matching) if (!downstream.push(item)) this.#lag(downstream)
-    this.missedItems.count(datum) // Count the datum as missed by the consumers that were disconnected for being too slow. This must come after the loop above, which may just have disconnected more of them.
+    // Count the datum as missed by the consumers that were disconnected for being too slow. This must come after the
+    // loop above, which may just have disconnected more of them.
+    this.missedItems.count(datum)
     this.datums += 1
     this.bytes += bytes.length
     return true

@@ -90,7 +90,8 @@ export class StreamProducer implements Producer<unknown> {
       channels: () => this.#fanout.downstreams,
     })
     this.when = this.#connectedPeers.when
-    this.#withdraw = context.discovery.advertise({ stream: this.id, name: definition.name }) // throws if this node's catalog entry has no room for another stream
+    // Throws if this node's catalog entry has no room for another stream.
+    this.#withdraw = context.discovery.advertise({ stream: this.id, name: definition.name })
     context.metrics.producers.add(1)
   }
 
