@@ -143,7 +143,6 @@ async function load(run: Run<RestoreFlags>): Promise<void> {
           '%s was restored, but its options or secret in the running program differ from those in the backup',
           collectionTitle(each),
         )
-      // prettier-ignore.
       if (differing > 0)
         logger.warn(
           '%s was written to during the restore and differs from the file in %s; for an exact and verified copy, stop the writers and repeat the restore',

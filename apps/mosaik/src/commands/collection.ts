@@ -125,7 +125,6 @@ const HANDLERS: Readonly<Record<Exclude<Action, 'export' | 'import'>, (open: Act
     const entries = [...adapter.entries(handle)]
     for (const entry of entries) output.value(plain(entry))
     const columns = adapter.fields.map((field) => ({ title: field.toUpperCase(), min: 12 }))
-    // prettier-ignore.
     createScreen(output, options).table(
       columns,
       entries.map((entry) => adapter.fields.map((field) => sanitize(displayText(entry[field])))),

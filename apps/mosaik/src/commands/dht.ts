@@ -77,7 +77,6 @@ async function* search({ discovery }: Network, ms: number, signal: Run['signal']
     const [first = ''] = addresses
     const peer = first.slice(first.lastIndexOf('/') + 1)
     if (met.has(peer)) return
-    // prettier-ignore.
     const state = discovery
       .syncWith(first)
       .then(() => 'answers' as const)

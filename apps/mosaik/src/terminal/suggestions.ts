@@ -17,7 +17,6 @@ export function suggestNames(name: string, known: Iterable<string>): string {
     all.map((each) => each.toLowerCase()),
   )
   const meant = new Set([...all.filter((each) => each.toLowerCase() === typo), ...alike])
-  // prettier-ignore.
   const listed = (names: readonly string[]): string =>
     names
       .slice(0, LISTED)

@@ -26,7 +26,6 @@ export interface CollectionEdit {
 /** Validates the body of an edit request. Throws `ERR_INVALID_OPTION`. */
 export function editIn(body: unknown): CollectionEdit & { readonly group: string } {
   const { group, old, put } = (body ?? {}) as Partial<CollectionEdit & { readonly group: string }>
-  // prettier-ignore.
   const isEntry = (entry: unknown): boolean =>
     typeof entry === 'object' && entry !== null && Object.values(entry).every((text) => typeof text === 'string')
   if (typeof group !== 'string' || !Array.isArray(old) || !old.every(isEntry) || (put !== undefined && !isEntry(put)))

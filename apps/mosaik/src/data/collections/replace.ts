@@ -58,7 +58,6 @@ export async function replaceEntries(
       onProgress((done += batch.length))
     }
   }
-  // prettier-ignore.
   const write = (): Promise<void> =>
     apply('written', (items) =>
       KIND_ADAPTERS[kind].add(
