@@ -106,7 +106,7 @@ export interface SnapshotSource {
    * Optional faster form of `items(from)`, which avoids an allocation per item by writing the items into a buffer.
    *
    * It writes items to the start of `target`: as many as fit, and at most `maxItems`. Each item consists of key length
-   * (u32, big-endian), value length (u32, big-endian), key and value.
+   * (u32, big-endian), value length (u32, big-endian), key and value. `target` may have a `byteOffset` other than 0.
    *
    * Returns the number of bytes written (`length`), and the key of the first item that was left out, if any (`next`).
    */

@@ -148,9 +148,6 @@ export class PendingProposals {
    *
    * Calls that are proposed together get the same mark, even if a higher one would be correct. This saves memory,
    * because consecutive log entries can share one object only if their marks are equal.
-   *
-   * The loop finds a new mark by counting up from the previous one. Reading the first key of `#calls` instead would be
-   * slow, because that map has many deleted entries.
    */
   #lowest(next: number): number {
     if (this.#isFlushDue && next - this.#low < MAX_STALE_CALLS) return this.#low

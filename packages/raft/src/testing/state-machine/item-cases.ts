@@ -82,7 +82,7 @@ function packsAlike(source: SnapshotSource, items: readonly SnapshotItem[], from
     end = writeRecord(expected, end, item)
     count++
   }
-  const target = new Uint8Array(room)
+  const target = new Uint8Array(1 + room).subarray(1) // as in a real chunk, the target does not start its buffer
   const { length, next } = source.packItems(from, target, maxItems)
   const left = items[count]?.[0]
   const isNext = next === undefined || left === undefined ? next === left : Buffer.compare(next, left) === 0
