@@ -18,11 +18,19 @@ const PROGRAMS = [
   'examples/composing/layers.ts',
   'examples/composing/protocol.ts',
   'examples/tutorials/collections/changes.ts',
-  'examples/tutorials/collections/exchange.ts',
+  'examples/tutorials/collections/presence.ts',
+  'examples/tutorials/collections/ranges.ts',
+  'examples/tutorials/collections/transactions.ts',
+  'examples/tutorials/functions/deadline.ts',
+  'examples/tutorials/functions/keys.ts',
+  'examples/tutorials/functions/streaming.ts',
   'examples/tutorials/groups/durable.ts',
   'examples/tutorials/groups/counter.ts',
+  'examples/tutorials/locks/fence.ts',
+  'examples/tutorials/queue/retries.ts',
   'examples/tutorials/streams/tickets.ts',
   'examples/tutorials/streams/when.ts',
+  'examples/tutorials/topic/cursors.ts',
 ]
 
 const [commit] = process.argv.slice(2)
