@@ -1,9 +1,12 @@
 import { fork, type ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
+import { existsSync, readFileSync } from 'node:fs'
+import { connect } from 'node:net'
 import { join } from 'node:path'
 import { createMetrics, silentLogger, splitAddress } from '@mosaik/core'
 import type { ByteStream, Endpoint, Metrics, PeerId } from '@mosaik/core'
 import { describe, expect, it, type TestContext } from 'vitest'
+import { canRun } from '../../../tools/test/prerequisite.ts'
 import { latencyBound, TIME_FACTOR } from '../../../tools/test/time.ts'
 import { createEndpoint } from '../src/index.ts'
 
@@ -15,13 +18,18 @@ const NOTICED_MS = 4000
  */
 const AT_ONCE_MS = 250
 
+/** More connections than Node's default backlog of 511 holds. */
+const CROWD = 600
+const SOMAXCONN = '/proc/sys/net/core/somaxconn'
+const hasLongQueues = existsSync(SOMAXCONN) && Number(readFileSync(SOMAXCONN, 'utf8')) >= CROWD
+
 interface Peer {
   readonly child: ChildProcess
   readonly address: string
   readonly id: PeerId
 }
 
-async function startPeer(t: TestContext, transport: 'quic' | 'tcp'): Promise<Peer> {
+async function startPeer(t: TestContext, transport: 'quic' | 'tcp' | 'tls'): Promise<Peer> {
   const child = fork(join(import.meta.dirname, 'support/peer-process.ts'), [transport], { execArgv: ['--conditions=@mosaik/source'] })
   t.onTestFinished(() => void child.kill('SIGKILL'))
   const [{ address }] = (await once(child, 'message')) as [{ address: string }]
@@ -91,6 +99,17 @@ describe('a peer in another process', { timeout: 60_000 * TIME_FACTOR }, () => {
     peer.child.kill('SIGSTOP')
     latencyBound(await lost(endpoint, peer.id), NOTICED_MS)
     expect(await closed).toBeInstanceOf(Error)
+  })
+
+  it
+    .runIf(canRun('a crowd at a busy peer', hasLongQueues ? undefined : `the kernel queues fewer than ${CROWD} connections`))
+    .for(['tcp', 'tls'] as const)('that accepts nothing still has room for a crowd of dialers (%s)', async (transport, t) => {
+    const peer = await startPeer(t, transport)
+    peer.child.kill('SIGSTOP')
+    const sockets = Array.from({ length: CROWD }, () => connect(Number(peer.address.split('/')[4]), '127.0.0.1'))
+    t.onTestFinished(() => sockets.forEach((socket) => socket.destroy()))
+    await Promise.all(sockets.map((socket) => once(socket, 'connect')))
+    expect(sockets.filter((socket) => socket.readyState === 'open')).toHaveLength(CROWD)
   })
 
   it.concurrent('that is stopped behind TLS is dead after 15 s of silence', async (t) => {

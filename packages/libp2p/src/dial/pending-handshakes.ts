@@ -7,9 +7,14 @@ import { hostOf, isNearTls } from './logic/dial-order.ts'
 /**
  * Timeout of a TLS handshake with a busy peer on this machine or in a private network, ms. It is long because many
  * nodes may dial one bootstrap node at once. The bootstrap node accepts only one connection per event-loop iteration,
- * so the last dialers wait a long time.
+ * so the last dialers wait a long time: about 100 s if 200 nodes share one core.
+ *
+ * A dialer that gives up loses its place in that queue. Its dead socket stays there, and its next dials add more, so a
+ * short timeout turns a slow start into one that never finishes.
  */
-export const BUSY_PEER_MS = 60_000
+export const BUSY_PEER_MS = 180_000
+/** Time for which handshakes with an address are not shared, after a shared one has only wasted time, ms. */
+const UNRESPONSIVE_MS = 60_000
 /**
  * Limit on the number of pending handshakes, which decides whether abandoned ones keep running. A handshake is
  * abandoned when all dials that waited for it have timed out.
@@ -82,7 +87,7 @@ export class PendingHandshakes {
 
   constructor(init: PendingHandshakesInit) {
     this.#init = init
-    this.#unresponsiveExpiry = new Expiry(init.clock, BUSY_PEER_MS, (address) => this.#unresponsive.delete(address))
+    this.#unresponsiveExpiry = new Expiry(init.clock, UNRESPONSIVE_MS, (address) => this.#unresponsive.delete(address))
     init.closing.addEventListener('abort', () => {
       this.#unresponsiveExpiry.close()
       for (const { controller } of this.#pending.values()) controller.abort(init.closing.reason)

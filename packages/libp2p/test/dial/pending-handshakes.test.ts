@@ -97,15 +97,17 @@ test('TLS is first when the addresses are named one by one, QUIC first', async (
   expect(started()).toEqual([[TLS, 0]])
 })
 
-test('a mute address is given up after 60 s, and then does not delay QUIC for a minute', async () => {
+test('a mute address is given up after 3 minutes, and then does not delay QUIC for a minute', async () => {
   const { world, connect, started, counted } = scene()
   void connect()
-  await world.run('61s')
+  await world.run('179s')
+  expect(counted()).toEqual([])
+  await world.run('2s')
   expect(counted()).toEqual(['mosaik_network_dials_failed 1'])
   void connect()
   await world.run('60s')
   await world.run(connect())
-  expect(started()).toEqual([[TLS, 0], [TLS, 61_000], [QUIC, 61_250], [TLS, 121_000]]) // prettier-ignore
+  expect(started()).toEqual([[TLS, 0], [TLS, 181_000], [QUIC, 181_250], [TLS, 241_000]]) // prettier-ignore
 })
 
 test.each(['fails', 'stalls'])('QUIC is dialled as soon as the handshake %s, and both end within 5 s', async (what) => {

@@ -2,7 +2,7 @@
 import { silentLogger } from '@mosaik/core'
 import { createEndpoint } from '@mosaik/libp2p'
 
-const transport = process.argv[2] === 'tcp' ? 'tcp/0' : 'udp/0/quic-v1'
+const transport = { tcp: 'tcp/0', tls: 'tcp/0/tls' }[process.argv[2]!] ?? 'udp/0/quic-v1'
 const endpoint = await createEndpoint('process-test', { listen: [`/ip4/127.0.0.1/${transport}`], logger: silentLogger })
 endpoint.handle('/echo/1.0', (stream) => {
   stream.attach({

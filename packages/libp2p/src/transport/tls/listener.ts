@@ -8,6 +8,12 @@ import { isWildcard } from '../../system.ts'
 import { HANDSHAKE_MS, MAX_HANDSHAKES, type TlsAcceptor } from './acceptor.ts'
 import { socketAddressOf, wildcardAddresses } from './address.ts'
 
+/**
+ * Length of the kernel's queue of connections that the process has not accepted yet. A dialer that waits for a busy node
+ * takes two places, because it also sends a probe. Node's default of 511 would therefore hold only 255 dialers.
+ */
+const BACKLOG = 4096
+
 /** A listener on a TCP port that accepts only TLS. */
 export class TlsListener extends TypedEventEmitter<ListenerEvents> implements Listener {
   readonly #acceptor: TlsAcceptor
@@ -27,7 +33,7 @@ export class TlsListener extends TypedEventEmitter<ListenerEvents> implements Li
     const { host, port, family } = socketAddressOf(address)
     // `exclusive` keeps the socket in this process. In a node:cluster worker, it would otherwise be shared through the
     // primary process.
-    server.listen({ host, port, ipv6Only: family === 6, exclusive: true })
+    server.listen({ host, port, ipv6Only: family === 6, exclusive: true, backlog: BACKLOG })
     await once(server, 'listening')
     server.on('error', (error) => this.safeDispatchEvent('error', { detail: error }))
     this.#server = server
@@ -99,7 +105,9 @@ export function withTls(given: Listener, acceptor: TlsAcceptor): Listener {
   // socket. Without it, the socket of a node:cluster worker would belong to the primary process. The wrapper is needed
   // because libp2p passes no listen options for Unix sockets.
   const listen = server.listen.bind(server)
-  Object.assign(server, { listen: (options: ListenOptions, done: () => void) => listen({ ...options, exclusive: true }, done) })
+  Object.assign(server, {
+    listen: (options: ListenOptions, done: () => void) => listen({ ...options, exclusive: true, backlog: BACKLOG }, done),
+  })
   server.removeAllListeners('connection').on('connection', onSocket)
   const getAddrs = listener.getAddrs.bind(listener)
   const close = listener.close.bind(listener)
