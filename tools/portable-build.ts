@@ -43,6 +43,8 @@ const PATCHES: readonly { readonly file: string; readonly from: string; readonly
       get: (_, key) => (curve ??= ecdsa(weierstrass(secp256k1_CURVE, { Fp: Fpk1, endo: secp256k1_ENDO }), sha256))[key],
     })`,
   },
+  // Importing nanoid loads WebCrypto, which a node does not need in order to listen.
+  { file: '@libp2p/memory/dist/src/listener.js', from: "import { nanoid } from 'nanoid'", to: 'const nanoid = () => crypto.randomUUID()' },
   // Any fixed order will do, and the first `localeCompare` of a process loads a collator.
   { file: '@libp2p/peer-store/dist/src/utils/to-peer-pb.js', from: 'a.localeCompare(b)', to: 'Number(a > b) - Number(a < b)' },
   {
