@@ -57,7 +57,8 @@ try {
   for (const path of PROGRAMS) {
     // `tools` cannot import the package `mosaik`, so the copies import the scoped packages behind its entry points.
     const program = readFileSync(join(tree, path), 'utf8')
-    programs.set(basename(path), program.replaceAll("from 'mosaik'", "from '@mosaik/node'").replaceAll("from 'mosaik/", "from '@mosaik/"))
+    const scoped = program.replaceAll(/from 'mosaik(\/testing)?'/g, "from '@mosaik/node$1'").replaceAll("from 'mosaik/", "from '@mosaik/")
+    programs.set(basename(path), scoped)
     const prints = run(process.execPath, '--conditions=@mosaik/source', path)
     if (prints !== '') programs.set(basename(path).replace(/ts$/, 'txt'), prints)
   }

@@ -1,6 +1,6 @@
 import { DatabaseSync } from 'node:sqlite'
 import { defineLocks } from '@mosaik/node'
-import { simWorld } from '@mosaik/testing'
+import { simWorld } from '@mosaik/node/testing'
 
 using database = new DatabaseSync(':memory:')
 database.exec(`
