@@ -209,6 +209,39 @@ describe('a leased entry', () => {
     expect([keysOf(maps[0]), counted(nodes[2], 'leases_lost')]).toEqual(['kept', 1])
   })
 
+  it('follows the writes that reached it before its lease ended, although its owner had given the lease up', async () => {
+    await using world = new CollectionWorld('late')
+    const [map] = (await trio(world)).maps
+    const node = await world.node()
+    const owner = node.collections.writer(Numbers, { preference: 'observer', leaseTimeout: '1s' })
+    await world.run(owner.extend(['removed', 'raised', 'borrowed'].map((key) => [key, 1]), { lease: true })) // prettier-ignore
+    const heal = world.partition(node)
+    await world.run(Promise.all([map.remove('removed'), map.increment('raised')]))
+    await world.pass(3_000)
+    expect([map.size, counted(node, 'leases_lost')]).toEqual([0, 1])
+    await world.run(Promise.all([map.insert('borrowed', 7), map.remove('borrowed')]))
+    heal()
+    await world.pass(5_000)
+    expect(Object.fromEntries(map)).toEqual({ borrowed: 1, raised: 2 })
+  })
+
+  it('is not inserted again after a transaction of its owner has removed it while the next lease was being opened', async () => {
+    await using world = new CollectionWorld('opening')
+    const { nodes, maps } = await trio(world)
+    const node = await world.node()
+    const owner = node.collections.writer(Numbers, { preference: 'observer', leaseTimeout: '1s' })
+    await world.run(owner.extend(['kept', 'removed'].map((key) => [key, 1]), { lease: true })) // prettier-ignore
+    const heal = world.partition(node)
+    await world.pass(3_000)
+    heal()
+    // The leader has the next lease before the owner learns of it.
+    while (counted(nodes[0], 'leases_active') === 0) await world.pass(1)
+    expect(owner.size).toBe(0)
+    await world.run(owner.transaction((tx) => tx.remove('removed')))
+    await world.pass(5_000)
+    expect(keysOf(maps[0])).toBe('kept')
+  })
+
   it('keeps the order of calls that were made while the lease ran out', async () => {
     await using world = new CollectionWorld('order')
     const [map] = (await trio(world)).maps

@@ -16,6 +16,8 @@ const MAX_ENDED = 32
 /** What a handle remembers of a leased entry, so that it can insert the entry again. */
 interface Owned<V> {
   readonly value: V
+  /** Id of the lease under which the entry was stored. */
+  readonly lease: string
   /** A log position at which the entry has existed. */
   readonly lineage: LineageId | undefined
   readonly index: number
@@ -35,6 +37,8 @@ export class LeasedEntries<K, V> implements HistoryListener<V> {
   readonly #lost = new Map<string, Owned<V>>()
   /** Number of unanswered writes under each lease. */
   readonly #writing = new Map<string, number>()
+  /** The unanswered conditional removals, each as a promise that never rejects, with the matcher of its keys. */
+  readonly #undecided = new Map<Promise<unknown>, () => (text: string) => boolean>()
   /** Undefined after the lease has ended, until the next one is taken. */
   #lease: Lease | undefined
   /** Ids of the latest leases that this handle has given up. The group may still list them, with their entries. */
@@ -89,10 +93,14 @@ export class LeasedEntries<K, V> implements HistoryListener<V> {
       }
     }
     if (!isConditional) forget()
-    removal.then(
-      ({ version, result }) => (!isConditional || result === true) && forget(version),
-      () => {},
+    const answered: Promise<unknown> = removal.then(
+      ({ version, result }) => {
+        this.#undecided.delete(answered)
+        if (!isConditional || result === true) forget(version)
+      },
+      () => this.#undecided.delete(answered),
     )
+    if (isConditional) this.#undecided.set(answered, matcher)
   }
 
   changed({ text, cause, index }: EntryChange<V>): void {
@@ -111,12 +119,16 @@ export class LeasedEntries<K, V> implements HistoryListener<V> {
   #look(text: string, index: number): void {
     const { leased, tree, time } = this.#entries
     const lease = leased.leaseOf(text)
-    const before = this.#held.get(text)
+    // The handle gives a lease up before the group ends it. Until then, writes still change or remove the lease's entries.
+    const lost = this.#lost.get(text)
+    const givenUp = lost !== undefined && index > lost.index && time.leases.has(lost.lease) ? lost : undefined
+    const before = this.#held.get(text) ?? givenUp
     this.#held.delete(text)
-    if (lease === undefined || (lease !== this.#lease?.id && !this.#writing.has(lease))) return
+    if (givenUp !== undefined) this.#lost.delete(text)
+    if (lease === undefined || (lease !== this.#lease?.id && lease !== givenUp?.lease && !this.#writing.has(lease))) return
     const { serial, ms = Infinity } = time.timers.get(text) ?? {}
     const endsAt = before !== undefined && before.serial === serial ? before.endsAt : this.#replica.clock.monotonic() + ms
-    const owned = { value: tree.get(text) as V, lineage: this.#replica.group.lineage, index, serial, endsAt }
+    const owned = { value: tree.get(text) as V, lease, lineage: this.#replica.group.lineage, index, serial, endsAt }
     if (lease === this.#lease?.id) {
       this.#held.set(text, owned)
       this.#lost.delete(text)
@@ -188,14 +200,18 @@ export class LeasedEntries<K, V> implements HistoryListener<V> {
     const now = this.#replica.clock.monotonic()
     const batch = new Map<string, Owned<V>>()
     const writes: KeyWrite<V>[] = []
+    // This command reaches the log behind the unanswered removals and would undo them, so their keys wait for the answer.
+    const undecided = Array.from(this.#undecided.values(), (matcher) => matcher())
     let bytes = 0
     for (const [text, owned] of this.#lost) {
+      if (undecided.some((matches) => matches(text))) continue
       bytes += text.length + this.#entries.value.sizeOf(owned.value)
       if (batch.size === BATCH_ENTRIES || (batch.size > 0 && bytes > BATCH_BYTES)) break
       batch.set(text, owned)
       if (owned.endsAt > now)
         writes.push({ text, value: owned.value, ending: [owned.endsAt === Infinity ? 0 : Math.ceil(owned.endsAt - now), lease.id] })
     }
+    if (batch.size === 0) return void (await Promise.race(this.#undecided.keys()))
     await this.#under(lease, () => this.#replica.execute('reinsert', [writes, this.#ended]))
     if (lease.isValid) for (const [text, owned] of batch) if (this.#lost.get(text) === owned) this.#lost.delete(text)
   }
