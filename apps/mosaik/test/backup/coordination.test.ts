@@ -1,7 +1,7 @@
 import { buffer } from 'node:stream/consumers'
 import { gunzipSync } from 'node:zlib'
-import { deriveId, sleep } from '@mosaik/core'
-import { defineMap, groupKey } from '@mosaik/node'
+import { type Codec, deriveId, sleep } from '@mosaik/core'
+import { defineMap, defineTopic, defineWorkQueue, groupKey } from '@mosaik/node'
 import { readGroupState } from '@mosaik/raft'
 import { expect, it } from 'vitest'
 import { type Backup, decodeBackup, encodeBackup } from '../../src/data/backup/file.ts'
@@ -44,6 +44,52 @@ it('restores jobs, schedules, positions and cursors into a program that has just
     expect([[...mails.jobs()], [...mails.schedules.keys()], orders.end]).toEqual([jobs, ['digest'], 4])
   })
 })
+
+it('restores completed jobs in the order of their completion, so that retention drops the oldest', () =>
+  inWorld(async ({ node, save, restore }) => {
+    const jobs = (await node()).collections.writer(defineWorkQueue('jobs', {}, { ...FAST, retention: { entries: 3 } }))
+    for (const [id, priority] of [['a', 1], ['b', 3], ['c', 2]] as const) await jobs.add(id, { id, priority }) // prettier-ignore
+    jobs.work(() => {})
+    await jobs.result('a')
+    await restore(await save())
+    await jobs.result((await jobs.add('d', { id: 'd' })).id)
+    expect(Array.from(jobs.jobs(), ({ id }) => id)).toEqual(['a', 'c', 'd'])
+  }))
+
+it('fails when the replicas of a queue or topic have a codec that refuses the saved values', () =>
+  inWorld(async ({ node, save, restore }) => {
+    const ann = await node()
+    await Promise.all([mailsOn(ann), ordersOn(ann)])
+    const backup = await save()
+    const text: Codec<string> = { encode: (value) => Buffer.from(value), decode: (bytes) => Buffer.from(bytes).toString() }
+    const { collections } = await node('staging')
+    const mails = collections.writer(defineWorkQueue('mails', { data: text }, FAST))
+    await Promise.all([mails.add('other', { id: 'new' }), collections.writer(defineTopic('orders', text, FAST)).when.online()])
+    const [ofMails, ofOrders] = backup.collections.map((saved) => ({ ...backup, collections: [saved] }))
+    await expect(restore(ofMails!, {}, 'staging')).rejects.toThrow("the collection's replicas refuse 3 entries")
+    await expect(restore(ofOrders!, {}, 'staging')).rejects.toThrow("the collection's replicas refuse 4 entries")
+  }))
+
+it('fails when a queue has no room for a saved schedule', () =>
+  inWorld(async ({ node, save, restore }) => {
+    const mails = (await node()).collections.writer(Mails)
+    await mails.schedule('digest', { every: '1d' }, '')
+    const backup = await save()
+    await mails.unschedule('digest')
+    await Promise.all(Array.from({ length: 10_000 }, (_, i) => mails.schedule(String(i), { every: '1d' }, '')))
+    await expect(restore(backup, { replace: false })).rejects.toThrow('no room for 1 of the saved schedules')
+  }))
+
+it('does not mistake jobs that retention has dropped meanwhile for refused ones', () =>
+  inWorld(async ({ node, save, restore }) => {
+    await mailsOn(await node())
+    const backup = await save()
+    const mails = (await node('staging')).collections.writer(defineWorkQueue('mails', {}, { ...FAST, retention: { entries: 0 } }))
+    mails.work(() => {})
+    await mails.when.online()
+    await restore(backup, {}, 'staging')
+    expect(Array.from(mails.jobs(), ({ id }) => id)).toEqual(['bounced'])
+  }))
 
 it('restores the time that entries have left, and neither saves nor removes leased entries', async () => {
   const backup = await inWorld(async ({ node, save, world }) => {

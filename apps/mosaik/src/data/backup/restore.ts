@@ -19,6 +19,7 @@ import {
 import { lifetimesOf } from '../collections/sections.ts'
 import type { Failure, SavedCollection } from './file.ts'
 import { collectionTitle, refreshGroups } from './selection.ts'
+import { assertRestored, itemsToRestore, refusedError } from './whole.ts'
 
 export interface RestoreOptions {
   /** Whether the restore may overwrite a collection that already has entries (`--replace`). */
@@ -172,11 +173,7 @@ async function restoreOne(
   const copy = await copyCollection(client, target, { secrets, stale: false, signal })
   const left = countDifferences({ ...replacement, current: copy.items })
   const differing = left.written + left.removed
-  if (differing > 0 && (await isRefused(handle, copy, replacement, signal)))
-    throw new MosaikError(
-      'ERR_INVALID_DATUM',
-      `the collection's replicas refuse ${plural(left.written, 'entry', 'entries')}; define the collection with the codecs that it had when the backup was made`,
-    )
+  if (differing > 0 && (await isRefused(handle, copy, replacement, signal))) throw refusedError(left.written)
   return { ...result, differing }
 }
 
@@ -206,14 +203,19 @@ async function restoreWhole(
   const secret = await checkWhole(client, target, options)
   await using handle = (await openCollection(client, definitionFor(target, secret, target.name), options)) as Restorable
   let [isFirst, done] = [options.replace || saved.kind === 'topic', 0]
-  const items = Iterator.from([saved.items, saved.extra ?? new Uint8Array()]).flatMap(unpack)
-  for (const batch of inBatches(items, 'written')) {
+  for (const batch of inBatches(itemsToRestore(saved), 'written')) {
     options.signal.throwIfAborted()
     await handle.restoreItems(batch, isFirst)
     isFirst = false
     options.onProgress(collectionTitle(saved), Math.min((done += batch.length), saved.entries), saved.entries)
   }
   if (isFirst) await handle.restoreItems([], true) // the file has no items, so the collection is only emptied
+  const { secrets, signal } = options
+  const copy = await copyCollection(client, target, { secrets, stale: false, signal })
+  if (copy.lineage === handle.version.lineage) {
+    await handle.when.reaches({ lineage: copy.lineage, index: copy.index }, { signal })
+    assertRestored(saved, copy, handle)
+  }
   return { written: saved.entries, removed: target.size, differing: 0, hasOtherOptions: group !== saved.group }
 }
 
