@@ -115,6 +115,45 @@ describe('a fork', () => {
     await world.wait(() => started.includes('tick'))
   })
 
+  it('keeps a job that was added again, unless the other side has also added or retried its id', async () => {
+    await using world = new QueueWorld('again', { attempts: 1 })
+    const queues = await world.voters()
+    const [ours, , theirs] = queues
+    const failing = ours.work(({ id }) => id.startsWith('completed') || fail('no'))
+    await world.add(ours, ['completed here', 'completed there', 'retried', 'twice'])
+    await world.wait(() => ours.counts.failed === 2)
+    await world.run(failing.close())
+    const merge = await fork(world, queues)
+    await world.run(Promise.all([ours.retry('retried'), ours.remove('twice'), ours.add('twice', { id: 'twice' })]))
+    const completing = ours.work(() => {})
+    await world.wait(() => ours.counts.completed === 4)
+    await world.run(completing.close())
+    for (const [queue, name] of [[ours, 'completed here'], [theirs, 'completed there'], [theirs, 'retried'], [theirs, 'twice']] as const)
+      await world.run(Promise.all([queue.remove(name), queue.add(name, { id: name })])) // prettier-ignore
+    await merge()
+    expect([idsOf(ours, 'waiting'), idsOf(ours, 'completed')]).toEqual([
+      ['completed here', 'completed there'],
+      ['retried', 'twice'],
+    ])
+  })
+
+  it('takes a job that was added again with the same data, and then retried, for the earlier one', async () => {
+    await using world = new QueueWorld('retried', { attempts: 1 })
+    const queues = await world.voters()
+    const [ours, , theirs] = queues
+    await world.add(ours, ['job'])
+    const merge = await fork(world, queues)
+    let runs = 0
+    ours.work(() => ++runs)
+    await world.run(Promise.all([theirs.remove('job'), theirs.add('job', { id: 'job' })]))
+    const failing = theirs.work(() => fail('no'))
+    await world.wait(() => theirs.counts.failed === 1 && ours.counts.completed === 1)
+    await world.run(failing.close())
+    await world.run(theirs.retry('job'))
+    await merge()
+    expect([ours.get('job')?.state, runs]).toEqual(['completed', 1])
+  })
+
   it("keeps what either side has completed, and aborts the ended side's attempts", async () => {
     await using world = new QueueWorld('completed')
     const queues = await world.voters()
