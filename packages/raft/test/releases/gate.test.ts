@@ -2,12 +2,12 @@ import type { MosaikError } from '@mosaik/core'
 import { describe, expect, it } from 'vitest'
 import type { JoinOptions } from '../../src/index.ts'
 import { KINDS, type Lines } from './kinds.ts'
-import { current, type Join, type Place, released, ungathered, unstamped } from './mixed.ts'
+import { current, type Join, type Place, released, ungathered, unstamped, upgrading } from './mixed.ts'
 import { MANY, play, running, type Upgrade } from './upgrade.ts'
 
 const isNew = (line: unknown): boolean => String(line).startsWith('new')
 
-/** Makes current members treat each line that begins with "new" as a command that releases do not know. */
+/** Makes members from 0.5.0 on treat each line that begins with "new" as a command that earlier releases do not know. */
 const withNewLines =
   (kind: Join<Lines>): Join<Lines> =>
   (program, groups, storage, reads) => {
@@ -17,7 +17,7 @@ const withNewLines =
       return groups.join(options)
     }
     const wrapped = new Proxy(groups, { get: (target, name) => (name === 'join' ? gated : (Reflect.get(target, name) as unknown)) })
-    return kind(program, program === current ? wrapped : groups, storage, reads)
+    return kind(program, program === current || program === upgrading ? wrapped : groups, storage, reads)
   }
 const join = withNewLines(KINDS.Vec)
 
@@ -115,6 +115,22 @@ it('a member of 0.1.0, which announces no version, prevents new writes and never
     await group.write(a, 'plain', 2 * MANY)
     expect(await failureOf(group, old)).toBe('ERR_GROUP_FAILED')
   }))
+
+it.each(['log', 'snapshot'] as const)('stores of format 4 that 0.5.0 has left open whole, with the upgrade in the %s', (source) =>
+  play(`format 4 ${source}`, 'disk', join, async (group) => {
+    const places = [await group.add(upgrading), await group.add(upgrading), await group.add(upgrading)] as const
+    await group.settled()
+    await group.write(places[0], 'new', 1)
+    if (source === 'snapshot') await group.write(places[0], 'plain', 2 * MANY)
+    if (source === 'snapshot') await group.pastSnapshot(MANY)
+    const before = (await group.settled()).lines()
+    for (const place of places) await group.stop(place, 'killed')
+    for (const place of places) await group.start(place, current)
+    await group.merged()
+    for (const run of group.runs) expect(run.lines().slice(0, before.length)).toEqual(before)
+    expect(await failureOf(group, await group.add(ungathered))).toBe('ERR_GROUP_FAILED')
+  }),
+)
 
 it('an older voter that is cut off still prevents new writes', () =>
   play('cut off', 'disk', join, async (group) => {

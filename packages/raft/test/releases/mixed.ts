@@ -21,6 +21,8 @@ export const released: Release = release('0.1.0')
 export const unstamped: Release = release('0.2.0')
 /** The last release that proposed each call on its own. */
 export const ungathered: Release = release('0.4.0')
+/** The first release that can upgrade a group, and so writes stores of format 4. */
+export const upgrading: Release = release('0.5.0')
 export const current: Release = {
   ...collections,
   createDiscovery,

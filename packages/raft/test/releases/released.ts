@@ -43,7 +43,7 @@ function require(id: string): unknown {
 }
 
 /** The commit of each release that has a bundle in this folder. The commit is the bundle's file name. */
-const COMMITS: Readonly<Record<string, string>> = { '0.1.0': 'c52e8b1', '0.2.0': '5ff6c4d', '0.4.0': 'dcdaa29' }
+const COMMITS: Readonly<Record<string, string>> = { '0.1.0': 'c52e8b1', '0.2.0': '5ff6c4d', '0.4.0': 'dcdaa29', '0.5.0': '44aca2d' }
 
 /** Loads a release that `bundle.ts` has packed, by its version or its commit. */
 export function release(version: string): Release {
