@@ -4,9 +4,7 @@ import type { Services, ServiceHost, NodeParts } from './host.ts'
 import { createDialBack } from './nat/dial-back.ts'
 import { createDirectUpgrades } from './nat/direct-upgrade.ts'
 import { serveObservedAddress } from './nat/observed-address.ts'
-import { createPortMapping } from './nat/upnp.ts'
 import type { ResolvedOptions } from './options.ts'
-import { createRelayClient, createRelayFinder } from './relay/client.ts'
 import { circuitTransport } from './relay/transport.ts'
 import { createRendezvous } from './rendezvous/rendezvous.ts'
 
@@ -43,9 +41,9 @@ export async function startServices(host: ServiceHost): Promise<Services> {
     started(await createDialBack(host))
     started(await createDirectUpgrades(host))
     if (typeof relay === 'object' && 'serve' in relay) started(await (await import('./relay/server.ts')).createRelayServer(host))
-    if (typeof relay === 'object' && 'servers' in relay) started(createRelayClient(host, relay.servers))
-    if (relay === 'found') started(createRelayFinder(host))
-    if (upnp) started(await createPortMapping(host))
+    if (typeof relay === 'object' && 'servers' in relay) started((await import('./relay/client.ts')).createRelayClient(host, relay.servers))
+    if (relay === 'found') started((await import('./relay/client.ts')).createRelayFinder(host))
+    if (upnp) started(await (await import('./nat/upnp.ts')).createPortMapping(host))
     return { gossip, rendezvous, seek, close: () => closing.run(close) }
   } catch (error) {
     await close()

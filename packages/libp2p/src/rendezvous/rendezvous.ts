@@ -2,7 +2,6 @@ import { createClosing, MosaikError, splitAddress } from '@mosaik/core'
 import type { PeerId, Rendezvous, RendezvousSession, RendezvousTable } from '@mosaik/core'
 import type { ServiceHost } from '../host.ts'
 import { createIdentify } from './kad/identify.ts'
-import { createMachinePeers } from './machine.ts'
 import type { PeerSource } from './source.ts'
 import { kadSettingsOf } from './kad/config.ts'
 
@@ -18,7 +17,7 @@ export interface RendezvousPart {
 async function openSources(host: ServiceHost): Promise<readonly PeerSource[]> {
   const { machine, mdns, mainline } = host.options
   const sources: PeerSource[] = []
-  if (machine) sources.push(createMachinePeers(host))
+  if (machine) sources.push((await import('./machine.ts')).createMachinePeers(host))
   if (mdns) sources.push(await (await import('./mdns.ts')).createMdnsPeers(host))
   if (mainline) sources.push((await import('./mainline/peers.ts')).createMainlinePeers(host))
   return sources

@@ -1,5 +1,5 @@
 import { once } from 'node:events'
-import { type AddressInfo, createServer, type ListenOptions, type Server, type Socket } from 'node:net'
+import net, { type AddressInfo, createServer, type ListenOptions, type Server, type Socket } from 'node:net'
 import { type Listener, type ListenerEvents, TypedEventEmitter } from '@libp2p/interface'
 import { getThinWaistAddresses } from '@libp2p/utils'
 import type { Multiaddr } from '@multiformats/multiaddr'
@@ -31,9 +31,12 @@ export class TlsListener extends TypedEventEmitter<ListenerEvents> implements Li
       void this.#acceptor.accept(socket)
     })
     const { host, port, family } = socketAddressOf(address)
+    const place = { host, port, ipv6Only: family === 6 }
+    // Node 26.4 and later can bind an IP address without a lookup. A process's first lookup takes 5 ms.
+    if (family !== 0 && net.BoundSocket !== undefined) server.listen(new net.BoundSocket(place), BACKLOG)
     // `exclusive` keeps the socket in this process. In a node:cluster worker, it would otherwise be shared through the
     // primary process.
-    server.listen({ host, port, ipv6Only: family === 6, exclusive: true, backlog: BACKLOG })
+    else server.listen({ ...place, exclusive: true, backlog: BACKLOG })
     await once(server, 'listening')
     server.on('error', (error) => this.safeDispatchEvent('error', { detail: error }))
     this.#server = server
