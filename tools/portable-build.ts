@@ -3,6 +3,7 @@
  * unsupported runtime.
  */
 import type { InputOptions, OutputOptions, Plugin } from 'rolldown'
+import { type MinifyOptions, minifySync } from 'rolldown/utils'
 import manifest from '../package.json' with { type: 'json' }
 
 const OLDEST_NODE = Number(manifest.engines.node.replace('>=', ''))
@@ -11,9 +12,10 @@ const OLDEST_NODE = Number(manifest.engines.node.replace('>=', ''))
  * Built-in modules that the output gets from `process.getBuiltinModule`. An `import` reads every export, which loads WebCrypto, file streams,
  * standard input and more. It also fails before any check can run if the runtime lacks an export, such as `hash` on Node 18.
  */
-const BUILTIN_IMPORT = /^import ([\w$]+)?(?:, )?(\{.+\})? from "(?:node:)?(buffer|crypto|fs|module|net|process|util)";$/gm
+const BUILTIN_IMPORT =
+  /^import ([\w$]+)?(?:, )?(\{.+\})? from "(?:node:)?(async_hooks|buffer|crypto|diagnostics_channel|dns\/promises|events|fs|module|net|os|path|process|tty|util)";$/gm
 /** Built-in modules that a node does not need in order to listen. A chunk that imports only functions loads them at the first call. */
-const LAZY_BUILTIN_IMPORT = /^import \{ (.+) \} from "node:(fs\/promises|tls|zlib)";$/gm
+const LAZY_BUILTIN_IMPORT = /^import \{ (.+) \} from "node:(dgram|fs\/promises|timers\/promises|tls|zlib)";$/gm
 
 /** Replacements in the dependencies that are bundled. */
 const PATCHES: readonly { readonly file: string; readonly from: string; readonly to: string }[] = [
@@ -64,11 +66,45 @@ export const portable = {
   plugins: [patchedDependencies(), portableChunks()],
 } satisfies InputOptions
 
-/**
- * Output that loads quickly. One character beyond Latin-1 doubles the memory that a chunk's source takes. The code is not minified: that
- * saves little time, renames the private methods in stack traces, and makes Node print a whole chunk for an uncaught error.
- */
+/** Output that loads quickly. One character beyond Latin-1 doubles the memory that a chunk's source takes. */
 export const lean = { comments: { legal: false, jsdoc: false }, charset: 'ascii' } satisfies OutputOptions
+
+/** Stands in for the `#` of private names while the minifier runs, because it has no option to keep those names. */
+const PRIVATE = '$private$'
+
+/**
+ * Shortens the chunks with these names, since parsing them takes almost half of a node's start. Stack traces keep the names
+ * of all functions, classes and methods. Line breaks stay too, because Node prints the whole line of an uncaught error.
+ */
+export function shortened(names: readonly string[]): Plugin {
+  const keepNames = { function: true, class: true }
+  const minify = (file: string, code: string, options: MinifyOptions): string => {
+    const result = minifySync(file, code, {
+      module: true,
+      compress: false,
+      mangle: false,
+      codegen: { removeWhitespace: false, asciiOnly: true },
+      ...options,
+    })
+    if (result.errors.length > 0) throw new Error(`${file} cannot be minified: ${result.errors[0]?.message}`)
+    return result.code
+  }
+  return {
+    name: 'shortened-chunks',
+    generateBundle(_, bundle) {
+      for (const chunk of Object.values(bundle)) {
+        if (chunk.type !== 'chunk' || chunk.isEntry || !names.includes(chunk.name)) continue
+        const compressed = minify(chunk.fileName, chunk.code, { compress: { keepNames, target: portable.transform.target } })
+        const mangled = minify(
+          chunk.fileName,
+          compressed.replaceAll(/#(?=[a-z])/gi, () => PRIVATE),
+          { mangle: { keepNames, toplevel: true } },
+        )
+        chunk.code = mangled.replaceAll(PRIVATE, '#')
+      }
+    },
+  }
+}
 
 /** Returns the source of an executable that checks the runtime before it loads `program`, a relative path. */
 export function launcher(program: string): string {
