@@ -80,7 +80,7 @@ describe('a fetch', () => {
     return { installer: new SnapshotInstaller(receiver, MAX_ITEMS), hashes: undefined }
   }
 
-  function begin(progress: FetchProgress = emptyProgress()): FetchProgress {
+  function begin(progress: FetchProgress = emptyProgress(), clock = world.clock): FetchProgress {
     const sendFrame = (peer: PeerId, bytes: Uint8Array): boolean => {
       const { part, index } = decodeSnapshotFrame(bytes) as Ask
       asked.push({ peer, part })
@@ -89,7 +89,7 @@ describe('a fetch', () => {
       return true
     }
     const incarnation = { sendFrame, membership: { lastPieceAt: () => undefined } }
-    const context = stubContext({ clock: world.clock, background, settings: { sync: SYNC } }, { incarnation })
+    const context = stubContext({ clock, background, settings: { sync: SYNC } }, { incarnation })
     context.view.leaderChanged(LEADER)
     latest = new SnapshotFetcher(context, {
       peers: () => peers,
@@ -206,6 +206,26 @@ describe('a fetch', () => {
     expect(events).toEqual(['given up', 'done'])
     expect(Math.min(...asked.map(({ part }) => part))).toBe(30)
     expect(added).toHaveLength(CHUNKS * MAX_ITEMS)
+  })
+
+  it('spreads a slow chunk over iterations, and a later fetch finishes it', async () => {
+    const all = Array.from({ length: 2_000 }, (_, i): SnapshotItem => [Buffer.of(i >> 8, i & 255), Buffer.of(i & 255)])
+    const source = { count: all.length, items: (from = new Uint8Array()) => all.filter(([key]) => Buffer.compare(key, from) >= 0) }
+    state = await world.run(chunkState([source], all.length, { background, signal: new AbortController().signal }))
+    // Each item seems to take 20 µs, so the only chunk takes 40 ms.
+    const slow = { ...world.clock, monotonic: () => world.clock.monotonic() + added.length / 50 }
+    const add = (_section: number, more: readonly SnapshotItem[]): void => {
+      if (added.length === 0) latest.stop()
+      added.push(...more)
+    }
+    const progress = begin({ installer: new SnapshotInstaller({ add, commit: () => [] }, all.length), hashes: undefined }, slow)
+    await world.run(1_000)
+    expect([state.count, added.length, events]).toEqual([1, 512, []])
+    asked.length = 0
+    begin(progress, slow)
+    await world.run(1_000)
+    expect([asked, events]).toEqual([[], ['done']])
+    expect(added.map(([key]) => Buffer.from(key))).toEqual(all.map(([key]) => key))
   })
 
   it('sends no requests and calls no callbacks once it is stopped', async () => {

@@ -18,6 +18,11 @@ const WINDOW = 8
 const MAX_AHEAD = 16
 /** Delay before the fetcher tries again when there is no member to fetch the snapshot from, ms. */
 const NO_SOURCE_RETRY_MS = 200
+/**
+ * Time for installing items in one event-loop iteration, ms. A chunk normally fits, but the first ones take ten times as
+ * long, because V8 has not optimized the code yet.
+ */
+const INSTALL_MS = 8
 
 /** The progress of a fetch. A later fetch of the same snapshot can resume from it. */
 export interface FetchProgress {
@@ -167,23 +172,25 @@ export class SnapshotFetcher {
     if (!this.#isAdding && !this.#isOver && this.#request.progress.hashes !== undefined) void this.#add()
   }
 
-  /** Installs the chunks that are ready, in order and one per event-loop iteration. */
+  /** Installs the chunks that are ready, in order and at most one per event-loop iteration. */
   async #add(): Promise<void> {
-    const { background } = this.#context.env
+    const { background, clock } = this.#context.env
     const { progress, onDone, onError } = this.#request
     const { installer } = progress
     const total = (progress.hashes as Uint8Array).byteLength / HASH_BYTES
     this.#isAdding = true
     try {
-      for (;;) {
+      while (installer.hasStaged || installer.count < total) {
         const next = installer.count + 1
-        if (next > total) break
-        const bytes = this.#ready.get(next)
-        if (bytes === undefined) return
+        if (!installer.hasStaged && !this.#ready.has(next)) return
         await background.next()
         if (this.#isOver) return
-        this.#ready.delete(next)
-        installer.add(bytes, this.#hash(next) as Uint8Array)
+        const until = clock.monotonic() + INSTALL_MS
+        if (!installer.hasStaged) {
+          installer.stage(this.#ready.get(next) as Uint8Array, this.#hash(next) as Uint8Array)
+          this.#ready.delete(next)
+        }
+        while (installer.hasStaged && clock.monotonic() < until) installer.step()
         this.#ask()
       }
       this.stop()

@@ -2,6 +2,9 @@ import type { SnapshotItem, SnapshotSource } from '../../types.ts'
 import { hashOf, Unchunker } from '../../wire/chunks.ts'
 import { ChunkedState, rootOf } from './chunked-state.ts'
 
+/** Number of items that one `step` passes to the receiver. */
+const ITEMS_PER_STEP = 256
+
 /**
  * Builds a complete replicated state (client sessions and state machine) from snapshot items, without touching the
  * current state.
@@ -21,25 +24,41 @@ export class SnapshotInstaller {
   readonly #maxItems: number
   readonly #unchunker = new Unchunker()
   readonly #hashes: Uint8Array[] = []
+  /** The items of the latest chunk that the receiver has not got yet. */
+  #staged: { readonly section: number; readonly items: readonly SnapshotItem[] } = { section: 0, items: [] }
 
   constructor(receiver: StateReceiver, maxItems: number) {
     this.#receiver = receiver
     this.#maxItems = maxItems
   }
 
-  /** Number of chunks added so far. */
+  /** Number of chunks added or staged so far. */
   get count(): number {
     return this.#hashes.length
   }
 
-  /**
-   * Adds the next chunk. Pass `hash` if it is already known from verification. Throws `ERR_PROTOCOL` and
-   * `ERR_GROUP_FAILED`.
-   */
-  add(chunk: Uint8Array, hash: Uint8Array = hashOf(chunk)): void {
-    const { section, items } = this.#unchunker.read(chunk)
-    if (items.length > 0) this.#receiver.add(section, items)
+  /** Whether the latest chunk needs another `step`. */
+  get hasStaged(): boolean {
+    return this.#staged.items.length > 0
+  }
+
+  /** Adds the next chunk at once. Throws `ERR_PROTOCOL` and `ERR_GROUP_FAILED`. */
+  add(chunk: Uint8Array): void {
+    this.stage(chunk, hashOf(chunk))
+    while (this.hasStaged) this.step()
+  }
+
+  /** Reads the next chunk, whose items `step` then adds. The previous chunk must be finished. Throws `ERR_PROTOCOL`. */
+  stage(chunk: Uint8Array, hash: Uint8Array): void {
+    this.#staged = this.#unchunker.read(chunk)
     this.#hashes.push(hash)
+  }
+
+  /** Adds some of the staged items. Throws `ERR_PROTOCOL` and `ERR_GROUP_FAILED`. */
+  step(): void {
+    const { section, items } = this.#staged
+    this.#staged = { section, items: items.slice(ITEMS_PER_STEP) }
+    this.#receiver.add(section, items.slice(0, ITEMS_PER_STEP))
   }
 
   /** Root hash of the chunks added so far. */
