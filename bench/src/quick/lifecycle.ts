@@ -27,7 +27,7 @@ export const nodeStart: Section = {
     const { launch } = context.current
     const memory = await idleMemory(this.title, launch, context.runs) // first, because it also fills the file cache
     const trials = select<Trial>(context, { idle: (row) => startTime(row, launch, 'idle'), bare: (row) => startTime(row, launch, 'bare') })
-    return new Map([...memory, ...(await alternate(this.title, 3 * context.runs, trials))])
+    return new Map([...memory, ...(await alternate(this.title, 5 * context.runs, trials))])
   },
 }
 
