@@ -84,7 +84,7 @@ export class ServiceProcess implements CallParty {
 
   serve(plan: FunctionPlan): void {
     const { functions } = this.network
-    const record = { party: this, running: 0, isClosing: false }
+    const record = { party: this, running: 0, isClosing: false, isDraining: false }
     const options = { concurrency: plan.concurrency }
     const handle = plan.isStreaming
       ? functions.serve(definitionOf(plan) as Streaming, (script, context) => this.#generate(record, script, context), options)
@@ -104,6 +104,7 @@ export class ServiceProcess implements CallParty {
     const dueAt = run.now + CLOSE_MS
     run.log(`close ${this.name}`)
     this.state = 'closing'
+    for (const { record } of this.handlers.values()) record.isDraining = true
     for (const plan of this.handlers.keys()) this.#retire(plan)
     await this.network.close()
     await run.pass(50) // lets the rejections of the last calls arrive

@@ -40,6 +40,8 @@ export interface HandlerRecord {
   readonly party: CallParty
   running: number
   isClosing: boolean
+  /** Whether the handler closes with its network. Until it has closed, it still serves its own node's calls. */
+  isDraining: boolean
 }
 
 /** One call. All times are virtual, in ms. */

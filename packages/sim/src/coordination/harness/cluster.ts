@@ -128,7 +128,7 @@ export class CoordinationCluster {
     const { interruptions, world } = run
     const { running } = this
     for (const member of running) {
-      member.hasBeenOnline ||= member.handle.isOnline
+      if (member.handle.isOnline) member.joinedAt = Math.min(member.joinedAt, run.now)
       run.clockErrorMs = Math.max(run.clockErrorMs, Math.abs(member.endpoint.clock.now() - world.clock.now()))
     }
     const joined = running.filter(({ hasBeenOnline }) => hasBeenOnline)
@@ -138,6 +138,7 @@ export class CoordinationCluster {
     if (reigns.size > 1 || reign === 'offline' || leaders.length !== 1 || reign !== this.#reign) interruptions.fault(CHECK_MS)
     else interruptions.led(joined.length === this.members.length)
     this.#reign = reign
+    if (leaders[0]?.hasBeenOnline === true) interruptions.leaderJoinedAt = leaders[0].joinedAt
     if (interruptions.isSteady) this.#keepers = this.voters.filter((voter) => joined.includes(voter))
     const led = new Set(leaders.filter((leader) => !leader.hasStoodStill).map(({ lineage }) => lineage))
     if (led.size > 1 && !this.#isForked) run.count('forks')

@@ -8,8 +8,8 @@ import type { CoordinationRun } from './run.ts'
 /** How a call has ended. A `refused` call has no effect, and one whose outcome is `unknown` may have. */
 export type CallEnd<T> = { readonly type: 'returned'; readonly value: T } | { readonly type: 'refused' | 'unknown' }
 
-/** Time for which a process that has resumed may seem online and still show an old state, in ms. */
-const CATCH_UP_MS = 1_000
+/** Time for which a process that has resumed or reconnected may seem online and still show an old state, in ms. */
+export const CATCH_UP_MS = 1_000
 const REFUSALS = ['ERR_OFFLINE', 'ERR_CONFLICT', 'ERR_FULL'] as const
 const UNKNOWN_OUTCOMES = ['ERR_UNKNOWN', 'ERR_SUPERSEDED', 'ERR_CLOSED'] as const
 
@@ -30,7 +30,8 @@ export class CoordinationMember<Handle extends Collection<unknown> = Collection<
   clockSteppedAt = -Infinity
   /** Virtual time at which the member last moved to a lineage that is not a child of its previous one. */
   mergedAt = -Infinity
-  hasBeenOnline = false
+  /** Virtual time at which a check first found the handle online. */
+  joinedAt = Infinity
   readonly #run: CoordinationRun
   /** The loops of `repeat` that have not ended. */
   readonly #clients = new Set<{ readonly gapMs: number; wake: () => void }>()
@@ -42,6 +43,10 @@ export class CoordinationMember<Handle extends Collection<unknown> = Collection<
     this.network = network
     this.handle = handle
     this.draw = run.draw.under(name)
+  }
+
+  get hasBeenOnline(): boolean {
+    return this.joinedAt !== Infinity
   }
 
   get isRunning(): boolean {
@@ -133,7 +138,8 @@ export class CoordinationMember<Handle extends Collection<unknown> = Collection<
       const has = (code: `ERR_${string}`): boolean => MosaikError.is(error, code)
       end = { type: REFUSALS.some(has) ? 'refused' : 'unknown' }
       run.detail?.(`${this.name} ${what}: ${String(error)}`)
-      if (this.state !== 'killed' && !REFUSALS.some(has) && !UNKNOWN_OUTCOMES.some(has)) run.surprise(error)
+      const isExplained = REFUSALS.some(has) || UNKNOWN_OUTCOMES.some(has) || (has('ERR_TIMEOUT') && this.hasStoodStill)
+      if (this.state !== 'killed' && !isExplained) run.surprise(error)
       if (wasServed && this.isRunning && run.interruptions.isSteadySince(calledAt) && !has('ERR_FULL'))
         run.violate('calls-succeed', `${what} on ${this.name} failed in a steady group: ${String(error)}`)
       if (end.type === 'unknown') run.count('calls with an unknown outcome')

@@ -19,6 +19,7 @@ export class RunOracle {
   readonly #jobs: Map<string, JobRecord>
   readonly #holdings: HoldingOracle
   #workers: WorkerRecord[] = []
+  readonly #closingAt = new Map<string | undefined, number>()
   #started = 0
 
   constructor(run: JobsRun, jobs: Map<string, JobRecord>) {
@@ -36,6 +37,11 @@ export class RunOracle {
   /** Returns the virtual time since which some worker has had room for a job. */
   idleSince(): number {
     return Math.min(this.#run.now, ...this.#workers.map(({ busyAt }) => busyAt))
+  }
+
+  /** Returns the last virtual time at which a worker on this peer was closing. It keeps its unstarted jobs until it ends. */
+  closingAt(peer: string | undefined): number {
+    return this.#closingAt.get(peer) ?? 0
   }
 
   started(worker: WorkerRecord, { id, attempt, signal }: ActiveJob<JobScript>): JobRun {
@@ -95,6 +101,7 @@ export class RunOracle {
     this.#workers = this.#workers.filter(({ member, isOpen, running }) => member.isRunning && (isOpen || running.size > 0))
     for (const worker of this.#workers) {
       const { member, isOpen, running, concurrency } = worker
+      if (!isOpen) this.#closingAt.set(member.endpoint.id, now)
       if (!isOpen || running.size >= concurrency || !member.isServed) worker.busyAt = now
       for (const { job, at, signal } of running) {
         if (job.removedAt === Infinity || at > job.removingAt || signal.aborted || !member.isServed) continue

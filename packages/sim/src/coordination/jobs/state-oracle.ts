@@ -1,9 +1,12 @@
 import type { JobInfo } from '@mosaik/node'
+import { CATCH_UP_MS } from '../harness/member.ts'
 import { BACKOFF_MS, createJobRecord, EVERY_MS, SCHEDULED_ATTEMPTS } from './records.ts'
 import type { JobRecord, JobScript, JobsMember } from './records.ts'
 import type { JobsRun } from './rules.ts'
+import type { RunOracle } from './run-oracle.ts'
 
 type Info = JobInfo<JobScript, number>
+type WorkerTimes = Pick<RunOracle, 'idleSince' | 'closingAt'>
 
 /** A job that is not completed, as one member's `changes()` show it. */
 interface ShownJob {
@@ -53,10 +56,12 @@ export class StateOracle {
     this.#scheduledAt = Math.min(this.#scheduledAt, this.#run.now)
   }
 
-  /** `reader` is a member of a steady group, if there is one. Some worker has had room since `idleSince`. */
-  check(members: readonly JobsMember[], reader: JobsMember | undefined, idleSince: number): void {
-    if (reader === undefined) return
+  /** `reader` is a member of a steady group, if there is one. */
+  check(members: readonly JobsMember[], reader: JobsMember | undefined, workers: WorkerTimes): void {
     const run = this.#run
+    // The schedule also skips times while the group is interrupted, and any member may lead then.
+    if ((reader === undefined ? members : [reader]).some((member) => this.#blocksSchedule(member))) this.#skippedAt = run.now
+    if (reader === undefined) return
     const shown = [...(this.#shown.get(reader) as Map<string, ShownJob>).values()]
     const { waiting, delayed, active, failed } = reader.handle.counts
     if (waiting + delayed + active + failed !== shown.length)
@@ -64,11 +69,10 @@ export class StateOracle {
     if (shown.length >= this.#capacity) run.count('full queues')
     const added = shown.filter(({ info }) => !info.data.isScheduled).length
     if (added > this.#capacity && !run.interruptions.hasForkedSince(0)) run.violate('capacity-holds', `${reader.name} has ${added} jobs`)
-    for (const job of shown) this.#checkProgress(job, members, idleSince)
+    for (const job of shown) this.#checkProgress(job, members, workers)
     const scheduled = shown.filter(({ info }) => info.data.isScheduled && info.state !== 'failed')
     if (scheduled.length > 1 && !run.interruptions.hasForkedSince(0))
       run.violate('one-job-at-a-time', `${reader.name} has ${scheduled.length} unfinished jobs of the schedule`)
-    if (scheduled.length > 0 || shown.length >= this.#capacity) this.#skippedAt = run.now
     if (
       run.interruptions.isOverdue(Math.max(this.#scheduledAt, this.#skippedAt), EVERY_MS) &&
       !run.interruptions.mayHaveLost(this.#scheduledAt)
@@ -90,13 +94,19 @@ export class StateOracle {
     }
   }
 
+  #blocksSchedule(member: JobsMember): boolean {
+    const shown = this.#shown.get(member) as Map<string, ShownJob>
+    return shown.size >= this.#capacity || shown.values().some(({ info }) => info.data.isScheduled && info.state !== 'failed')
+  }
+
   /** `isLive` is false for a state that comes from a reset or from a member that is offline. */
   #onJob(member: JobsMember, id: string, info: Info | undefined, index: number, isLive: boolean): void {
     const run = this.#run
     const shown = this.#shown.get(member) as Map<string, ShownJob>
     const before = shown.get(id)
     if (info === undefined || info.state === 'completed') shown.delete(id)
-    else if (before?.info.state !== info.state || before.info.attempt !== info.attempt) shown.set(id, { info, at: run.now, index })
+    else if (before?.info.state !== info.state || before.info.attempt !== info.attempt || before.info.worker !== info.worker)
+      shown.set(id, { info, at: run.now, index })
     else return
     if (info === undefined) return
     if (info.data.isScheduled) this.#onScheduled(id)
@@ -166,7 +176,7 @@ export class StateOracle {
   }
 
   /** Checks that a job does not stay in its state for too long. */
-  #checkProgress({ info, at }: ShownJob, members: readonly JobsMember[], idleSince: number): void {
+  #checkProgress({ info, at }: ShownJob, members: readonly JobsMember[], workers: WorkerTimes): void {
     const run = this.#run
     const { interruptions } = run
     const { id, state, attempt } = info
@@ -174,20 +184,27 @@ export class StateOracle {
     const text = (): string => `${id} has been ${state} for ${Math.round(run.now - at)} ms`
     // Two lineages may give one id to different jobs of the schedule, so only the clients' jobs are checked.
     const staysCompleted = adds > 0 && removingAt === Infinity && !interruptions.mayHaveLost(completedAt)
-    if (staysCompleted && completedAt < run.now - interruptions.slackMs) run.violate('completed-once', `${text()}, but was completed`)
+    // A member that was cut off is online again before it has caught up.
+    if (staysCompleted && completedAt < run.now - interruptions.slackMs && interruptions.isSteadyFor(CATCH_UP_MS))
+      run.violate('completed-once', `${text()}, but was completed`)
     if (state === 'delayed') {
       const ms = attempt === 0 ? options.delay : backoffOf(retries > 0 ? options.attempts : attempt)
       if (interruptions.isOverdue(at, ms)) run.violate('at-most-1s-late', `${text()}, instead of ${ms} ms`)
     } else if (state === 'waiting') {
       const isCalm = interruptions.hasOnlyLiveLeases && interruptions.isLeaseOverdue(run.clockSteppedAt)
-      if (options.key === undefined && isCalm && interruptions.isOverdue(Math.max(at, idleSince), 0))
+      if (options.key === undefined && isCalm && interruptions.isOverdue(Math.max(at, workers.idleSince()), 0))
         run.violate('workers-work', `${text()}, although a worker has room`)
     } else if (state === 'active' && !runs.some(({ outcome, member }) => outcome === 'running' && member.endedAt === Infinity)) {
       const last = runs.at(-1)
       const isOrphan =
         last?.attempt === attempt && !members.some(({ endpoint }) => endpoint.id === info.worker) && last.member.endpoint.id === info.worker
-      const since = Math.max(at, Math.min(last?.endedAt ?? 0, last?.member.endedAt ?? 0))
-      if ((isOrphan && last.member.isLeaseOverdue) || (interruptions.isLeaseOverdue(since) && interruptions.hasOnlyLiveLeases))
+      const since = Math.max(at, workers.closingAt(info.worker), Math.min(last?.endedAt ?? 0, last?.member.endedAt ?? 0))
+      // A job that was handed back may go to an earlier worker of the same process, whose lost lease has not ended yet.
+      const hasOneLease = interruptions.hasOnlyLiveLeases || last?.member.state === 'killed'
+      if (
+        (isOrphan && hasOneLease && last.member.isLeaseOverdue) ||
+        (interruptions.isLeaseOverdue(since) && interruptions.hasOnlyLiveLeases)
+      )
         run.violate('leases-end', `${text()}, although no handler runs it`)
     }
   }

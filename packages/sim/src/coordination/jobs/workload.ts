@@ -50,7 +50,7 @@ class JobsWorkload implements KindWorkload<ScriptQueue> {
   check(members: readonly JobsMember[]): void {
     const reader = members.find(({ isServed }) => isServed)
     this.#runs.check()
-    this.#states.check(members, reader, this.#runs.idleSince())
+    this.#states.check(members, reader, this.#runs)
   }
 
   unfinished(member: JobsMember): string | undefined {
