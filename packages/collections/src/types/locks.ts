@@ -59,7 +59,8 @@ export interface LocksWriter extends LocksReader {
   acquire(name: string, options?: AcquireOptions): Promise<HeldLock>
   /**
    * Like `acquire`, but returns undefined instead of waiting for another holder, an earlier request, or the leases of
-   * another lineage. It does wait for a leader, by default for 15 s, and then rejects with `ERR_OFFLINE`.
+   * another lineage. It does wait for a leader, by default for 15 s, and then rejects with `ERR_OFFLINE`. If
+   * that time passes although there is a leader, as in a paused process, it rejects with `ERR_TIMEOUT`.
    */
   tryAcquire(name: string, options?: AcquireOptions): Promise<HeldLock | undefined>
 }
