@@ -21,7 +21,10 @@ interface JobValues {
   readonly result?: unknown
 }
 
-/** `refused`: this node's replica has the item. `full`: no replica has it, because there is no room. */
+/**
+ * The reason why a saved item was not restored. It is `refused` if the application's codecs rejected the item, and `full`
+ * if the collection had no room for it.
+ */
 type Loss = 'refused' | 'full' | undefined
 
 /**
