@@ -56,11 +56,11 @@ export class Housekeeper {
       this.#tickId = time.tickId
       this.#tickAt = this.#sent?.id === time.tickId ? this.#sent.at : clock.monotonic()
     }
-    if (this.#sent !== undefined || (time.timers.size === 0 && time.ages === undefined) || !group.isLeader) return
+    if (this.#sent !== undefined || (time.timers.size === 0 && time.ages === undefined) || !this.#replica.isLeading) return
     this.#hasNewcomer ||= this.#bonds !== group.bonds.value
     this.#bonds = group.bonds.value
     const at = Math.max(this.#tickAt + this.#gap(), this.#retryAt)
-    if (at === Infinity || !this.#replica.isOnline) return
+    if (at === Infinity) return
     if (at <= clock.monotonic()) void this.#tick()
     else this.#alarm.ringBy(at)
   }

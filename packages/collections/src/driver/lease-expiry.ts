@@ -23,7 +23,6 @@ export class LeaseExpiry {
   /** For each lease, the monotonic time at which it is overdue, unless it gets more than `renewals` renewals. */
   readonly #deadlines = new Map<string, { readonly renewals: number; at: number }>()
   #active: Gauge | undefined
-  #isLeading = false
   #lineage: LineageId | undefined
   #hadLeader = false
   /** Monotonic time at which this member last lost a leader. */
@@ -36,6 +35,7 @@ export class LeaseExpiry {
     this.#alarm = new Alarm(replica.clock, replica.signal, () => this.#scan())
     time.onLease = (id) => this.#note(id)
     replica.listen(() => this.#follow())
+    replica.whileLeading(() => this.#takeOffice())
     replica.onReplaced(() => {
       for (const id of [...this.#deadlines.keys(), ...time.leases.keys()]) this.#note(id)
     })
@@ -49,7 +49,7 @@ export class LeaseExpiry {
     if (lease === undefined) return void this.#deadlines.delete(id)
     const at = this.#replica.clock.monotonic() + lease.timeout
     this.#deadlines.set(id, { renewals: lease.renewals, at })
-    if (this.#isLeading) this.#alarm.ringBy(at)
+    if (this.#replica.isLeading) this.#alarm.ringBy(at)
   }
 
   #follow(): void {
@@ -63,17 +63,17 @@ export class LeaseExpiry {
     }
     if (this.#hadLeader && !isOnline) this.#leaderLostAt = clock.monotonic()
     this.#hadLeader = isOnline
-    const isLeading = group.isLeader && this.#replica.isOnline
-    if (isLeading === this.#isLeading) return
-    this.#isLeading = isLeading
-    if (!isLeading || this.#deadlines.size === 0) return
-    const earliest = clock.monotonic() + GRACE_MS
+  }
+
+  #takeOffice(): void {
+    if (this.#deadlines.size === 0) return
+    const earliest = this.#replica.clock.monotonic() + GRACE_MS
     for (const due of this.#deadlines.values()) due.at = Math.max(due.at, earliest)
     this.#alarm.ringBy(earliest)
   }
 
   #scan(): void {
-    if (!this.#isLeading) return
+    if (!this.#replica.isLeading) return
     const now = this.#replica.clock.monotonic()
     let next = Infinity
     for (const [id, due] of this.#deadlines) {

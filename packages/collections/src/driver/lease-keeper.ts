@@ -1,6 +1,6 @@
 import { type Clock, MosaikError } from '@mosaik/core'
 import { MAX_LEASES } from '../machines/time/timekeeper.ts'
-import type { CollectionReplica } from './replica.ts'
+import { type CollectionReplica, isTransient } from './replica.ts'
 
 // Shares of the lease's timeout, counted from when the last confirmed renewal was sent.
 /** The next renewal is sent. */
@@ -79,7 +79,6 @@ class KeptLease implements Lease {
   readonly #isNeeded: (id: string) => boolean
   readonly #ending = new AbortController()
   readonly #ready = Promise.withResolvers<void>()
-  readonly #stops: readonly (() => void)[]
   /** When the latest confirmed opening or renewal was sent. Undefined until the opening is confirmed. */
   #since: Moment | undefined
   #isReady = false
@@ -91,13 +90,10 @@ class KeptLease implements Lease {
     this.#timeout = timeout
     this.#isNeeded = isNeeded
     this.#ready.promise.catch(() => {}) // only some holders wait for `ready`
-    const onEnded = (): void => void this.end(replica.ended as Error)
-    replica.signal.addEventListener('abort', onEnded)
-    this.#stops = [
-      () => replica.signal.removeEventListener('abort', onEnded),
-      replica.listen(() => this.#checkListed()),
-      replica.onReplaced((cause) => cause === 'superseded' && this.#lose('its Raft log (lineage) has ended in a merge')),
-    ]
+    const { signal } = this.#ending
+    replica.signal.addEventListener('abort', () => void this.end(replica.ended as Error), { signal })
+    replica.listen(() => this.#checkListed(), signal)
+    replica.onReplaced((cause) => cause === 'superseded' && this.#lose('its Raft log (lineage) has ended in a merge'), signal)
     this.#beatIn(timeout * RENEW_AT)
     this.#open()
   }
@@ -121,7 +117,6 @@ class KeptLease implements Lease {
   end(reason: Error, patience: number = this.#timeout): Promise<void> | undefined {
     if (this.#ending.signal.aborted) return undefined
     this.#cancelBeat()
-    for (const stop of this.#stops) stop()
     // If the revocation fails, the leader ends the lease after its timeout.
     const revoked = this.#replica.execute('~revoke', [this.id, wallTime(this.#replica.clock)], { timeout: patience }).then(
       () => {},
@@ -213,9 +208,4 @@ class KeptLease implements Lease {
 /** Returns the wall time in the form that commands carry: whole ms, and at least 0. */
 export function wallTime(clock: Clock): number {
   return Math.max(0, Math.floor(clock.now()))
-}
-
-/** Whether a command has failed in a way that another attempt may overcome. */
-export function isTransient(error: unknown): error is MosaikError {
-  return MosaikError.is(error) && ['ERR_OFFLINE', 'ERR_UNKNOWN', 'ERR_SUPERSEDED'].includes(error.code)
 }

@@ -64,7 +64,7 @@ class LockGate {
     const now = clock.monotonic()
     this.#observe(now, isOnline)
     if (quorum > 1 && isOnline) this.#alarm.ringBy(now + WATCH_MS)
-    if (!isOnline || !group.isLeader) return
+    if (!this.#replica.isLeading) return
     const { gate } = this.#replica.machine.state
     const opensAt = this.#opensAt()
     const isOpen = opensAt <= now

@@ -1,13 +1,10 @@
-import { MosaikError, type PeerId, showAs, sleep } from '@mosaik/core'
+import { MosaikError, type PeerId, showAs } from '@mosaik/core'
 import type { LockRequest } from '../logic/structures/lock-table.ts'
 import type { LocksState } from '../machines/locks-state.ts'
 import { type AcquireResult, MAX_LOCK_REQUESTS } from '../machines/locks.ts'
 import type { HeldLock, LockHolder } from '../types/locks.ts'
-import { isTransient, type Lease, type LeaseKeeper, wallTime } from './lease-keeper.ts'
-import type { CollectionReplica } from './replica.ts'
-
-/** Pause before a failed command is sent again, ms. */
-const RETRY_MS = 100
+import { type Lease, type LeaseKeeper, wallTime } from './lease-keeper.ts'
+import { addListener, type CollectionReplica } from './replica.ts'
 
 export interface Asked {
   readonly name: string
@@ -51,13 +48,9 @@ export class LockRequests {
     this.#replica = replica
     this.#leases = leases
     const onGrant = (request: LockRequest): void => void (request.lease === this.#lease?.id && this.#granted.push(request))
-    const stops = [
-      replica.listen(() => this.#passOnGrants()),
-      replica.onReplaced((cause) => cause !== 'superseded' && this.#checkAll()),
-      () => replica.machine.state.onGrant.delete(onGrant),
-    ]
-    replica.machine.state.onGrant.add(onGrant)
-    closed.addEventListener('abort', () => stops.forEach((stop) => stop()), { once: true })
+    replica.listen(() => this.#passOnGrants(), closed)
+    replica.onReplaced((cause) => cause !== 'superseded' && this.#checkAll(), closed)
+    addListener(replica.machine.state.onGrant, onGrant, closed)
   }
 
   get needsLease(): boolean {
@@ -105,16 +98,13 @@ export class LockRequests {
   async #send(request: OwnRequest): Promise<void> {
     const { lease, number, call } = request
     const { clock, group, machine } = this.#replica
-    while (this.#isWaiting(request)) {
-      let result: AcquireResult
-      try {
-        const args = [lease.id, number, call.name, call.mode, call.mayWait, wallTime(clock)]
-        result = (await this.#replica.execute<AcquireResult>('acquire', args, { signal: lease.signal })).result
-      } catch (error) {
-        if (!isTransient(error)) throw error
-        await sleep(clock, RETRY_MS, { signal: lease.signal })
-        continue
-      }
+    const ask = async (): Promise<AcquireResult | undefined> => {
+      if (!this.#isWaiting(request)) return undefined
+      const args = [lease.id, number, call.name, call.mode, call.mayWait, wallTime(clock)]
+      return (await this.#replica.execute<AcquireResult>('acquire', args, { signal: lease.signal })).result
+    }
+    for (;;) {
+      const result = await this.#replica.retry(ask, lease.signal)
       if (result === 'full') throw this.#full()
       if (result === 'busy' && this.#requests.delete(number)) call.resolve(undefined)
       if (result !== 'undecided') return
@@ -179,18 +169,8 @@ export class LockRequests {
     const { clock } = this.#replica
     this.#requests.delete(number)
     this.#releasing++
-    try {
-      for (;;) {
-        try {
-          return void (await this.#replica.execute('release', [lease.id, number, wallTime(clock)], { signal: lease.signal }))
-        } catch (error) {
-          if (!isTransient(error)) return
-          await sleep(clock, RETRY_MS, { signal: lease.signal }).catch(() => {})
-        }
-      }
-    } finally {
-      this.#releasing--
-    }
+    await this.#replica.executeUntilApplied('release', [lease.id, number, wallTime(clock)], lease.signal).catch(() => {})
+    this.#releasing--
   }
 
   #onLeaseEnded(lease: Lease): void {

@@ -12,8 +12,8 @@ import type { ReplicaMetrics } from './metrics.ts'
 
 /** Maximum number of changes buffered for a slow reader of `changes()`. Beyond it, the reader gets `lagged`. */
 const BACKLOG = 4_096
-/** Delay in ms before retrying the strong read that checks whether the replica has caught up. */
-const ASK_AGAIN_MS = 1_000
+/** Pause before `retry` makes its next attempt, ms. */
+const RETRY_MS = 100
 const NO_LINEAGE = '0'.repeat(64) as LineageId
 
 export interface ReplicaInit<State> {
@@ -125,6 +125,11 @@ export class CollectionReplica<State> {
     return this.#isCaughtUp && this.group.isOnline
   }
 
+  /** Whether this member leads, and has caught up. */
+  get isLeading(): boolean {
+    return this.group.isLeader && this.isOnline
+  }
+
   get displaced(): DisplacedSummary | undefined {
     return this.#init.displaced.summary
   }
@@ -149,16 +154,54 @@ export class CollectionReplica<State> {
 
   /**
    * Calls `listener` after each batch of applied entries, and when the leader, the lineage or `isOnline` changes.
-   * Returns a function that removes the listener.
+   * `signal` removes the listener.
    */
-  listen(listener: () => void): () => void {
-    return this.#wakeups.listen(listener)
+  listen(listener: () => void, signal?: AbortSignal): void {
+    if (signal?.aborted === true) return
+    const stop = this.#wakeups.listen(listener)
+    signal?.addEventListener('abort', stop, { once: true })
   }
 
   /** Calls `listener` when the state has been replaced and its version is known, before the listeners of `listen`. */
-  onReplaced(listener: (cause: ReplacementCause) => void): () => void {
-    this.#replacements.add(listener)
-    return () => void this.#replacements.delete(listener)
+  onReplaced(listener: (cause: ReplacementCause) => void, signal?: AbortSignal): void {
+    addListener(this.#replacements, listener, signal)
+  }
+
+  /** Calls `duty` each time this member has become the leader and has caught up. Its signal aborts when that ends. */
+  whileLeading(duty: (signal: AbortSignal) => void): void {
+    let office: AbortController | undefined
+    this.signal.addEventListener('abort', () => office?.abort(), { once: true })
+    this.listen(() => {
+      if (this.isLeading === (office !== undefined)) return
+      office?.abort()
+      office = this.isLeading ? new AbortController() : undefined
+      if (office !== undefined) duty(office.signal)
+    })
+  }
+
+  /**
+   * Calls `attempt` until it does not fail for a passing reason, such as a missing leader or a lost lease. Rejects with
+   * any other error, and with the reason of `signal` instead of making another attempt.
+   */
+  async retry<T>(attempt: () => Promise<T>, signal: AbortSignal): Promise<T> {
+    for (;;) {
+      try {
+        return await attempt()
+      } catch (error) {
+        if (!isTransient(error)) throw error
+      }
+      await sleep(this.clock, RETRY_MS, { signal })
+    }
+  }
+
+  /** Sends a command that may be applied twice without harm, until it has been applied. Rejects like `retry`. */
+  executeUntilApplied<R>(method: string, args: readonly unknown[], signal: AbortSignal): Promise<Committed<R>> {
+    return this.retry(() => this.execute<R>(method, args, { signal }), signal)
+  }
+
+  /** Resolves when the replica includes every write that was acknowledged before this call. Rejects like `retry`. */
+  async confirmCurrent(signal: AbortSignal): Promise<void> {
+    await this.retry(() => this.group.query(null, { consistency: 'strong', signal }), signal)
   }
 
   /** Sends one command on behalf of a driver. Rejects like a write. */
@@ -298,17 +341,10 @@ export class CollectionReplica<State> {
    * (linearizable) read has succeeded.
    */
   async #keepCurrent(signal: AbortSignal): Promise<void> {
-    const { group, clock } = this.#init
+    const { group } = this.#init
     while (this.#ended === undefined) {
       await group.when.online({ signal })
-      const isCurrent = await group.query(null, { consistency: 'strong', signal }).then(
-        () => true,
-        () => false,
-      )
-      if (!isCurrent) {
-        await sleep(clock, ASK_AGAIN_MS, { signal })
-        continue
-      }
+      await this.confirmCurrent(signal)
       this.#isCaughtUp = true
       this.#wake()
       await group.when.offline({ signal })
@@ -327,6 +363,18 @@ export class CollectionReplica<State> {
     this.#init.metrics.close()
     this.#ending.abort(error)
   }
+}
+
+/** Keeps `listener` in a set of listeners until `signal` aborts. */
+export function addListener<T>(listeners: Set<T>, listener: T, signal: AbortSignal | undefined): void {
+  if (signal?.aborted === true) return
+  listeners.add(listener)
+  signal?.addEventListener('abort', () => listeners.delete(listener), { once: true })
+}
+
+/** Whether a call has failed in a way that another attempt may overcome. */
+export function isTransient(error: unknown): error is MosaikError {
+  return MosaikError.is(error) && ['ERR_OFFLINE', 'ERR_UNKNOWN', 'ERR_SUPERSEDED', 'ERR_LEASE_LOST'].includes(error.code)
 }
 
 function superseded({ lineage, index }: Version, here: Version): MosaikError {

@@ -5,7 +5,7 @@ import { MAX_CURSORS, type TopicCursor, type TopicState } from '../machines/topi
 import type { WorkLoop } from '../types/retention.ts'
 import type { TopicEntry } from '../types/topic.ts'
 import { Alarm } from './alarm.ts'
-import { isTransient, type Lease } from './lease-keeper.ts'
+import type { Lease } from './lease-keeper.ts'
 import type { CollectionReplica } from './replica.ts'
 
 /** Time after an entry was handled at which the cursor is stored, ms. */
@@ -14,7 +14,7 @@ const STORE_AFTER_MS = 250
 const SLICE_MS = 5
 const FIRST_RETRY_MS = 1_000
 const MAX_RETRY_MS = 60_000
-/** Pause after a claim that was refused or failed, ms. */
+/** Pause after a claim that was refused, ms. */
 const CLAIM_AGAIN_MS = 50
 /** Minimum time that `close` waits for the cursor to be stored, ms. */
 const LAST_STORE_MS = 1_000
@@ -85,7 +85,6 @@ export class TopicConsumer<T> implements WorkLoop {
   readonly #ended = new AbortController()
   readonly #wakeAlarm: Alarm
   readonly #storeAlarm: Alarm
-  readonly #stops: readonly (() => void)[]
   #from: number | undefined
   /** The lease under which the cursor is, or may be, claimed. */
   #lease: Lease | undefined
@@ -104,11 +103,9 @@ export class TopicConsumer<T> implements WorkLoop {
     this.#from = init.from
     this.#wakeAlarm = new Alarm(replica.clock, this.#ended.signal, () => this.#wake())
     this.#storeAlarm = new Alarm(replica.clock, this.#ended.signal, () => this.#storeProgress())
-    this.#stops = [
-      replica.listen(() => this.#onChange()),
-      // `from` was a position in the lineage that has ended. In the other lineage, it could lie behind unseen entries.
-      replica.onReplaced((cause) => cause === 'superseded' && this.#hasSeenEntries && (this.#from = undefined)),
-    ]
+    replica.listen(() => this.#onChange(), this.#ended.signal)
+    // `from` was a position in the lineage that has ended. In the other lineage, it could lie behind unseen entries.
+    replica.onReplaced((cause) => cause === 'superseded' && this.#hasSeenEntries && (this.#from = undefined), this.#ended.signal)
     replica.signal.addEventListener('abort', () => void this.close({ timeout: 0 }), { signal: this.#ended.signal })
     this.#run().catch((error: unknown) => this.#fail(error))
   }
@@ -137,24 +134,22 @@ export class TopicConsumer<T> implements WorkLoop {
   }
 
   async #run(): Promise<void> {
+    while (!this.#isClosing) await this.#init.replica.retry(() => this.#takeTurn(), this.#abandoned.signal)
+  }
+
+  async #takeTurn(): Promise<void> {
     const { replica, cursor, number } = this.#init
-    for (;;) {
-      await this.#untilFree()
-      if (this.#isClosing) return
-      const lease = (this.#lease = this.#init.takeLease())
-      const { lineage } = replica.group
-      try {
-        const limits = { timeout: NO_TIMEOUT_MS, signal: lease.signal }
-        const { result: isActive } = await replica.execute<boolean>('claim', [cursor, lease.id, number, this.#from ?? null], limits)
-        if (isActive) {
-          await lease.ready()
-          if (!this.#isClosing) await this.#deliver(lease, lineage)
-          continue
-        }
-        if (!this.#isClosing) this.#lease = undefined
-      } catch (error) {
-        if (!isTransient(error) && !MosaikError.is(error, 'ERR_LEASE_LOST')) throw error
-      }
+    await this.#untilFree()
+    if (this.#isClosing) return
+    const lease = (this.#lease = this.#init.takeLease())
+    const { lineage } = replica.group
+    const limits = { timeout: NO_TIMEOUT_MS, signal: lease.signal }
+    const { result: isActive } = await replica.execute<boolean>('claim', [cursor, lease.id, number, this.#from ?? null], limits)
+    if (isActive) {
+      await lease.ready()
+      if (!this.#isClosing) await this.#deliver(lease, lineage)
+    } else if (!this.#isClosing) {
+      this.#lease = undefined
       await this.#pause(CLAIM_AGAIN_MS, () => this.#isClosing)
     }
   }
@@ -263,7 +258,6 @@ export class TopicConsumer<T> implements WorkLoop {
     await this.#until(() => isReleased || isPointless() || this.#hasPassed(Math.max(earliest, this.#closeBy)))
     // If the leader is slow to answer, the release continues after `close` has returned.
     void released.then(() => {
-      for (const stop of this.#stops) stop()
       this.#turn?.commands.abort()
       this.#ended.abort()
       this.#init.ended()

@@ -30,11 +30,8 @@ export class LocksReaderHandle extends CollectionHandle<LocksState, ReadonlyMap<
   #follow(): Watch<number> {
     if (this.#wakeups !== undefined) return this.#wakeups
     const wakeups = (this.#wakeups = createWatch(0))
-    const stop = this.replica.listen(() => wakeups.set(wakeups.value + 1))
-    this.until('the collection to close', () => false).catch((error: unknown) => {
-      stop()
-      wakeups.close(error as Error)
-    })
+    this.replica.listen(() => wakeups.set(wakeups.value + 1), this.closed)
+    this.until('the collection to close', () => false).catch((error: unknown) => wakeups.close(error as Error))
     return wakeups
   }
 }

@@ -36,10 +36,9 @@ export class CapacityLine {
   constructor(replica: CollectionReplica<WorkQueueState<unknown, unknown>>, capacity: number, closed: AbortSignal) {
     this.#replica = replica
     this.#capacity = capacity
-    const stop = replica.listen(() => this.#planAdmission())
+    replica.listen(() => this.#planAdmission(), closed)
     this.#ended = AbortSignal.any([closed, replica.signal])
     this.#ended.addEventListener('abort', () => {
-      stop()
       for (const wake of this.#line.values()) wake()
     })
   }

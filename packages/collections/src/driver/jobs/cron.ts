@@ -65,7 +65,6 @@ export class CronDriver {
   readonly #replica: CollectionReplica<WorkQueueState<unknown, unknown>>
   readonly #queue: JobQueue
   readonly #alarm: Alarm
-  #isLeading = false
   /** Keys of the schedules that must be looked at. */
   readonly #stale = new Set<string>()
   /** For each other cron schedule, the wall-clock time at which it is due. */
@@ -80,12 +79,7 @@ export class CronDriver {
     this.#alarm = new Alarm(replica.clock, replica.signal, () => this.#run())
     this.#queue.onSchedule = (key) => this.#review(key)
     replica.onReplaced(() => this.#reviewAll())
-    replica.listen(() => {
-      const isLeading = replica.group.isLeader && replica.isOnline
-      if (isLeading === this.#isLeading) return
-      this.#isLeading = isLeading
-      this.#reviewAll()
-    })
+    replica.whileLeading(() => this.#reviewAll())
   }
 
   #reviewAll(): void {
@@ -95,13 +89,14 @@ export class CronDriver {
   }
 
   #review(key: string, wait: number = 0): void {
-    if (!this.#isLeading) return
+    if (!this.#replica.isLeading) return
     this.#due.delete(key)
     this.#stale.add(key)
     this.#alarm.ringBy(this.#replica.clock.monotonic() + wait)
   }
 
   #run(): void {
+    if (!this.#replica.isLeading) return
     const { clock } = this.#replica
     const now = clock.now()
     if (now < this.#lastNow) this.#reviewAll()

@@ -43,17 +43,14 @@ function pauseUnreachableWorkers(replica: QueueReplica): void {
   const { group, peer } = replica
   const { workers } = replica.machine.state.queue
   const pause = (): void => {
-    if (!group.isLeader) return
     const reachable = new Set([peer, ...group.bonds.value.map(({ peerId }) => peerId)])
     for (const worker of workers.byId.values()) {
       // If the command fails, the end of the worker's lease has the same effect.
       if (worker.places > 0 && !reachable.has(worker.peer)) replica.execute('pause', [worker.id]).catch(() => {})
     }
   }
-  mapWatch(group.bonds, (bonds) => bonds).listen(pause)
-  let wasLeader = false
-  replica.listen(() => {
-    if (group.isLeader && !wasLeader) pause()
-    wasLeader = group.isLeader
+  replica.whileLeading((signal) => {
+    const bonds = mapWatch(group.bonds, pause)
+    signal.addEventListener('abort', () => bonds.close())
   })
 }

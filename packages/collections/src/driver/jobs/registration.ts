@@ -2,13 +2,11 @@ import { MAX_WORKERS, type AttemptReport } from '../../logic/jobs/job.ts'
 import type { RetentionLimits } from '../../logic/retention.ts'
 import { FULL } from '../../machines/jobs/queue.ts'
 import type { WorkQueueState } from '../../machines/jobs/state.ts'
-import { isTransient, type Lease } from '../lease-keeper.ts'
+import type { Lease } from '../lease-keeper.ts'
 import type { CollectionReplica } from '../replica.ts'
 
 /** Size at which the reports of one turn are split into several commands, in bytes. */
 const BATCH_BYTES = 256 * 1024
-/** Pause before a failed command is sent again, ms. */
-const RESEND_MS = 100
 /** Pause before a worker asks again that the queue had no room for, ms. */
 const FULL_MS = 1_000
 
@@ -78,19 +76,16 @@ export class Registration {
 
   /** Resolves with the command's reply, or with undefined if it was given up. */
   async #send(method: string, args: readonly unknown[]): Promise<unknown> {
-    const { clock, logger, publicName } = this.#replica
-    for (;;) {
-      try {
-        return (await this.#replica.execute(method, args)).result
-      } catch (error) {
-        if (this.lease.signal.aborted) return undefined // the end of the lease removes the worker, and frees its jobs
-        if (!isTransient(error)) {
-          logger.error("collection %s: a worker's %s command has failed: %s", publicName, method, error)
-          return undefined
-        }
-      }
-      await new Promise<void>((resolve) => clock.after(RESEND_MS, resolve))
-      if (method === 'work' && this.#isStopping) return undefined
+    const replica = this.#replica
+    try {
+      const send = async (): Promise<unknown> =>
+        method === 'work' && this.#isStopping ? undefined : (await replica.execute(method, args)).result
+      return await replica.retry(send, this.lease.signal)
+    } catch (error) {
+      // The end of the lease removes the worker, and frees its jobs.
+      if (!this.lease.signal.aborted)
+        replica.logger.error("collection %s: a worker's %s command has failed: %s", replica.publicName, method, error)
+      return undefined
     }
   }
 

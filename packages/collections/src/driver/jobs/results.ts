@@ -1,11 +1,8 @@
-import { AbortTracker, MosaikError, sleep, type Waiter as Linked } from '@mosaik/core'
+import { AbortTracker, MosaikError, type Waiter as Linked } from '@mosaik/core'
 import { isFinished, type Job } from '../../logic/jobs/job.ts'
 import type { JobListener } from '../../machines/jobs/queue.ts'
 import { findJob, type WorkQueueState } from '../../machines/jobs/state.ts'
-import type { CollectionReplica } from '../replica.ts'
-
-/** Pause before the leader is asked again, after a strong read has failed, ms. */
-const ASK_AGAIN_MS = 250
+import { addListener, type CollectionReplica } from '../replica.ts'
 
 interface Waiter extends PromiseWithResolvers<unknown>, Linked<Waiter> {
   readonly id: string
@@ -34,21 +31,17 @@ export class ResultWaiters {
     const onJob: JobListener = (id, _, job) => {
       if ((job === undefined || isFinished(job)) && this.#waiters.has(id) && !this.#endings.has(id)) this.#endings.set(id, job)
     }
-    listeners.add(onJob)
-    const stops = [
-      () => listeners.delete(onJob),
-      replica.listen(() => {
-        for (const [id, job] of this.#endings) this.#settle(id, job, 'it was removed')
-        this.#endings.clear()
-      }),
-      replica.onReplaced(() => {
-        this.#endings.clear()
-        for (const id of [...this.#waiters.keys()]) this.#look(id)
-      }),
-    ]
+    addListener(listeners, onJob, closed)
+    replica.listen(() => {
+      for (const [id, job] of this.#endings) this.#settle(id, job, 'it was removed')
+      this.#endings.clear()
+    }, closed)
+    replica.onReplaced(() => {
+      this.#endings.clear()
+      for (const id of [...this.#waiters.keys()]) this.#look(id)
+    }, closed)
     this.#ended = AbortSignal.any([closed, replica.signal])
     this.#ended.addEventListener('abort', () => {
-      for (const stop of stops) stop()
       for (const id of [...this.#waiters.keys()]) for (const waiter of this.#take(id)) waiter.reject(this.#ended.reason)
     })
   }
@@ -71,20 +64,15 @@ export class ResultWaiters {
 
   /** This replica may lag behind, so a job is missing only if it still is after a strong read. */
   async #confirmAbsence(id: string): Promise<void> {
-    const { group, clock, machine } = this.#replica
     const asking = [...(this.#waiters.get(id) ?? [])]
-    while (asking.some((waiter) => this.#waiters.get(id)?.has(waiter))) {
-      try {
-        await group.query(null, { consistency: 'strong' })
-      } catch {
-        await sleep(clock, ASK_AGAIN_MS) // `result` has no deadline, so it outlasts a time without a leader
-        continue
-      }
-      const job = findJob(machine.state.queue.entries, id)
-      if (job === undefined) this.#settle(id, job, 'it was never added, or was removed by `remove` or by the `retention`', asking)
-      else if (isFinished(job)) this.#settle(id, job)
-      return
+    try {
+      await this.#replica.confirmCurrent(this.#ended)
+    } catch (error) {
+      for (const waiter of this.#take(id, asking)) waiter.reject(error)
     }
+    const job = findJob(this.#replica.machine.state.queue.entries, id)
+    if (job === undefined) this.#settle(id, job, 'it was never added, or was removed by `remove` or by the `retention`', asking)
+    else if (isFinished(job)) this.#settle(id, job)
   }
 
   #settle(id: string, job: Job | undefined, whyMissing?: string, only?: readonly Waiter[]): void {

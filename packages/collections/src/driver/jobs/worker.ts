@@ -11,7 +11,7 @@ import type { ActiveJob } from '../../types/work-queue.ts'
 import { completedBytes } from '../../wire/job-records.ts'
 import { Alarm } from '../alarm.ts'
 import type { LeaseKeeper } from '../lease-keeper.ts'
-import type { CollectionReplica } from '../replica.ts'
+import { addListener, type CollectionReplica } from '../replica.ts'
 import { JobAttempt, type AttemptOwner, HandlerJob, isFatal } from './attempt.ts'
 import { Registration } from './registration.ts'
 
@@ -82,13 +82,10 @@ export class JobWorker implements WorkLoop {
       const me = this.#registration.id
       if (before?.worker === me || after?.worker === me) this.#changed.add(id)
     }
-    this.#queue.listeners.add(onJob)
-    const stops = [
-      () => this.#queue.listeners.delete(onJob),
-      replica.onReplaced(() => this.#reviewAll()),
-      replica.listen(() => this.#planSync()),
-    ]
-    this.#ending.signal.addEventListener('abort', () => stops.forEach((stop) => stop()))
+    const { signal } = this.#ending
+    addListener(this.#queue.listeners, onJob, signal)
+    replica.onReplaced(() => this.#reviewAll(), signal)
+    replica.listen(() => this.#planSync(), signal)
   }
 
   async close(options?: { timeout?: Duration }): Promise<void> {

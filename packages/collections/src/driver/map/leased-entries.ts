@@ -4,12 +4,11 @@ import type { EntryChange, HistoryListener } from '../../logic/map/history.ts'
 import type { KeyWrite } from '../../machines/map/arguments.ts'
 import type { MapEntries } from '../../machines/map/entries.ts'
 import type { Committed, Version } from '../../types/index.ts'
-import { isTransient, type Lease, type LeaseKeeper } from '../lease-keeper.ts'
-import type { CollectionReplica } from '../replica.ts'
+import type { Lease, LeaseKeeper } from '../lease-keeper.ts'
+import { addListener, type CollectionReplica } from '../replica.ts'
 
 /** Limits of one `reinsert` command. A single larger entry is sent alone. */
 const [BATCH_ENTRIES, BATCH_BYTES] = [1_024, 1024 * 1024]
-const RETRY_MS = 100
 /** Number of its ended leases that a handle remembers. An entry that an older one still holds is not inserted again. */
 const MAX_ENDED = 32
 
@@ -52,13 +51,8 @@ export class LeasedEntries<K, V> implements HistoryListener<V> {
     this.#entries = replica.machine.state
     this.#keeper = keeper
     this.#closed = closed
-    const { listeners } = this.#entries.history
-    listeners.add(this)
-    const stop = replica.onReplaced((cause) => cause !== 'superseded' && this.#reread())
-    closed.addEventListener('abort', () => {
-      listeners.delete(this)
-      stop()
-    })
+    addListener(this.#entries.history.listeners, this, closed)
+    replica.onReplaced((cause) => cause !== 'superseded' && this.#reread(), closed)
   }
 
   needs(id: string): boolean {
@@ -178,21 +172,16 @@ export class LeasedEntries<K, V> implements HistoryListener<V> {
   async #reinsert(): Promise<void> {
     const replica = this.#replica
     const wait = { signal: this.#closed }
-    for (let pause = 0; this.#lost.size > 0;) {
-      try {
-        await sleep(replica.clock, pause, wait)
-        await replica.until(() => replica.isOnline, wait)
-        // The new lease is confirmed after all earlier calls of this node, so their effects on the entries are known then.
-        const lease = this.#take()
-        await lease.ready()
-        await sleep(replica.clock, 0, wait)
-        while (this.#lost.size > 0 && lease.isValid) await this.#sendBatch(lease)
-        pause = 0
-      } catch (error) {
-        pause = RETRY_MS
-        if (!isTransient(error) && !MosaikError.is(error, 'ERR_LEASE_LOST')) this.#giveUp(error)
-      }
+    const attempt = async (): Promise<void> => {
+      await sleep(replica.clock, 0, wait)
+      await replica.until(() => replica.isOnline, wait)
+      // The new lease is confirmed after all earlier calls of this node, so their effects on the entries are known then.
+      const lease = this.#take()
+      await lease.ready()
+      await sleep(replica.clock, 0, wait)
+      while (this.#lost.size > 0 && lease.isValid) await this.#sendBatch(lease)
     }
+    while (this.#lost.size > 0) await replica.retry(attempt, this.#closed).catch((error: unknown) => this.#giveUp(error))
     this.#reinserting = undefined
   }
 
