@@ -6,6 +6,10 @@ export interface Method {
   readonly apply: (...args: readonly unknown[]) => unknown
   /** How readers learn of the command. See `method`, `customMethod` and `housekeepingMethod`. */
   readonly reporting: 'automatic' | 'custom' | 'housekeeping'
+  /** The group's level from which all members know the command in its full form. See `atLevel` and `extended`. */
+  readonly level?: number
+  /** Number of arguments in the form that members know below `level`. Undefined if there is no such form. */
+  readonly olderLength?: number
 }
 
 type Arguments<A extends readonly unknown[]> = { readonly [I in keyof A]: Argument<A[I]> }
@@ -23,4 +27,17 @@ export function customMethod<A extends readonly unknown[]>(args: Arguments<A>, a
 /** Like `customMethod`, but `version` changes only if `apply` calls `CommandScope.publish` or `CommandScope.touch`. */
 export function housekeepingMethod<A extends readonly unknown[]>(args: Arguments<A>, apply: (...args: A) => unknown): Method {
   return { ...method(args, apply), reporting: 'housekeeping' }
+}
+
+/** Marks a command that members know only from a level on. Its calls wait until the group has that level. */
+export function atLevel(level: number, method: Method): Method {
+  return { ...method, level }
+}
+
+/**
+ * Marks a command that had only its first `olderLength` arguments before level 2. A group below that level sends it in
+ * the older form, for which `apply` gets undefined as the other arguments.
+ */
+export function extended(method: Method, olderLength: number): Method {
+  return { ...method, level: 2, olderLength }
 }
