@@ -46,7 +46,7 @@ function entryPointsOf(root: string): readonly EntryPoint[] {
       }
       if (about.private === true) return []
       return Object.entries(about.exports ?? {}).flatMap(([entryPoint, to]) =>
-        typeof to === 'string'
+        typeof to === 'string' || entryPoint === './internal'
           ? []
           : [{ name: about.name + entryPoint.slice(1), source: join(root, path, '..', to['@mosaik/source'] ?? '') }],
       )

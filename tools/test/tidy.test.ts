@@ -83,10 +83,10 @@ describe.each(packages)('%s', (folder) => {
 describe('the package mosaik', () => {
   const about = manifest('.')
 
-  it('has every entry point of every package, and their version', () => {
+  it('has every public entry point of every package, and their version', () => {
     const entryPoints = packages.flatMap((folder) =>
       Object.entries(manifest(folder).exports ?? {}).flatMap(([entryPoint, target]) => {
-        if (typeof target === 'string') return []
+        if (typeof target === 'string' || entryPoint === './internal') return []
         const path = posix.join(folder.replace(/^packages\//, '').replace(/^node$/, '.'), entryPoint)
         return [[path === '.' ? path : `./${path}`, `./${posix.join(folder, target['@mosaik/source'] ?? '')}`]]
       }),

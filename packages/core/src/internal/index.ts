@@ -1,0 +1,16 @@
+/**
+ * Helpers that Mosaik's packages share. They may change in any release, and the package `mosaik` does not export them.
+ *
+ * ```ts
+ * import { renderError } from '@mosaik/core/internal'
+ *
+ * console.log(renderError(new Error('fetch failed', { cause: 'no route' })).message)
+ * ```
+ *
+ * @module
+ */
+export { bindContext, withoutContext } from '../async/context.ts'
+export { renderError } from '../log/render-error.ts'
+export type { RenderedError } from '../log/render-error.ts'
+export { timeSlice } from '../time/time-slice.ts'
+export type { TimeSlice } from '../time/time-slice.ts'
