@@ -12,13 +12,14 @@ import {
   type StoreId,
   warnUnknownOptions,
 } from '@mosaik/core'
+import { allPending } from '@mosaik/core/internal'
 import type { Group, Groups, JoinOptions, LogStore, Preference } from '@mosaik/raft'
 import { type Definition, type CollectionDefinitionParts, partsOf } from './definition.ts'
 import { DisplacedLog, type DisplacedSummary } from './driver/displaced-values.ts'
 import { Housekeeper } from './driver/housekeeper.ts'
 import { ReplicaMetrics } from './driver/metrics.ts'
 import { CollectionReplica } from './driver/replica.ts'
-import { CollectionHandle } from './handles/collection.ts'
+import { CollectionHandle, WORK_LOOP_CLOSE_MS } from './handles/collection.ts'
 import type { CollectionKind, CollectionMachine, CollectionCommand, CollectionReply } from './machines/index.ts'
 import type { CollectionDetails, CollectionOptions, Version, WorkQueueOptions } from './types/index.ts'
 
@@ -93,13 +94,26 @@ export interface Collections extends AsyncDisposable {
   /** Describes every collection that this node has open. */
   describe(): readonly CollectionDescription[]
   /**
-   * The first step of closing: lets work loops end, and ends all leases, in about `timeout` ms. Returns undefined if
-   * there is nothing to wait for.
+   * The first step of closing: work loops take nothing new, and their handlers get at most `timeout` ms.
+   *
+   * @category Internal
+   */
+  windDown?(timeout: number): void
+  /**
+   * The second step of closing: ends all work loops, and aborts the handlers that still run after `timeout` ms. Everything
+   * else stays open. Returns undefined if there is nothing to wait for.
+   *
+   * @category Internal
+   */
+  drain?(timeout: number): Promise<void> | undefined
+  /**
+   * The third step of closing: drains unless that has begun, and ends all leases. Returns undefined if there is nothing to
+   * wait for.
    *
    * Internal: shared by Mosaik's packages; programs should not need it.
    */
   finish?(timeout: number): Promise<void> | undefined
-  /** Closes every handle. Idempotent. */
+  /** Gives the running handlers of jobs and topics 4 s to finish, and then closes every handle. Idempotent. */
   close(): Promise<void>
 }
 
@@ -145,6 +159,11 @@ class NodeCollections implements Collections {
   readonly #shared = new Map<GroupId, Shared>()
   readonly #handles = new Set<Closable>()
   readonly #closing = createClosing()
+  /** Monotonic time until which handlers may run. Undefined until the node or its collections begin to close. */
+  #drainBy: number | undefined
+  #isDraining = false
+  /** True once no handler can need another handle. */
+  #isFinished = false
 
   constructor(groups: Groups) {
     this.#groups = groups
@@ -173,9 +192,23 @@ class NodeCollections implements Collections {
     }))
   }
 
+  windDown(timeout: number): void {
+    this.#drainBy = this.#groups.endpoint.clock.monotonic() + timeout
+    for (const handle of [...this.#handles]) CollectionHandle.windDown(handle, timeout)
+  }
+
+  drain(timeout: number): Promise<void> | undefined {
+    this.#drainBy = this.#groups.endpoint.clock.monotonic() + timeout
+    this.#isDraining = true
+    return allPending([...this.#handles].map((handle) => CollectionHandle.drain(handle, timeout)))
+  }
+
   finish(timeout: number): Promise<void> | undefined {
-    const pending = [...this.#handles].flatMap((handle) => CollectionHandle.finish(handle, timeout) ?? [])
-    return pending.length === 0 ? undefined : Promise.all(pending).then(() => {})
+    const endLeases = (): Promise<void> | undefined => {
+      this.#isFinished = true
+      return allPending([...this.#handles].map((handle) => CollectionHandle.finish(handle)))
+    }
+    return (this.#isDraining ? undefined : this.drain(timeout))?.then(endLeases) ?? endLeases()
   }
 
   close(): Promise<void> {
@@ -187,6 +220,10 @@ class NodeCollections implements Collections {
   }
 
   async #close(): Promise<void> {
+    // The handlers of one collection may use any other, so all of them end before the first handle closes.
+    const drained = this.#isFinished ? undefined : this.drain(this.#drainTimeout())
+    if (drained !== undefined) await drained
+    this.#isFinished = true
     await Promise.all([...this.#handles].map((handle) => handle.close()))
     opened.delete(this.#groups)
   }
@@ -196,7 +233,7 @@ class NodeCollections implements Collections {
     const { id, name } = definition
     const isWriter = role === 'writer'
     const usual: Preference = isWriter ? 'normal' : 'observer'
-    if (this.#closing.hasBegun) throw new MosaikError('ERR_CLOSED', 'the collections of this node are closed')
+    if (this.#isFinished) throw new MosaikError('ERR_CLOSED', 'the collections of this node are closed')
     const { storage = parts.joining.storage, preference = usual, retention, quorum } = check.options('options', options)
     const { logger } = this.#groups.endpoint
     warnUnknownOptions(logger, withNames(TYPES, parts.typeNames, true), parts.named)
@@ -228,8 +265,20 @@ class NodeCollections implements Collections {
         shared.replica.publicName,
       )
     const saveTime = (): Promise<void> | undefined => shared.housekeeper?.saveTime()
-    const handle = parts[role]({ id, name, replica: shared.replica, isWriter, leaseTimeout, release, readAfterClose, saveTime })
+    const drainTimeout = (): number => this.#drainTimeout()
+    const handle = parts[role]({
+      id,
+      name,
+      replica: shared.replica,
+      isWriter,
+      leaseTimeout,
+      release,
+      readAfterClose,
+      saveTime,
+      drainTimeout,
+    })
     this.#handles.add(handle as Closable)
+    if (this.#drainBy !== undefined) CollectionHandle.windDown(handle as Closable, 0)
     return handle
   }
 
@@ -293,6 +342,10 @@ class NodeCollections implements Collections {
     const shared: Shared = { definition, options, replica, types, housekeeper, details, handles: 0 }
     this.#shared.set(group.id, shared)
     return shared
+  }
+
+  #drainTimeout(): number {
+    return this.#drainBy === undefined ? WORK_LOOP_CLOSE_MS : Math.max(0, this.#drainBy - this.#groups.endpoint.clock.monotonic())
   }
 
   #logger(): Logger {

@@ -38,6 +38,7 @@ class NodeFunctions implements Functions {
   readonly #isolated: Isolation = AsyncLocalStorage.snapshot()
   /** Created at first use, so that a node without functions pays nothing for them. */
   #sides: Sides | undefined
+  #isDraining = false
   #areHandlersClosed = false
 
   constructor(discovery: Discovery, options: FunctionsOptions | undefined) {
@@ -52,7 +53,7 @@ class NodeFunctions implements Functions {
   }
 
   serve(definition: unknown, implementation: (input: never, call: never) => unknown, options?: HandlerOptions): FunctionHandler {
-    if (this.#closing.hasBegun) throw closed('serve a function')
+    if (this.#isDraining) throw closed('serve a function')
     const parts = this.#partsOf(definition, HANDLER_NAMES, options)
     const checked = check.callback('implementation', implementation ?? null) as Implementation
     const settings = handlerSettings(parts.defaults, options)
@@ -71,6 +72,12 @@ class NodeFunctions implements Functions {
     return this.#sides === undefined ? [] : [...this.#sides.handlers.describe(), ...this.#sides.callers.describe()]
   }
 
+  drain(): Promise<void> | undefined {
+    if (!this.#isDraining) this.#discovery.endpoint.unhandle(FUNCTIONS_PROTOCOL)
+    this.#isDraining = true
+    return this.#sides?.handlers.drain()
+  }
+
   async close(options?: { timeout?: Duration }): Promise<void> {
     const timeout = drainTimeout(options)
     await this.#closing.run(() => this.#close(timeout))
@@ -82,8 +89,8 @@ class NodeFunctions implements Functions {
 
   async #close(timeout: number): Promise<void> {
     const sides = this.#sides
-    this.#discovery.endpoint.unhandle(FUNCTIONS_PROTOCOL)
-    if (sides !== undefined) await sides.handlers.close(timeout)
+    const drained = this.drain()
+    if (sides !== undefined) await sides.handlers.close(timeout, drained)
     this.#areHandlersClosed = true
     if (sides === undefined) return
     sides.following.abort(closed('follow the catalog'))

@@ -154,9 +154,15 @@ export interface Functions extends AsyncDisposable {
    */
   readonly isUsed: boolean
   /**
+   * The first step of closing: takes no further calls from other nodes. Resolves when the calls that are running now have
+   * ended, and returns undefined if there are none.
+   *
+   * @category Internal
+   */
+  drain?(): Promise<void> | undefined
+  /**
    * Closes all handlers, and then all callers. Running calls get `timeout` (default 4 s) to finish, and delivering the
-   * last replies may take 0.5 s more. Running calls can still call this node's own functions.
-   * `network.close()` begins with this step. Idempotent.
+   * last replies may take 0.5 s more. Running calls can still call this node's own functions. Idempotent.
    */
   close(options?: { timeout?: Duration }): Promise<void>
 }

@@ -1,5 +1,7 @@
 import { check, deadline, MosaikError } from '@mosaik/core'
 import { onStopSignal } from '@mosaik/core/system'
+import { MAX_CLOSE_TIMEOUT } from './options.ts'
+import { CLOSE_RESERVE_MS, stopTakingWork } from './shutdown.ts'
 import type { CloseOnSignalOptions, Network } from './types.ts'
 
 const DEFAULT_TIMEOUT_MS = 10_000
@@ -19,7 +21,7 @@ export class SignalCloser {
   constructor(options: true | CloseOnSignalOptions) {
     const { drain, timeout } = options === true ? ({} as CloseOnSignalOptions) : check.options('closeOnSignal', options)
     this.#drain = check.callback('closeOnSignal.drain', drain)
-    this.#timeout = check.duration('closeOnSignal.timeout', timeout ?? DEFAULT_TIMEOUT_MS, { max: '10m' })
+    this.#timeout = check.duration('closeOnSignal.timeout', timeout ?? DEFAULT_TIMEOUT_MS, { max: MAX_CLOSE_TIMEOUT })
   }
 
   watch(network: Network): void {
@@ -30,13 +32,17 @@ export class SignalCloser {
     this.#unregister = onStopSignal(async (willExit) => {
       this.isDraining = true
       this.willExit = willExit
+      const beganAt = clock.monotonic()
+      void stopTakingWork(network, timeout)
       try {
         await deadline(clock, timeout, () => Promise.try(() => this.#drain?.()), late)
       } catch (error) {
         logger.error('closeOnSignal.drain has failed, and the network closes now: %o', error)
         throw error
       } finally {
-        await network.close({ timeout })
+        // Even after a `drain` that has used up the time, the node hands back its jobs and leaves its groups.
+        const left = timeout - (clock.monotonic() - beganAt)
+        await network.close({ timeout: Math.max(left, Math.min(timeout, CLOSE_RESERVE_MS)) })
       }
     })
   }

@@ -9,16 +9,9 @@ import { createGroups } from '@mosaik/raft'
 import { createStreams } from '@mosaik/streams'
 import { closeTimeout, groupsOptions, inspectorOptions } from './options.ts'
 import { untilReady, whyNotReady } from './readiness.ts'
+import { type Layers, shutDown } from './shutdown.ts'
 import type { Network, NetworkOptions } from './types.ts'
 
-/**
- * Maximum time that `close` reserves for notifying peers and closing connections, ms. These steps come after the groups
- * have closed, so the groups may not use up the whole close timeout. The reserve is a fifth of that timeout, up to this
- * value.
- */
-const GOODBYE_MS = 1_000
-
-type Layers = Pick<Network, 'discovery' | 'streams' | 'functions' | 'groups' | 'collections'> & { readonly inspector: Disposable }
 type LayerOptions = Pick<NetworkOptions, 'discovery' | 'streams' | 'functions' | 'groups' | 'quorum' | 'inspect' | 'signal'>
 
 /**
@@ -59,7 +52,7 @@ export async function buildNetwork(endpoint: Endpoint, options: LayerOptions, li
     const timeoutMs = closeTimeout(closeOptions?.timeout)
     await closing.run(() => {
       ended.abort(new MosaikError('ERR_CLOSED', 'the network was closed'))
-      return shutDown(layers, timeoutMs, () => (warnsOnRead = true), lifecycle)
+      return shutDown(layers, timeoutMs, () => (warnsOnRead = true), lifecycle?.onClosed)
     })
   }
   const reasons = (): readonly string[] =>
@@ -113,37 +106,6 @@ export async function buildNetwork(endpoint: Endpoint, options: LayerOptions, li
   }
 }
 
-/** Closes the layers from the top down. Calls `onDrained` once no function's implementation can need them any more. */
-async function shutDown(layers: Layers, timeoutMs: number, onDrained: () => void, lifecycle: Lifecycle | undefined): Promise<void> {
-  const { discovery, streams, functions, groups, collections, inspector } = layers
-  const { endpoint } = discovery
-  const deadlineAt = endpoint.clock.monotonic() + timeoutMs
-  // Returns the time left until the deadline of `close`, in ms. Each step below waits at most this long.
-  //
-  // So streams, collections or groups that are still closing at the deadline do not hold up the later steps.
-  // Discovery and the endpoint are then shut down anyway, which cuts off any connections still in use.
-  const left = (): number => Math.max(1, deadlineAt - endpoint.clock.monotonic())
-  inspector[Symbol.dispose]()
-  const drained = functions.close({ timeout: Math.max(0, timeoutMs - GOODBYE_MS) })
-  let restMs = timeoutMs
-  if (functions.isUsed) {
-    await atMost(endpoint, left(), drained)
-    restMs = left()
-  }
-  // Work loops and leases need their groups, so they end first. They leave time for the members to hand over.
-  const finishMs = Math.max(restMs / 2, restMs - 2 * GOODBYE_MS)
-  const finished = collections.finish?.(Math.max(finishMs / 2, finishMs - GOODBYE_MS / 2))
-  if (finished !== undefined) {
-    await atMost(endpoint, finishMs, finished)
-    restMs = left()
-  }
-  onDrained()
-  const leaving = [streams.close(), collections.close(), groups.close({ timeout: restMs - Math.min(restMs / 5, GOODBYE_MS) })]
-  await Promise.all(leaving.map((work) => atMost(endpoint, left(), work)))
-  for (const layer of [discovery, endpoint]) await atMost(endpoint, left(), layer.close())
-  if (lifecycle !== undefined) await atMost(endpoint, Math.max(left(), GOODBYE_MS), lifecycle.onClosed())
-}
-
 /**
  * Returns a promise that rejects with `error`, with one exception.
  *
@@ -175,20 +137,4 @@ async function upperLayers(
     for (const layer of opened) await layer[Symbol.asyncDispose]()
     throw error
   }
-}
-
-/**
- * Resolves when `work` settles or after `ms`, whichever is first. A failure is only logged, because closing must
- * continue.
- */
-function atMost(endpoint: Endpoint, ms: number, work: Promise<void>): Promise<void> {
-  return new Promise((resolve) => {
-    const cancel = endpoint.clock.after(ms, resolve)
-    work
-      .catch((error: unknown) => endpoint.logger.warn('error while closing the network: %o', error))
-      .finally(() => {
-        cancel()
-        resolve()
-      })
-  })
 }

@@ -6,6 +6,7 @@ import type { GroupsOptions } from '@mosaik/raft'
 import type { CloseOnSignalOptions, NetworkOptions } from './types.ts'
 
 const DEFAULT_CLOSE_MS = 5_000
+export const MAX_CLOSE_TIMEOUT = '24h'
 const QUORUM = { min: 1, max: 255, default: undefined }
 
 /** The option names that `createNetwork` knows. Each subsystem checks its own nested options. */
@@ -34,7 +35,7 @@ export const NETWORK: OptionNames = optionNames<NetworkOptions>('createNetwork',
 })
 
 export function closeTimeout(timeout: Duration | undefined): number {
-  return check.duration('timeout', timeout, { min: 0, max: 600_000, default: DEFAULT_CLOSE_MS })
+  return check.duration('timeout', timeout, { min: 0, max: MAX_CLOSE_TIMEOUT, default: DEFAULT_CLOSE_MS })
 }
 
 /** Adds the network's `quorum` to the `groups` options, unless those options set their own `quorum`. */

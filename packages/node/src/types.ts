@@ -17,8 +17,8 @@ export interface CloseOnSignalOptions {
    */
   drain?: () => unknown
   /**
-   * Time limit for `drain`. Closing the network, which follows, gets the same amount of time again. At most 10 min;
-   * default 10 s.
+   * Time limit from the signal until the network has closed. `drain` and the running handlers share it. If `drain` uses
+   * all of it, closing takes up to 1 s more. At most 24 h; default 10 s.
    */
   timeout?: Duration
 }
@@ -63,9 +63,9 @@ export interface NetworkOptions {
   /**
    * Whether the node shuts down gracefully on SIGTERM or SIGINT. Default false.
    *
-   * On such a signal, the node reports that it is not ready, runs the `drain` callback of `CloseOnSignalOptions`, and
-   * closes the network. It then exits the process. If the program has its own listener for the signal, the node leaves
-   * the exit to the program.
+   * On such a signal, the node reports that it is not ready, and takes no new calls, jobs or topic entries. It runs the
+   * `drain` callback of `CloseOnSignalOptions`, closes the network, and exits the process. If the program has its own
+   * listener for the signal, the node leaves the exit to the program.
    *
    * A second signal ends the process at once.
    */
@@ -177,10 +177,12 @@ export interface Network extends AsyncDisposable {
    * Closes this node: delivers the data already sent, leaves all groups, notifies the peers and releases all resources.
    * Pending calls reject with `ERR_CLOSED`. Idempotent.
    *
-   * Closing takes at most `timeout` (default 5 s, at most 10 min), even if peers do not respond. Groups use that time
+   * Closing takes at most `timeout` (default 5 s, at most 24 h), even if peers do not respond. Groups use that time
    * to hand over their leadership and state to the remaining members, so a large state needs a longer timeout.
    *
-   * Running calls of this node's functions may finish first. They get all but the last second of `timeout`.
+   * The node takes no new calls, jobs or topic entries. Running handlers finish first, and can still use the whole
+   * network. They get all but the last second of `timeout`, and at least half of it. After that their signals abort, and
+   * their jobs wait again without losing an attempt.
    */
   close(options?: { readonly timeout?: Duration }): Promise<void>
 }

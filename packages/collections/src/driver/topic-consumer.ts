@@ -18,6 +18,8 @@ const MAX_RETRY_MS = 60_000
 const CLAIM_AGAIN_MS = 50
 /** Minimum time that `close` waits for the cursor to be stored, ms. */
 const LAST_STORE_MS = 1_000
+/** Longest wait for that, however long the timeout of `close` is, ms. */
+const MAX_LAST_STORE_MS = 4_000
 /** A command about the cursor waits for a leader as long as its lease lasts. */
 const NO_TIMEOUT_MS = 2 ** 40
 
@@ -254,6 +256,7 @@ export class TopicConsumer<T> implements WorkLoop {
     let isReleased = false
     const released = this.#release().then(() => ((isReleased = true), this.#wake()))
     const earliest = this.#now() + LAST_STORE_MS
+    this.#closeBy = Math.min(this.#closeBy, this.#now() + MAX_LAST_STORE_MS)
     const isPointless = (): boolean => replica.signal.aborted || (this.#turn === undefined && !replica.group.isOnline)
     await this.#until(() => isReleased || isPointless() || this.#hasPassed(Math.max(earliest, this.#closeBy)))
     // If the leader is slow to answer, the release continues after `close` has returned.

@@ -61,7 +61,7 @@ export class LocksWriterHandle extends LocksReaderHandle implements LocksWriter 
       mayWait,
       signal,
     }
-    this.assertActive()
+    this.assertLeasable()
     this.#requests ??= new LockRequests(this.replica, this.leases, this.closed)
     return await this.#requests.acquire(asked)
   }

@@ -40,3 +40,9 @@ export function createClosing(): Closing {
   }
   return closing
 }
+
+/** Like `Promise.all` for steps that return undefined if they have nothing to wait for. Returns undefined if all did. */
+export function allPending(steps: readonly (Promise<void> | undefined)[]): Promise<void> | undefined {
+  const pending = steps.filter((step) => step !== undefined)
+  return pending.length === 0 ? undefined : Promise.all(pending).then(() => {})
+}

@@ -9,6 +9,7 @@
  *
  * @module
  */
+export { allPending } from '../async/closing.ts'
 export { bindContext, withoutContext } from '../async/context.ts'
 export { renderError } from '../log/render-error.ts'
 export type { RenderedError } from '../log/render-error.ts'

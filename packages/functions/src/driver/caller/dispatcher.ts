@@ -22,7 +22,7 @@ export interface DispatcherHost {
   readonly timeout: number
   readonly aborts: AbortTracker<OutgoingCall>
   readonly pending: { calls: number; bytes: number }
-  readonly local: { isDraining(id: FunctionId): boolean }
+  readonly local: { readonly isClosing: boolean; isDraining(id: FunctionId): boolean }
   nodeOf(peerId: PeerId): HandlerNode
 }
 
@@ -64,6 +64,10 @@ export class CallDispatcher implements CallOwner, RouteEvents {
 
   get isDraining(): boolean {
     return this.#host.local.isDraining(this.parts.id)
+  }
+
+  get isClosing(): boolean {
+    return this.#host.local.isClosing
   }
 
   assertOpen(): void {

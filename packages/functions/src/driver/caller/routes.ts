@@ -22,8 +22,10 @@ export interface RouteWish {
 export interface RouteEvents {
   /** Whether any call waits for a handler. */
   readonly hasWaiting: boolean
-  /** Whether this node is closing, and serves the function only for its running calls. */
+  /** Whether this node is closing, and serves the function only for its running work. */
   readonly isDraining: boolean
+  /** Whether only calls still run on this closing node. Before that, any call may come from a job or other running work. */
+  readonly isClosing: boolean
   /** Called when waiting calls may have to go to other handlers than before. */
   onChange(): void
   /** Called when a handler can take calls again. */
@@ -204,7 +206,8 @@ export class CallRoutes {
   /** Returns the only handler that the call may go to. Returns undefined if there is none, or if any will do. */
   pinned({ peer, keyHash, isNested }: RouteWish): CallRoute | undefined {
     const last = this.#lastResort
-    if (last !== undefined && isNested && (peer === undefined ? this.eligible.length === 0 : peer === last.peerId)) return last
+    const mayStay = last !== undefined && (isNested || !this.events.isClosing)
+    if (mayStay && (peer === undefined ? this.eligible.length === 0 : peer === last.peerId)) return last
     if (keyHash !== undefined) return ownerOfKey(this.eligible, keyHash)
     return peer === undefined ? undefined : this.eligible.find(({ peerId }) => peerId === peer)
   }

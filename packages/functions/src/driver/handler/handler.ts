@@ -35,8 +35,10 @@ export class ServedFunction implements FunctionHandler, RunOwner {
   readonly #metrics: MetricsScope
   readonly #meters: Readonly<Record<'active' | 'inflight', Gauge> & Record<'accepted' | 'completed' | 'failed', Counter>>
   readonly #rejected = new Map<string, Counter>()
-  /** Ends the wait of `close`. */
-  #onDrained: (() => void) | undefined
+  /** Number of calls that have started. */
+  #started = 0
+  /** The waits of `untilEnded`, each with the serial of its last call and the number of its calls that still run. */
+  readonly #waits: { readonly last: number; running: number; readonly resolve: () => void }[] = []
 
   constructor(
     context: FunctionsContext,
@@ -78,10 +80,17 @@ export class ServedFunction implements FunctionHandler, RunOwner {
     return this.settings.concurrency - this.tally.inflight
   }
 
-  onStarted(): void {
+  onStarted(): number {
     this.tally.inflight++
     this.#meters.inflight.add(1)
     this.#meters.accepted.add()
+    return ++this.#started
+  }
+
+  /** Resolves when the calls that are running now have ended or are cut off. Returns undefined if there are none. */
+  untilEnded(): Promise<void> | undefined {
+    const running = this.tally.inflight
+    return running === 0 ? undefined : new Promise((resolve) => this.#waits.push({ last: this.#started, running, resolve }))
   }
 
   onRefused({ name }: CloseReason): void {
@@ -93,12 +102,12 @@ export class ServedFunction implements FunctionHandler, RunOwner {
     counter.add()
   }
 
-  onEnded(code: string, ms: number, caller: PeerId): void {
+  onEnded(serial: number, code: string, ms: number, caller: PeerId): void {
     const counter = this.tally.ended(code, ms, caller) ? this.#meters.completed : this.#meters.failed
     counter.add()
     this.#meters.inflight.add(-1)
     this.#host.onRoom(this.id)
-    if (this.tally.inflight === 0) this.#onDrained?.()
+    for (const wait of this.#waits) if (serial <= wait.last && --wait.running === 0) wait.resolve()
   }
 
   logFailure(caller: PeerId, error: unknown): void {
@@ -122,7 +131,7 @@ export class ServedFunction implements FunctionHandler, RunOwner {
       const timeoutMs = this.#timeoutOf(options)
       if (this.tally.inflight > 0) {
         const cancel = this.context.clock.after(timeoutMs, () => this.cutOff())
-        await new Promise<void>((resolve) => (this.#onDrained = resolve))
+        await this.untilEnded()
         cancel()
       }
       this.#metrics.close()
@@ -143,7 +152,7 @@ export class ServedFunction implements FunctionHandler, RunOwner {
         inflight,
       )
     this.#host.stopRuns(this)
-    this.#onDrained?.()
+    for (const { resolve } of this.#waits) resolve()
   }
 
   /** An invalid timeout is only logged, because `close` never rejects. */

@@ -1,4 +1,5 @@
 import { type ByteStream, CloseReasons, createInboundGate, createLink, type FunctionId, MosaikError } from '@mosaik/core'
+import { allPending } from '@mosaik/core/internal'
 import type { HandlerSettings } from '../../config.ts'
 import type { FunctionParts } from '../../define.ts'
 import type { FunctionDescription } from '../../types.ts'
@@ -34,13 +35,17 @@ export class NodeHandlers implements HandlerRegistry, HandlerHost {
   readonly #queues = new Map<FunctionId, RoomQueue>()
   /** While draining, the handlers take calls only from this node, so that running calls can make further ones. */
   #phase: 'open' | 'draining' | 'closed' = 'open'
-  /** Called during the drain whenever a call has ended. */
-  #onCallEnded: (() => void) | undefined
+  /** Monotonic time at which `close` aborts the links. */
+  #endsAt = Infinity
 
   /** `onChange` is called when this node has begun or ceased to serve a function. */
   constructor(context: FunctionsContext, onChange: () => void) {
     this.#context = context
     this.#onChange = onChange
+  }
+
+  get isClosing(): boolean {
+    return this.#endsAt !== Infinity
   }
 
   serve(parts: FunctionParts, implementation: Implementation, settings: HandlerSettings): ServedFunction {
@@ -99,7 +104,6 @@ export class NodeHandlers implements HandlerRegistry, HandlerHost {
 
   /** Makes an offer at the end of this event-loop iteration, so that one offer covers all calls that end in it. */
   onRoom(id: FunctionId): void {
-    this.#onCallEnded?.()
     const queue = this.#queues.get(id)
     if (queue === undefined || queue.isScheduled) return
     queue.isScheduled = true
@@ -120,37 +124,35 @@ export class NodeHandlers implements HandlerRegistry, HandlerHost {
     for (const link of this.#links) link.stopRuns(handler)
   }
 
-  /** Closes all handlers. Resolves when their calls have ended and the replies have been delivered. */
-  async close(timeout: number): Promise<void> {
+  /** See `Functions.drain`. It ignores later calls, because a program that keeps calling its own node is never idle. */
+  drain(): Promise<void> | undefined {
+    if (this.#phase === 'open') {
+      this.#phase = 'draining'
+      for (const link of this.#links) if (!link.isLocal) link.goodbye(this.#lingerMs)
+      for (const handler of this.#handlers.values()) handler.withdraw()
+      this.#onChange()
+    }
+    return allPending([...this.#handlers.values(), ...this.#leaving.keys()].map((handler) => handler.untilEnded()))
+  }
+
+  /** Closes all handlers after `drained`. Resolves when their calls have ended and the replies have been delivered. */
+  async close(timeout: number, drained: Promise<void> | undefined): Promise<void> {
     const { clock } = this.#context
-    const endsAt = clock.monotonic() + timeout + LAST_REPLIES_MS
-    const lingerMs = (): number => Math.min(endsAt - clock.monotonic(), LINGER_MS)
+    this.#endsAt = clock.monotonic() + timeout + LAST_REPLIES_MS
     const abortLinks = (): void => this.#links.forEach(({ frames }) => frames.link.abort(CloseReasons.GracefulShutdown))
-    const cancel = clock.after(timeout + LAST_REPLIES_MS, abortLinks)
-    this.#phase = 'draining'
-    for (const link of this.#links) if (!link.isLocal) link.goodbye(lingerMs)
-    for (const handler of this.#handlers.values()) handler.withdraw()
-    this.#onChange()
-    await this.#untilIdle(timeout)
+    const late = Promise.withResolvers<void>()
+    const timers = [clock.after(timeout, late.resolve), clock.after(timeout + LAST_REPLIES_MS, abortLinks)]
+    await Promise.race([drained, late.promise])
     this.#phase = 'closed'
-    for (const link of this.#links) if (link.isLocal) link.goodbye(lingerMs)
+    for (const link of this.#links) if (link.isLocal) link.goodbye(this.#lingerMs)
+    await Promise.race([this.drain(), late.promise]) // the calls that this node has made meanwhile
     for (const handler of this.#handlers.values()) void handler.close()
     for (const handler of this.#leaving.keys()) handler.cutOff()
     await Promise.all([...this.#leaving.values(), ...Array.from(this.#links, (link) => link.closed)])
-    cancel()
+    for (const cancel of timers) cancel()
   }
 
-  /** Resolves when no call is running, or after `timeout`. */
-  async #untilIdle(timeout: number): Promise<void> {
-    const handlers = [...this.#handlers.values(), ...this.#leaving.keys()]
-    const { promise, resolve } = Promise.withResolvers<void>()
-    const cancel = this.#context.clock.after(timeout, resolve)
-    this.#onCallEnded = () => (handlers.every(({ tally }) => tally.inflight === 0) ? resolve() : undefined)
-    this.#onCallEnded()
-    await promise
-    this.#onCallEnded = undefined
-    cancel()
-  }
+  readonly #lingerMs = (): number => Math.min(this.#endsAt - this.#context.clock.monotonic(), LINGER_MS)
 
   /** Offers the free places to the link that has waited longest. An offer to all links would let the nearest always win. */
   #offer(id: FunctionId, queue: RoomQueue): void {

@@ -139,7 +139,6 @@ export class InboundCallLink implements RunLink {
     }
     const run = new CallRun(handler, this, view, frame)
     this.#runs.set(frame.call, run)
-    handler.onStarted()
     run.start(input)
   }
 

@@ -19,8 +19,10 @@ export interface RunOwner {
   readonly parts: FunctionParts
   readonly implementation: Implementation
   readonly tally: CallTally
+  /** Counts an accepted call, and returns its serial number. */
+  onStarted(): number
   /** Called once, when the implementation has ended. */
-  onEnded(code: string, ms: number, caller: PeerId): void
+  onEnded(serial: number, code: string, ms: number, caller: PeerId): void
   logFailure(caller: PeerId, error: unknown): void
 }
 
@@ -60,6 +62,7 @@ export class CallRun implements DueCall, OutgoingValue {
   /** Released when the implementation ends, because it keeps the call's metadata and the caller's entry in memory. */
   #call: RunContext | undefined
   readonly #startedAt: number
+  readonly #serial: number
   /** The type of the reply that waits to be sent, if any. */
   #unsent: ValueFrame['type'] | undefined
   /** The code under which the run is counted, once it has been stopped. */
@@ -81,6 +84,7 @@ export class CallRun implements DueCall, OutgoingValue {
     const deadline = frame.remaining === 0 ? Infinity : this.#startedAt + frame.remaining
     this.#call = new RunContext(caller, decodeMetadata(frame.metadata), clock, deadline)
     deadlines.set(this, deadline)
+    this.#serial = owner.onStarted()
   }
 
   /** Whether the implementation has ended. Its last reply may still wait to be sent. */
@@ -228,7 +232,7 @@ export class CallRun implements DueCall, OutgoingValue {
     const { clock, deadlines } = this.owner.context
     this.#call = this.#onStop = this.#wake = undefined
     deadlines.set(this, Infinity)
-    this.owner.onEnded(code, clock.monotonic() - this.#startedAt, this.#peerId)
+    this.owner.onEnded(this.#serial, code, clock.monotonic() - this.#startedAt, this.#peerId)
   }
 
   #send(type: ValueFrame['type'], bytes: Uint8Array): void {
