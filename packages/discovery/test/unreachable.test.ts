@@ -164,7 +164,8 @@ test('a process that is stopped is unreachable, and is not when it goes on', asy
   const nodes = await network(world, 10)
   const victim = nodes.pop() as Node
   world.pause(victim.endpoint)
-  await world.run(allShow(nodes, victim.id, true), { within: SHOWN_MS })
+  // Its transport still answers, so only the heartbeats notice it.
+  await world.run(allShow(nodes, victim.id, true), { within: SHOWN_MS + 10_000 })
   await world.run('20s')
   world.resume(victim.endpoint)
   await world.run(allShow(nodes, victim.id, false), { within: 5000 })

@@ -7,6 +7,10 @@ import type { Medium } from './medium.ts'
 import type { PacketOrder, SimStream, StreamConnection, StreamMessage } from './sim-stream.ts'
 import { digestBytes } from './trace.ts'
 
+/** The ways in which an end notices that its connection is lost, fastest first. */
+const LOSS_CAUSES = ['refused', 'idle', 'paused'] as const
+/** Time by which heartbeats notice a paused process later than the transport notices a dead one, ms. */
+const HEARTBEAT_LAG_MS = 10_000
 /** A gossip message with its digest and deduplication key, which are computed once for all receivers. */
 export interface GossipMessage {
   readonly data: Uint8Array
@@ -69,7 +73,7 @@ export class ConnectionEnd implements StreamConnection {
   #sentGoodbye = false
   #lastArrival = 0
   #waiting: Packet[] = []
-  #lossTimer: { readonly event: SimEvent; readonly answered: boolean } | undefined
+  #lossTimer: { readonly event: SimEvent; readonly cause: (typeof LOSS_CAUSES)[number] } | undefined
   readonly #medium: Medium
   constructor(medium: Medium, endpoint: ConnectionOwner, host: SimHost, dialled: boolean) {
     this.#medium = medium
@@ -164,12 +168,19 @@ export class ConnectionEnd implements StreamConnection {
     // connection but is still running and reachable. Such a peer rejects the next keep-alive packet, so this side
     // learns of the loss early. Otherwise this side notices only when its idle timeout expires.
     const answered = other.state === 'dead' && !isSilent && !this.#isCut()
-    if (this.#lossTimer !== undefined && (this.#lossTimer.answered || !answered)) return
+    // The transport of a paused process still answers, so only its missing heartbeats end the connection.
+    const isPaused =
+      other.host.state === 'paused' &&
+      other.state === 'alive' &&
+      !network.isBlocked(other.host, host) &&
+      !network.isBlocked(host, other.host)
+    const cause = answered ? 'refused' : isPaused ? 'paused' : 'idle'
+    if (this.#lossTimer !== undefined && LOSS_CAUSES.indexOf(this.#lossTimer.cause) <= LOSS_CAUSES.indexOf(cause)) return
     this.#cancelLossTimer()
     const detail = answered ? 'the peer has already closed it' : 'nothing arrived within the idle timeout'
-    const delayMs = answered ? this.#medium.refusedMs(host, other.host) : this.#medium.idleMs(host)
+    const delayMs = answered ? this.#medium.refusedMs(host, other.host) : this.#medium.idleMs(host) + (isPaused ? HEARTBEAT_LAG_MS : 0)
     const error = (): MosaikError => new MosaikError('ERR_CLOSED', `the connection to ${this.remotePeer} was lost: ${detail}`)
-    this.#lossTimer = { answered, event: host.after(delayMs, 'idle', () => this.die(error())) }
+    this.#lossTimer = { cause, event: host.after(delayMs, 'idle', () => this.die(error())) }
   }
 
   #isCut(): boolean {

@@ -127,7 +127,10 @@ export interface SimWorld extends AsyncDisposable {
   breakConnection(a: Endpoint, b: Endpoint): boolean
   /** Changes the path between two machines, in both directions. Omitted properties keep their values. */
   shapePath(a: Endpoint, b: Endpoint, shape: PathOptions): void
-  /** Pauses a process like `SIGSTOP`: its timers and incoming packets are deferred until `resume`. */
+  /**
+   * Pauses a process like `SIGSTOP` or a blocked event loop: its timers and incoming packets are deferred until `resume`.
+   * Its peers keep their connections 10 s longer than those to a crashed process.
+   */
   pause(endpoint: Endpoint): void
   /** Resumes a paused process. */
   resume(endpoint: Endpoint): void
