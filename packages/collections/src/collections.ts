@@ -313,7 +313,7 @@ class NodeCollections implements Collections {
     quorum?: number,
   ): Shared {
     const { types, options } = parts
-    const { id: peer, clock, prng, metrics, networkId } = this.#groups.endpoint
+    const { id: peer, connections, clock, prng, metrics, networkId } = this.#groups.endpoint
     const publicName = options.secret === undefined ? definition.name : shortId(group.id)
     const replica = new CollectionReplica({
       name: definition.name,
@@ -321,6 +321,7 @@ class NodeCollections implements Collections {
       machine,
       group,
       peer,
+      connections,
       quorum: quorum ?? this.#groups.quorum ?? 1,
       clock,
       prng,

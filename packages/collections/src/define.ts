@@ -2,7 +2,7 @@ import type { Datum, DatumWithInput, ExtraInput } from '@mosaik/core'
 import { define, type Definition } from './definition.ts'
 import { lockDetails, topicDetails } from './driver/details.ts'
 import { driveLocks, MAX_LOCK_LEASE_MS } from './driver/lock-gate.ts'
-import { driveQueue } from './driver/jobs/queue-driver.ts'
+import { driveQueue, queueDetails } from './driver/jobs/queue-driver.ts'
 import { driveMap } from './driver/map/driver.ts'
 import { CellReaderHandle, CellWriterHandle, OnceReaderHandle, OnceWriterHandle } from './handles/cell-and-once.ts'
 import { LocksReaderHandle, LocksWriterHandle } from './handles/locks.ts'
@@ -225,10 +225,10 @@ export function defineWorkQueue<T, R = void, Input = never>(
     types: [types?.data, types?.result],
     named: types,
     typeNames: ['data', 'result'],
-    optionNames: ['attempts', 'backoff', 'retention'],
+    optionNames: ['attempts', 'backoff', 'retention', 'failedRetention', 'concurrency', 'rateLimit'],
     machine: (machine) => workQueueMachine<T, R>(machine, types),
     driver: driveQueue,
-    details: ({ counts }) => ({ jobs: counts }),
+    details: queueDetails,
     reader: (context) => new WorkQueueReaderHandle(context),
     writer: (context) => new WorkQueueWriterHandle(context, settings) as WorkQueueWriter<T, R, ExtraInput<T, Input>>,
   })

@@ -31,7 +31,7 @@ it('keeps the stacks of causes and simple fields, but no attached objects', () =
 
 it('keeps the cause and the frames of a huge message', () => {
   const { message, stack } = renderError(new Error('😀'.repeat(100_000), { cause: 'disk full' }))
-  expect(message).toHaveLength(2_000)
+  expect(message).toHaveLength(4_096)
   expect(message.isWellFormed()).toBe(true)
   expect(message).toContain('disk full')
   expect(stack).toContain('render-error.test.ts')

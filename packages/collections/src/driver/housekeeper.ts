@@ -1,6 +1,7 @@
 import { TICK_LIMIT, type Timekeeper } from '../machines/time/timekeeper.ts'
 import { Alarm } from './alarm.ts'
 import { LeaseExpiry } from './lease-expiry.ts'
+import { wallTime } from './lease-keeper.ts'
 import type { CollectionReplica } from './replica.ts'
 
 /** Shortest time between two ticks, ms, unless a tick has left work undone. */
@@ -79,7 +80,7 @@ export class Housekeeper {
     const { clock, prng, group } = this.#replica
     const { timers, ages } = this.#time
     const [id, elapsed] = [prng.uint32() + 1, Math.floor(clock.monotonic() - this.#tickAt)]
-    const args = [group.term, this.#tickId, id, elapsed, timers.serial, ages?.end ?? 0]
+    const args = [group.term, this.#tickId, id, elapsed, timers.serial, ages?.end ?? 0, wallTime(clock)]
     const answered = (isApplied: boolean): void => {
       this.#plan() // notices the tick while `#sent` still names it
       this.#sent = undefined

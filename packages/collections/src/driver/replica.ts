@@ -1,5 +1,5 @@
 import { closedError, createBroadcast, mapWatch, MosaikError, sleep } from '@mosaik/core'
-import type { Broadcast, Clock, Logger, PeerId, Prng, WaitOptions, WatchSource } from '@mosaik/core'
+import type { Broadcast, Clock, Logger, PeerId, Prng, WaitOptions, Watch, WatchSource } from '@mosaik/core'
 import type { ApplyContext, CallOptions, Group, GroupEvent, LineageId } from '@mosaik/raft'
 import type { Part } from '../logic/values/element.ts'
 import { LineageGraph } from '../logic/lineage-graph.ts'
@@ -14,6 +14,8 @@ import type { ReplicaMetrics } from './metrics.ts'
 const BACKLOG = 4_096
 /** Pause before `retry` makes its next attempt, ms. */
 const RETRY_MS = 100
+/** The deadline of a command that only its signal ends, ms. */
+const NO_TIMEOUT_MS = 2 ** 40
 const NO_LINEAGE = '0'.repeat(64) as LineageId
 
 export interface ReplicaInit<State> {
@@ -28,6 +30,8 @@ export interface ReplicaInit<State> {
   readonly group: Group<CollectionCommand, unknown, unknown, CollectionReply>
   /** This node's id. */
   readonly peer: PeerId
+  /** The peers to which this node has a connection. */
+  readonly connections: Watch<ReadonlySet<PeerId>>
   /** The `quorum` with which this node has joined the group. */
   readonly quorum: number
   readonly clock: Clock
@@ -138,6 +142,10 @@ export class CollectionReplica<State> {
     return this.#init.publicName
   }
 
+  get connections(): Watch<ReadonlySet<PeerId>> {
+    return this.#init.connections
+  }
+
   get logger(): Logger {
     return this.#init.logger
   }
@@ -196,7 +204,7 @@ export class CollectionReplica<State> {
 
   /** Sends a command that may be applied twice without harm, until it has been applied. Rejects like `retry`. */
   executeUntilApplied<R>(method: string, args: readonly unknown[], signal: AbortSignal): Promise<Committed<R>> {
-    return this.retry(() => this.execute<R>(method, args, { signal }), signal)
+    return this.retry(() => this.execute<R>(method, args, { signal, timeout: NO_TIMEOUT_MS }), signal)
   }
 
   /** Resolves when the replica includes every write that was acknowledged before this call. Rejects like `retry`. */

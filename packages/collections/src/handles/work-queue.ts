@@ -3,7 +3,6 @@ import {
   type CanonicalValue,
   check,
   decodeCanonical,
-  type Duration,
   MosaikError,
   mustAwait,
   optionNames,
@@ -14,13 +13,15 @@ import {
   warnUnknownOptions,
 } from '@mosaik/core'
 import type { CallOptions, SnapshotItem } from '@mosaik/raft'
+import { writeInBulk } from '../driver/jobs/bulk.ts'
 import { type AddReply, CapacityLine } from '../driver/jobs/capacity.ts'
 import { scheduleTimes } from '../driver/jobs/cron.ts'
 import { ResultWaiters } from '../driver/jobs/results.ts'
 import { JobWorker } from '../driver/jobs/worker.ts'
+import { wallTime } from '../driver/lease-keeper.ts'
 import { JOB_STATES, type JobSpec, MAX_CONCURRENCY, MAX_JOB_NAME, MAX_SCHEDULES } from '../logic/jobs/job.ts'
-import { jobSpec, MAX_WAIT_MS, type QueueSettings } from '../logic/jobs/settings.ts'
-import type { RetentionLimits } from '../logic/retention.ts'
+import { jobSpec, MAX_WAIT_MS, type QueueSettings, retentionAfter, timeOption } from '../logic/jobs/settings.ts'
+import { keyTextOfBytes } from '../logic/keys/key-text.ts'
 import { FULL } from '../machines/jobs/queue.ts'
 import type { WorkQueueState } from '../machines/jobs/state.ts'
 import { FIRST_SECTION } from '../machines/sections.ts'
@@ -35,28 +36,22 @@ import type {
   JobState,
   Repeat,
   RetryOptions,
+  WorkOptions,
   WorkQueueReader,
   WorkQueueWriter,
 } from '../types/work-queue.ts'
+import { decodeQueueEntry, needsLevel2 } from '../wire/job-records.ts'
 import { attachInput, CollectionHandle, type HandleContext } from './collection.ts'
 
 type Added = Committed<boolean> & { readonly id: string }
-interface WorkOptions {
-  concurrency?: number
-  timeout?: Duration
-}
+type BulkOptions = Parameters<WorkQueueWriter<unknown, unknown>['removeAll']>[0]
 
 const ofWrite = mustAwait('a write to a collection', ['version', 'result', 'id'])
 const BACKOFF = optionNames<NonNullable<RetryOptions['backoff']>>('backoff', { initial: true, factor: true, max: true, jitter: true })
 const JOB = { priority: true, key: true, attempts: true, backoff: BACKOFF, signal: true, timeout: true } as const
-const ADD = optionNames<AddOptions>('add of a WorkQueue', { ...JOB, id: true, delay: true }, { jobId: 'id' })
+const ADD = optionNames<AddOptions>('add of a WorkQueue', { ...JOB, id: true, delay: true, at: true }, { jobId: 'id' })
 const SCHEDULE = optionNames<JobOptions & CallOptions>('schedule of a WorkQueue', JOB)
-const REPEAT = optionNames<{ every: unknown; cron: unknown; timeZone: unknown }>(
-  'repeat',
-  { every: true, cron: true, timeZone: true },
-  { tz: 'timeZone' },
-)
-const WORK = optionNames<WorkOptions>('work of a WorkQueue', { concurrency: true, timeout: true })
+const WORK = optionNames<WorkOptions<unknown>>('work of a WorkQueue', { concurrency: true, timeout: true, onFailure: true })
 
 export class WorkQueueReaderHandle<T, R>
   extends CollectionHandle<WorkQueueState<T, R>, ReadonlyMap<string, JobInfo<T, R>>, JobChange<T, R>>
@@ -66,6 +61,9 @@ export class WorkQueueReaderHandle<T, R>
 
   get counts(): Readonly<Record<JobState, number>> {
     return this.state.counts
+  }
+  get isPaused(): boolean {
+    return this.state.queue.index.controls.paused === true
   }
   get schedules(): ReadonlyMap<string, Repeat> {
     return this.state.schedules
@@ -93,18 +91,13 @@ export class WorkQueueReaderHandle<T, R>
 
 export class WorkQueueWriterHandle<T, R> extends WorkQueueReaderHandle<T, R> implements WorkQueueWriter<T, R> {
   readonly #settings: QueueSettings
-  /**
-   * The retention that `retry`, `remove` and `unschedule` send. Tools make these calls without knowing the program's
-   * definition, and the default retention would then remove jobs that the program wants to keep.
-   */
-  readonly #givenRetention: RetentionLimits | null
   readonly #workers = new Set<JobWorker>()
   #line: CapacityLine | undefined
 
   constructor(context: HandleContext<WorkQueueState<T, R>>, settings: QueueSettings) {
     super(context)
     this.#settings = settings
-    this.#givenRetention = settings.hasRetention ? settings.retention : null
+    if (settings.controls.length > 0) this.#configure()
   }
 
   add(data: T, options?: AddOptions): Promise<Added> {
@@ -113,14 +106,15 @@ export class WorkQueueWriterHandle<T, R> extends WorkQueueReaderHandle<T, R> imp
 
   async #add(data: T, options: AddOptions | undefined): Promise<Added> {
     const { clock, prng, machine } = this.replica
-    const { capacity, retention } = this.#settings
-    const { id, spec, delay, timeout, signal } = this.#checked(data, () => {
+    const { capacity } = this.#settings
+    const { id, spec, delay, at, timeout, signal } = this.#checked(data, () => {
       const given = check.options('options', options)
       warnUnknownOptions(this.replica.logger, ADD, options)
       return {
         id: given.id === undefined ? randomId(prng) : check.text<string>('id', given.id, { max: MAX_JOB_NAME }),
         spec: this.#specOf(data, given),
         delay: given.delay === undefined ? 0 : Math.ceil(check.duration('delay', given.delay, { max: MAX_WAIT_MS })),
+        at: given.at === undefined ? null : startTime(given, clock.now()),
         timeout: given.timeout === undefined ? 15_000 : check.duration('timeout', given.timeout),
         signal: given.signal,
       }
@@ -129,7 +123,12 @@ export class WorkQueueWriterHandle<T, R> extends WorkQueueReaderHandle<T, R> imp
     // The caller may modify `data` while the call waits for room, so a waiting call sends the data as it is now.
     const saved = typeof spec.data === 'object' ? this.#checked(data, () => canonicalPooled(spec.data as CanonicalValue)) : undefined
     const send = (ms: number, job: JobSpec): Promise<AddReply> =>
-      this.send('add', [id, job, delay, capacity, retention], data, { timeout: ms, ...(signal !== undefined && { signal }) })
+      this.send(
+        'add',
+        [id, job, at === null ? delay : Math.max(0, at - wallTime(clock)), capacity, ...this.#trailer(), this.#isCheckable, at],
+        data,
+        { timeout: ms, ...(signal !== undefined && { signal }) },
+      )
     // A call does not overtake those that wait for room, unless its job is already there.
     let reply = this.#line?.isEmpty === false && machine.state.get(id) === undefined ? undefined : await send(timeout, spec)
     if (reply === undefined || reply.result === FULL) {
@@ -140,13 +139,13 @@ export class WorkQueueWriterHandle<T, R> extends WorkQueueReaderHandle<T, R> imp
     return { version: reply.version, result: reply.result === true, id }
   }
 
-  work(handler: (job: ActiveJob<T>) => R | PromiseLike<R>, options?: WorkOptions): WorkLoop {
+  work(handler: (job: ActiveJob<T>) => R | PromiseLike<R>, options?: WorkOptions<T>): WorkLoop {
     this.assertActive()
     if (typeof handler !== 'function')
       throw new MosaikError('ERR_INVALID_OPTION', 'the first argument of work() must be the function that handles a job', {
         value: handler,
       })
-    const { concurrency, timeout } = check.options('options', options)
+    const { concurrency = (handler as { concurrency?: number }).concurrency, timeout, onFailure } = check.options('options', options)
     warnUnknownOptions(this.replica.logger, WORK, options)
     const worker: JobWorker = new JobWorker({
       replica: this.replica,
@@ -154,6 +153,7 @@ export class WorkQueueWriterHandle<T, R> extends WorkQueueReaderHandle<T, R> imp
       handler: handler as (job: ActiveJob<unknown>) => unknown,
       concurrency: check.integer('concurrency', concurrency, { min: 1, max: MAX_CONCURRENCY, default: 1 }),
       timeout: check.duration('timeout', timeout, { min: 1, default: undefined }),
+      onFailure: check.callback('onFailure', onFailure as WorkOptions<unknown>['onFailure']),
       retention: this.#settings.retention,
       ended: () => void this.#workers.delete(worker),
     })
@@ -162,11 +162,46 @@ export class WorkQueueWriterHandle<T, R> extends WorkQueueReaderHandle<T, R> imp
   }
 
   retry(id: string, options?: CallOptions): Write<boolean> {
-    return this.send('retry', [id, this.#givenRetention], id, options)
+    return this.send('retry', [id, ...this.#trailer()], id, options)
   }
 
   remove(id: string, options?: CallOptions): Write<boolean> {
-    return this.send('remove', [id, this.#givenRetention], id, options)
+    return this.send('remove', [id, ...this.#trailer()], id, options)
+  }
+
+  retryAll(options?: Omit<BulkOptions, 'state'>): Write<number> {
+    return ofWrite(this.#inBulk('retry', options))
+  }
+
+  removeAll(options: BulkOptions): Write<number> {
+    return ofWrite(this.#inBulk('remove', options))
+  }
+
+  async #inBulk(action: 'retry' | 'remove', options: BulkOptions | undefined): Write<number> {
+    const { state, finishedBefore, ...limits } = check.options('options', options)
+    const invalid = (message: string): MosaikError => new MosaikError('ERR_INVALID_OPTION', `${action}All() ${message}`, { value: options })
+    // Elsewhere an unknown option only causes a warning. Here a misspelt filter would select every job.
+    const unknown = Object.keys(limits).find((name) => name !== 'signal' && name !== 'timeout')
+    if (unknown !== undefined) throw invalid(`has no option ${JSON.stringify(unknown)}; select old jobs with finishedBefore`)
+    const before = finishedBefore === undefined ? null : timeOption('finishedBefore', finishedBefore)
+    if (action === 'remove' && state === undefined && before === null)
+      throw invalid("needs a state or finishedBefore, as in { state: 'failed' }")
+    const possible: readonly JobState[] = action === 'retry' ? ['failed'] : before === null ? JOB_STATES : ['completed', 'failed']
+    this.closed.throwIfAborted()
+    return await writeInBulk(this.replica, {
+      states: state === undefined ? possible : [check.oneOf('state', state, possible)],
+      before,
+      limits,
+      send: (ids, only) => this.send(`${action}Many`, [ids, only, before, wallTime(this.replica.clock)], undefined, limits),
+    })
+  }
+
+  pause(options?: CallOptions): Write<boolean> {
+    return this.send('configure', [[{ control: 'paused', value: true }], wallTime(this.replica.clock)], undefined, options)
+  }
+
+  resume(options?: CallOptions): Write<boolean> {
+    return this.send('resume', [wallTime(this.replica.clock)], undefined, options)
   }
 
   schedule(name: string, repeat: Repeat, data: T, options?: JobOptions & CallOptions): Write<boolean> {
@@ -175,9 +210,8 @@ export class WorkQueueWriterHandle<T, R> extends WorkQueueReaderHandle<T, R> imp
 
   async #schedule(name: string, repeat: Repeat, data: T, options: (JobOptions & CallOptions) | undefined): Write<boolean> {
     const { clock, logger } = this.replica
-    const { capacity, retention } = this.#settings
+    const { capacity } = this.#settings
     warnUnknownOptions(logger, SCHEDULE, options)
-    warnUnknownOptions(logger, REPEAT, repeat)
     const args = this.#checked(data, () => [
       check.text('name', name, { max: MAX_JOB_NAME }),
       scheduleTimes(repeat, clock.now()),
@@ -185,22 +219,30 @@ export class WorkQueueWriterHandle<T, R> extends WorkQueueReaderHandle<T, R> imp
     ])
     const { signal, timeout } = options ?? {}
     const limits = { ...(signal !== undefined && { signal }), ...(timeout !== undefined && { timeout }) }
-    const { version, result } = await this.send<boolean | typeof FULL>('schedule', [...args, capacity, retention], data, limits)
+    const { version, result } = await this.send<boolean | typeof FULL>(
+      'schedule',
+      [...args, capacity, ...this.#trailer(), this.#isCheckable],
+      data,
+      limits,
+    )
     if (result !== FULL) return { version, result }
     const message = `the queue ${this.replica.name} already has ${MAX_SCHEDULES} schedules; remove one with unschedule(), or use another queue`
     throw new MosaikError('ERR_FULL', message, { datum: data, value: data })
   }
 
   unschedule(name: string, options?: CallOptions): Write<boolean> {
-    return this.send('unschedule', [name, this.#givenRetention], name, options)
+    return this.send('unschedule', [name, ...this.#trailer()], name, options)
   }
 
   /**
    * Stores the next items of a backup, which is a snapshot. `isFirst` first removes all jobs and schedules. Active jobs
    * wait again, and delays and intervals count anew. It is not part of the public type; `mosaik restore` calls it.
    */
-  restoreItems(items: readonly SnapshotItem[], isFirst: boolean): Promise<unknown> {
-    return this.send('restore', [items.filter(([key]) => (key[0] ?? 0) < FIRST_SECTION), isFirst], undefined)
+  async restoreItems(items: readonly SnapshotItem[], isFirst: boolean): Promise<unknown> {
+    const { clock, machine } = this.replica
+    const entries = items.filter(([key]) => (key[0] ?? 0) < FIRST_SECTION)
+    const isNewer = entries.some(([key, value]) => needsLevel2(decodeQueueEntry(keyTextOfBytes(key), value, machine.state.queue.elements)))
+    return await this.send(isNewer ? 'load' : 'restore', [entries, isFirst, wallTime(clock)], undefined)
   }
 
   protected override needsLease(): boolean {
@@ -210,6 +252,28 @@ export class WorkQueueWriterHandle<T, R> extends WorkQueueReaderHandle<T, R> imp
   protected override drain(timeout: number): Promise<void> | undefined {
     if (this.#workers.size === 0) return undefined
     return Promise.all(Array.from(this.#workers, (worker) => worker.close({ timeout }))).then(() => {})
+  }
+
+  /** Stores the limits that the definition names, ahead of this handle's other commands. */
+  #configure(): void {
+    const { replica, closed } = this
+    replica.executeUntilApplied('configure', [this.#settings.controls, wallTime(replica.clock)], closed).catch((error: unknown) => {
+      if (!MosaikError.is(error, 'ERR_CLOSED'))
+        replica.logger.error("collection %s: the queue's limits could not be set: %o", replica.publicName, error)
+    })
+  }
+
+  /** Returns the last arguments of a write: the retention for a group below level 2, the named limits, and the time. */
+  #trailer(): readonly unknown[] {
+    const { clock, machine, isOnline } = this.replica
+    const { retention } = this.#settings
+    // A replica that has not caught up cannot fill in the limits that other programs have set.
+    const isKnown = retention !== null && (isOnline || !retention.includes(null))
+    return [isKnown ? retentionAfter(retention, machine.state.queue.retention) : null, retention, wallTime(clock)]
+  }
+
+  get #isCheckable(): boolean {
+    return this.replica.machine.state.queue.elements.data.schema?.storesRejected !== true
   }
 
   /** Checks a job's data and options, and converts the data to the form in which it is sent. */
@@ -225,6 +289,14 @@ export class WorkQueueWriterHandle<T, R> extends WorkQueueReaderHandle<T, R> imp
       throw attachInput(error, data)
     }
   }
+}
+
+/** Checks the option `at`, and returns it in ms since the epoch. */
+function startTime({ at, delay }: AddOptions, now: number): number {
+  if (delay !== undefined) throw new MosaikError('ERR_INVALID_OPTION', 'the job has both at and delay; give only one of them')
+  const time = timeOption('at', at as Date | number)
+  if (time - now <= MAX_WAIT_MS) return time
+  throw new MosaikError('ERR_INVALID_OPTION', `at is ${String(at)}; it must be at most 100 years ahead`, { value: at })
 }
 
 const idBytes = Buffer.alloc(16)

@@ -23,6 +23,15 @@ export interface CollectionDetails {
   }
   /** Number of jobs in each state. */
   readonly jobs?: Readonly<Record<JobState, number>>
+  /** What else applies to a WorkQueue. A limit is absent if the queue has none. */
+  readonly queue?: {
+    readonly isPaused: boolean
+    readonly concurrency?: number
+    /** `per` is in ms. */
+    readonly rateLimit?: { readonly max: number; readonly per: number }
+    /** Since when the oldest waiting job has waited, in ms since the epoch. Absent if there is none, or it has no times. */
+    readonly waitingSince?: number
+  }
   readonly topic?: {
     readonly start: number
     readonly end: number

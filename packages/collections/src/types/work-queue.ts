@@ -19,17 +19,22 @@ export interface RetryOptions {
 }
 
 /**
- * The options of a WorkQueue. `attempts`, `backoff`, `capacity` and `retention` are sent with the writes. They are not
- * part of the queue's id, so a new release of a program may change them.
+ * The options of a WorkQueue. Those below are not part of the queue's id, so a new release of a program may change them.
+ *
+ * The queue stores `retention`, `failedRetention`, `concurrency` and `rateLimit` for all its members. The program that
+ * named one last decides, and a program that omits one changes nothing. `Infinity` lifts a limit.
  */
 export interface WorkQueueOptions extends CollectionOptions, RetryOptions {
   /** Maximum number of jobs that are not completed, from 1. Failed jobs count too. Default 100 000. */
   capacity?: number
-  /**
-   * How many completed jobs are kept, and for how long. Default: 10 000 jobs, 16 MiB of data and results, 1 h. It does
-   * not apply to failed jobs, which only `retry` and `remove` clear.
-   */
+  /** How many completed jobs are kept, and for how long. Default: 10 000 jobs, 16 MiB of data and results, 1 h. */
   retention?: Retention
+  /** The same for failed jobs. `bytes` counts data, error and stack. By default they stay until they are retried or removed. */
+  failedRetention?: Retention
+  /** Maximum number of active jobs of all workers together, from 1. Default: no limit. */
+  concurrency?: number
+  /** All workers together start at most `max` attempts (1 to 1 000 000) in any period of the length `per`. Default: no limit. */
+  rateLimit?: { max: number; per: Duration }
 }
 
 /** The options of one job. `attempts` and `backoff` default to those of the queue. */
@@ -51,6 +56,8 @@ export interface AddOptions extends JobOptions, CallOptions {
   id?: string
   /** Minimum time before the job starts. Default 0. */
   delay?: Duration
+  /** Earliest start, instead of `delay`: a date, or ms since the epoch. A time in the past means no delay. */
+  at?: Date | number
 }
 
 /**
@@ -62,8 +69,8 @@ export interface AddOptions extends JobOptions, CallOptions {
 export type Repeat = { every: Duration } | { cron: string; timeZone?: string }
 
 /**
- * The state of a job. A job is `delayed` during its `delay` and during the backoff between two attempts. A `failed` job
- * has no attempts left, and is also known as a dead letter.
+ * The state of a job. A job is `delayed` by `delay`, `at`, `postpone` and the backoff between two attempts. A `failed`
+ * job has no attempts left, and is also known as a dead letter.
  */
 export type JobState = 'waiting' | 'delayed' | 'active' | 'completed' | 'failed'
 
@@ -79,8 +86,19 @@ export interface JobInfo<T, R> {
   /** The number that the current or last attempt has passed to `progress`. */
   readonly progress?: number
   readonly result?: R
-  /** The error message of the last failed attempt, cut to 4 096 characters. Not set once the job has completed. */
+  /**
+   * Why the last failed attempt has failed: the message of the thrown value, with its code, causes and fields, cut to
+   * 4 096 characters. Not set once the job has completed.
+   */
   readonly error?: string
+  /** The stack that belongs to `error`, cut to 4 096 characters. Not set if the thrown value had none. */
+  readonly stack?: string
+  /** When the job was added, in ms since the epoch. The times are missing on jobs that release 0.5 must be able to read. */
+  readonly addedAt?: number
+  /** When the current or last attempt was given to its worker. */
+  readonly startedAt?: number
+  /** When the job has completed or failed. */
+  readonly finishedAt?: number
 }
 
 /** One attempt of a job, as its handler receives it. */
@@ -102,6 +120,21 @@ export interface ActiveJob<T> {
   progress(value: number): void
   /** Returns an error for the handler to throw. The job then fails, even if it has attempts left. */
   fatal(message: string): Error
+  /** Returns an error for the handler to throw. The job then starts again after `duration`, and this attempt does not count. */
+  postpone(duration: Duration): Error
+}
+
+export interface WorkOptions<T> {
+  /** Number of jobs that the worker runs at once, 1 to 65 536. Default 1, and for `inThreads` its number of threads. */
+  concurrency?: number
+  /** Time after which an attempt fails. Default: no limit. */
+  timeout?: Duration
+  /**
+   * Called on this node after each attempt that has thrown or timed out, once the queue has recorded it. `error` is the
+   * thrown value itself, or an `ERR_TIMEOUT`. `isFinal` tells whether the job has failed for good. `close` waits for the
+   * hook as for a handler, and what the hook throws is logged.
+   */
+  onFailure?: (job: ActiveJob<T>, error: unknown, info: { readonly isFinal: boolean }) => unknown
 }
 
 /** A change of a WorkQueue. A write yields one change for each job that it affects; a removed `job` is undefined. */
@@ -114,6 +147,8 @@ export type JobChange<T, R> =
 export interface WorkQueueReader<T, R> extends Collection<ReadonlyMap<string, JobInfo<T, R>>, JobChange<T, R>> {
   /** Number of jobs in each state. */
   readonly counts: Readonly<Record<JobState, number>>
+  /** Whether `pause` keeps jobs from starting. */
+  readonly isPaused: boolean
   /** The schedules by name. */
   readonly schedules: ReadonlyMap<string, Repeat>
   get(id: string): JobInfo<T, R> | undefined
@@ -138,10 +173,24 @@ export interface WorkQueueWriter<T, R, Input = never> extends WorkQueueReader<T,
    * Starts a worker on this node. A job completes with the value that `handler` returns; if `handler` throws, the
    * attempt fails. A job is completed only once, but it may be started again, so `handler` must tolerate that.
    *
-   * - `concurrency`: number of jobs that the worker runs at once, 1 to 65 536. Default 1.
-   * - `timeout`: time after which an attempt fails. Default: no limit.
+   * The worker gets jobs once this node has caught up. A job that this node's schema rejects waits for another worker.
    */
-  work(handler: (job: ActiveJob<T>) => R | PromiseLike<R>, options?: { concurrency?: number; timeout?: Duration }): WorkLoop
+  work(handler: (job: ActiveJob<T>) => R | PromiseLike<R>, options?: WorkOptions<T>): WorkLoop
+  /** Keeps all workers from starting jobs until `resume`. Active jobs finish, and `add` works. Returns false if already paused. */
+  pause(options?: CallOptions): Write<boolean>
+  /** Ends a pause. Returns false if the queue was not paused. */
+  resume(options?: CallOptions): Write<boolean>
+  /**
+   * Retries the failed jobs, or those that have failed before `finishedBefore`, and returns their number. A job without
+   * `finishedAt` counts as older than any date. The call takes one write per 1 024 jobs, and `timeout` applies to each.
+   * If it rejects, some jobs may have been retried.
+   */
+  retryAll(options?: { finishedBefore?: Date | number } & CallOptions): Write<number>
+  /**
+   * Removes the jobs in `state`, and returns their number. `finishedBefore` selects among completed or failed jobs, and
+   * without `state` among both. One of the two options is required. Otherwise it works like `retryAll`.
+   */
+  removeAll(options: { state?: JobState; finishedBefore?: Date | number } & CallOptions): Write<number>
   /** Queues a failed job again, and resets its count of attempts. Returns false if there is no failed job with this id. */
   retry(id: string, options?: CallOptions): Write<boolean>
   /** Removes a job, whatever its state, and aborts its handler on any node. Returns false if there is no such job. */
@@ -150,7 +199,7 @@ export interface WorkQueueWriter<T, R, Input = never> extends WorkQueueReader<T,
    * Creates or replaces the schedule `name`, which adds a job at each of its times. Returns true if it was created.
    * Every node may make the same call at its start: a schedule whose `repeat` is unchanged keeps its times.
    *
-   * The schedule skips a time if its previous job has not yet completed or failed, or if the queue is at its capacity.
+   * The schedule skips a time, with a warning, if its previous job is unfinished or the queue is at its capacity.
    * After a period without a leader, it adds one job for all the times that it has missed.
    *
    * Rejects with `ERR_INVALID_OPTION` for an invalid `repeat`, and with `ERR_FULL` beyond 10 000 schedules.

@@ -1,6 +1,8 @@
 import { canonicalPooled, type CanonicalValue, decodeCanonical, type PeerId } from '@mosaik/core'
 import { invalidDatum } from '../logic/invalid.ts'
+import { type Control, CONTROL_NAMES, type ControlName } from '../logic/jobs/controls.ts'
 import {
+  isControl,
   isJob,
   type Job,
   JOB_STATES,
@@ -11,6 +13,7 @@ import {
   type Worker,
 } from '../logic/jobs/job.ts'
 import { keyOfText } from '../logic/keys/key-text.ts'
+import { givenRetentionArgument } from '../logic/retention.ts'
 import { type Argument, asArray } from '../logic/values/argument.ts'
 import type { Element, ReportMisfit } from '../logic/values/element.ts'
 import type { JobState, Repeat } from '../types/work-queue.ts'
@@ -34,7 +37,7 @@ export function specArgument(element: Element<unknown>): Argument<JobSpec> {
   return {
     name: 'job',
     accept: (spec) => specData(spec as JobSpec, (spec as JobSpec).data as CanonicalValue),
-    receive: (data) => specOf(data, element),
+    receive: (data) => specOf(asArray(data, 'a job', 5, 5), element),
     inspect: inspect && ((spec, report) => inspect(spec.data, report)),
     copy: (spec) => ({ ...spec, data: element.copy(spec.data) }),
   }
@@ -47,6 +50,16 @@ export function timesArgument(): Argument<ScheduleTimes> {
     receive: timesOf,
     inspect: undefined,
     copy: (times) => times,
+  }
+}
+
+export function controlsArgument(): Argument<readonly Control[]> {
+  return {
+    name: 'controls',
+    accept: (controls) => (controls as readonly Control[]).map(({ control, value }) => [CONTROL_NAMES.indexOf(control) + 1, value]),
+    receive: (data) => asArray(data, 'controls').map((each) => controlOf(...(asArray(each, 'a control', 2, 2) as [Data, Data]))),
+    inspect: undefined,
+    copy: (controls) => controls,
   }
 }
 
@@ -76,16 +89,44 @@ function reportOf(data: CanonicalValue, element: Element<unknown>): AttemptRepor
 }
 
 export function entryData(entry: QueueEntry, { data, result }: JobElements): CanonicalValue {
+  if (isControl(entry)) return entry.value
   const spec = specData(entry.spec, data.dataOf(entry.spec.data))
   if (!isJob(entry)) return [spec, timesData(entry), entry.capacity, entry.lastJob ?? null, entry.handledUntil ?? null]
   const { order, state, attempt, serial, worker = null, isOffered, delay, progress = null, error = null, bytes } = entry
   const results = entry.result === undefined ? [] : [result.dataOf(entry.result)]
-  return [spec, order, JOB_STATES.indexOf(state), attempt, serial, worker, isOffered, delay, progress, results, error, bytes]
+  return [
+    spec,
+    order,
+    JOB_STATES.indexOf(state),
+    attempt,
+    serial,
+    worker,
+    isOffered,
+    delay,
+    progress,
+    results,
+    error,
+    bytes,
+    ...laterFields(entry),
+  ]
 }
 
-/** Decodes the snapshot item of a job or schedule. Throws `ERR_INVALID_DATUM` or `ERR_PROTOCOL` if it is malformed. */
+/** Whether an entry has parts that members below level 2 cannot read. */
+export function needsLevel2(entry: QueueEntry): boolean {
+  return isControl(entry) || entry.spec.isCheckable === true || (isJob(entry) && laterFields(entry).length > 0)
+}
+
+/** Returns the fields that level 2 has added to a job, without the absent ones at the end. */
+function laterFields(job: Job): CanonicalValue[] {
+  const { addedAt, readyAt, startedAt, finishedAt, dueAt, stack, agedFrom, losses, lostBy, rejectedBy } = job
+  const fields = [addedAt, readyAt, startedAt, finishedAt, dueAt, stack, agedFrom, lostBy && losses, lostBy, rejectedBy]
+  return fields.slice(0, fields.findLastIndex((field) => field !== undefined) + 1).map((field) => field ?? null)
+}
+
+/** Decodes the snapshot item of an entry. Throws `ERR_INVALID_DATUM` or `ERR_PROTOCOL` if it is malformed. */
 export function decodeQueueEntry(key: string, bytes: Uint8Array, elements: JobElements, misfit?: ReportMisfit): QueueEntry {
   const [name, data] = [keyOfText(key), decodeCanonical(bytes)]
+  if (typeof name === 'number') return controlOf(name, data)
   const entry = typeof name === 'string' ? jobOf(name, data, elements) : scheduleOf(text(asArray(name, 'a key', 1, 1)[0]), data, elements)
   if (misfit === undefined) return entry
   elements.data.inspect?.(entry.spec.data, misfit)
@@ -109,7 +150,13 @@ export function decodeWorker(id: string, data: CanonicalValue): Worker {
 }
 
 function jobOf(id: string, data: CanonicalValue, elements: JobElements): Job {
-  const [spec, order, state, attempt, serial, worker, isOffered, delay, progress, result, error, bytes] = asArray(data, 'a job', 12, 12)
+  const [spec, order, state, attempt, serial, worker, isOffered, delay, progress, result, error, bytes, ...later] = asArray(
+    data,
+    'a job',
+    12,
+    22,
+  )
+  const [addedAt, readyAt, startedAt, finishedAt, dueAt, stack, agedFrom, losses, lostBy, rejectedBy] = later
   return {
     id,
     spec: specOf(spec, elements.data),
@@ -124,7 +171,27 @@ function jobOf(id: string, data: CanonicalValue, elements: JobElements): Job {
     result: resultOf(result, elements.result)[0],
     error: optional(error, text),
     bytes: count(bytes),
+    addedAt: optional(addedAt, count),
+    readyAt: optional(readyAt, count),
+    startedAt: optional(startedAt, count),
+    finishedAt: optional(finishedAt, count),
+    dueAt: optional(dueAt, count),
+    stack: optional(stack, text),
+    agedFrom: optional(agedFrom, count),
+    losses: count(losses ?? 0),
+    lostBy: optional(lostBy, text) as PeerId | undefined,
+    rejectedBy: optional(rejectedBy, (ids) => asArray(ids ?? null, 'workers').map(text)),
   }
+}
+
+function controlOf(number: Data, data: Data = null): Control {
+  const control = CONTROL_NAMES[count(number, 1, CONTROL_NAMES.length) - 1] as ControlName
+  const limit = (value: Data): number => (value === Infinity ? value : count(value, 1))
+  if (control === 'paused') return { control, value: true }
+  if (control === 'concurrency') return { control, value: limit(data) }
+  if (control === 'failedRetention') return { control, value: givenRetentionArgument().receive(data) }
+  const [max, per] = asArray(data, 'a rate limit', 2, 2)
+  return { control, value: [limit(max), count(per, 1)] }
 }
 
 function scheduleOf(name: string, data: CanonicalValue, elements: JobElements): Schedule {
@@ -139,13 +206,14 @@ function scheduleOf(name: string, data: CanonicalValue, elements: JobElements): 
   }
 }
 
-function specData({ priority, key, attempts, backoff }: JobSpec, data: CanonicalValue): CanonicalValue {
+function specData({ priority, key, attempts, backoff, isCheckable }: JobSpec, data: CanonicalValue): CanonicalValue {
   const waits = backoff === undefined ? null : [backoff.initial, backoff.factor, backoff.max, backoff.jitter]
-  return [data, priority, key ?? null, attempts, waits]
+  const fields = [data, priority, key ?? null, attempts, waits]
+  return isCheckable === true ? [...fields, true] : fields
 }
 
 function specOf(given: Data, element: Element<unknown>): JobSpec {
-  const [data = null, priority, key, attempts, waits = null] = asArray(given ?? null, 'a job', 5, 5)
+  const [data = null, priority, key, attempts, waits = null, isCheckable] = asArray(given ?? null, 'a job', 5, 6)
   const backoff =
     waits === null ? undefined : (asArray(waits, 'backoff', 4, 4).map((each) => finite(each)) as [number, number, number, number])
   return {
@@ -154,6 +222,7 @@ function specOf(given: Data, element: Element<unknown>): JobSpec {
     key: optional(key, text),
     attempts: count(attempts, 1),
     backoff: backoff && { initial: backoff[0], factor: backoff[1], max: backoff[2], jitter: backoff[3] },
+    isCheckable: isCheckable === true,
   }
 }
 
@@ -172,7 +241,7 @@ function resultOf(data: Data, element: Element<unknown>): readonly unknown[] {
 }
 
 function optional<T>(data: Data, read: (data: Data) => T): T | undefined {
-  return data === null ? undefined : read(data)
+  return data === null || data === undefined ? undefined : read(data)
 }
 
 function text(data: Data): string {

@@ -1,9 +1,11 @@
 import { describe, expect, it } from 'vitest'
 import { z } from 'zod'
 import { defineWorkQueue, type JobChange } from '../../src/index.ts'
-import { backoffAfter, queueSettings } from '../../src/logic/jobs/settings.ts'
+import { backoffAfter, NO_RETENTION, queueSettings, retentionAfter } from '../../src/logic/jobs/settings.ts'
 import { errorOf, outcome } from '../group/world.ts'
 import { fail, idsOf, Manual, QueueWorld } from './kit.ts'
+
+const TIMES = { addedAt: expect.any(Number), startedAt: expect.any(Number), finishedAt: expect.any(Number) }
 
 describe('a job', () => {
   it('runs on a worker, and has its result on every node', async () => {
@@ -17,7 +19,7 @@ describe('a job', () => {
     expect([id, result]).toEqual([expect.stringMatching(/^[0-9a-f]{32}$/), true])
     // The reader has not caught up yet, so it must ask the leader before it calls the job missing.
     expect(await world.run(Promise.all([a, b, reader].map((queue) => queue.result(id))))).toEqual(Array(3).fill({ echo: 'hello' }))
-    expect(a.get(id)).toStrictEqual({ id, data: 'hello', state: 'completed', attempt: 1, result: { echo: 'hello' } })
+    expect(a.get(id)).toStrictEqual({ ...TIMES, id, data: 'hello', state: 'completed', attempt: 1, result: { echo: 'hello' } })
     expect(await world.run(a.result((await world.run(a.add('void'))).id))).toBeUndefined()
     expect(a.counts).toEqual({ waiting: 0, delayed: 0, active: 0, completed: 2, failed: 0 })
   })
@@ -76,11 +78,21 @@ describe('a job', () => {
     expect(starts[1]! - starts[0]!).toSatisfy((ms: number) => ms >= 800 && ms < 1_300)
     expect(starts[2]! - starts[1]!).toSatisfy((ms: number) => ms >= 1_600 && ms < 2_500)
     await world.pass(60_000)
-    expect([...queue.jobs('failed')]).toEqual([{ id: 'job', data: 'job', state: 'failed', attempt: 3, error: `3 ${'x'.repeat(4_094)}` }])
-    expect(world.warnings).toEqual([expect.stringContaining('a job has failed')])
+    expect([...queue.jobs('failed')]).toEqual([
+      {
+        id: 'job',
+        data: 'job',
+        state: 'failed',
+        attempt: 3,
+        error: `3 ${'x'.repeat(4_093)}…`,
+        stack: expect.stringContaining('kit.ts'),
+        ...TIMES,
+      },
+    ])
+    expect(world.warnings).toEqual([1, 2, 3].map((attempt) => expect.stringContaining(`a job has failed in attempt ${attempt}`)))
     expect(await world.run(queue.retry('job'))).toMatchObject({ result: true })
     expect(await world.run(queue.result('job'))).toBe('fine')
-    expect(queue.get('job')).toStrictEqual({ id: 'job', data: 'job', state: 'completed', attempt: 2, result: 'fine' })
+    expect(queue.get('job')).toStrictEqual({ ...TIMES, id: 'job', data: 'job', state: 'completed', attempt: 2, result: 'fine' })
   })
 
   it("keeps its own attempts and backoff, which default to the adding node's", async () => {
@@ -279,7 +291,11 @@ describe('changes', () => {
 
 describe('the definition', () => {
   it('has the documented defaults', () => {
-    expect(queueSettings(undefined)).toMatchObject({ attempts: 3, capacity: 100_000, retention: [10_000, 16 * 2 ** 20, 3_600_000] })
+    expect({ ...queueSettings(undefined), retention: retentionAfter(null, NO_RETENTION) }).toMatchObject({
+      attempts: 3,
+      capacity: 100_000,
+      retention: [10_000, 16 * 2 ** 20, 3_600_000],
+    })
     expect([backoffAfter(1, undefined, 0), backoffAfter(3, undefined, 0.5), backoffAfter(9_999, undefined, 1)]).toEqual([
       800, 4_000, 4_320_000,
     ])

@@ -1,3 +1,4 @@
+import { format } from 'node:util'
 import { type Logger, type MosaikError, silentLogger } from '@mosaik/core'
 import { type ActiveJob, defineWorkQueue, type OpenOptions, type WorkQueueOptions, type WorkQueueWriter } from '../../src/index.ts'
 import { CollectionWorld, type Node } from '../group/world.ts'
@@ -6,7 +7,7 @@ export type Queue = WorkQueueWriter<unknown, unknown>
 
 /** A simulated world whose nodes open one queue. */
 export class QueueWorld extends CollectionWorld {
-  /** The arguments of every warning and error of any node, as one text each. */
+  /** The warnings and errors of all nodes. */
   readonly warnings: string[] = []
   readonly #options: WorkQueueOptions
   readonly #nodes = new Map<Queue, Node>()
@@ -17,7 +18,7 @@ export class QueueWorld extends CollectionWorld {
   }
 
   get logger(): Logger {
-    const warn = (...args: unknown[]): void => void this.warnings.push(args.map(String).join(' '))
+    const warn = (...args: unknown[]): void => void this.warnings.push(format(...args))
     return { debug: silentLogger.debug, info: silentLogger.info, warn, error: warn }
   }
 
@@ -47,6 +48,12 @@ export class QueueWorld extends CollectionWorld {
 
   nodeOf(queue: Queue): Node {
     return this.#nodes.get(queue) as Node
+  }
+
+  /** Returns the value of the series `mosaik_collections_<name>` on a queue's node. `label` picks one of several. */
+  metric(queue: Queue, name: string, label = ''): number {
+    const text = this.nodeOf(queue).endpoint.metrics.text()
+    return Number(new RegExp(`^mosaik_collections_${name}\\{.*${label}.*\\} (.*)$`, 'm').exec(text)?.[1])
   }
 
   wait(holds: () => boolean, ms?: number): Promise<void> {

@@ -26,6 +26,73 @@ async function expectToContinue(world: QueueWorld, queue: Queue): Promise<void> 
   expect(started).toEqual(['active', 'waiting', 'delayed', 'tick'])
 }
 
+const LIMITS = { concurrency: 2, rateLimit: { max: 3, per: '10s' }, failedRetention: { age: '10m' } } as const
+
+/** Gives a queue limits, a failed job, a job with a date and a pause. Returns a check that another queue has them all. */
+async function restrict(world: QueueWorld, queue: Queue): Promise<(other: Queue) => Promise<void>> {
+  const limited = world.open(world.nodeOf(queue), LIMITS)
+  const worker = limited.work((job) => (job.id === 'failed' ? fail('no') : Promise.reject(job.postpone('1d'))))
+  await world.add(queue, ['failed', 'postponed'], { attempts: 1 })
+  await world.wait(() => queue.counts.failed === 1 && queue.counts.delayed === 1)
+  await world.run(worker.close())
+  const at = world.sim.clock.now() + 200_000
+  await world.add(queue, ['dated'], { at: new Date(at) })
+  await world.run(queue.pause())
+  await world.add(queue, ['1', '2', '3', '4'])
+  await world.pass(60_000)
+  const jobs = [...queue.jobs()]
+  expect(jobs[0]).toMatchObject({ stack: expect.stringContaining('kit.ts'), finishedAt: expect.any(Number) })
+  return async (other) => {
+    const manual = new Manual()
+    other.work(manual.handler, { concurrency: 9 })
+    await world.pass(1_000)
+    expect([other.isPaused, ...other.jobs()]).toEqual([true, ...jobs])
+    await world.run(other.resume())
+    await world.pass(1_000)
+    expect(manual.ids).toEqual(['1', '2'])
+    for (const { resolve } of manual.started) resolve(0)
+    await world.pass(1_000)
+    expect(manual.ids).toEqual(['1', '2', '3'])
+    await world.wait(() => other.get('dated')?.state !== 'delayed', 200_000)
+    expect(world.sim.clock.now() - at).toSatisfy((late) => late >= 0 && late < 2_000)
+    await world.wait(() => other.counts.failed === 0, 600_000)
+  }
+}
+
+describe('limits, times, stacks, dates and a pause', () => {
+  it.each([4, 4_096])('outlast a restart from a disk, with a log of %i entries', async (entries) => {
+    await using world = new QueueWorld('limits on disk')
+    const disk = world.sim.disk('disk')
+    const stored = () => ({ storage: fileLog('/log', { disk: disk.mount({ clock: world.sim.clock }) }), retention: { entries } })
+    const before = await world.queue({}, stored())
+    const expectKept = await restrict(world, before)
+    world.crash(world.nodeOf(before))
+    disk.cutPower()
+    const after = world.open(await world.restart(world.nodeOf(before)), {}, stored())
+    await world.run(after.when.online())
+    await expectKept(after)
+  })
+
+  it('reach a new member in a snapshot', async () => {
+    await using world = new QueueWorld('limits in a snapshot')
+    const first = await world.queue({}, { retention: { entries: 2 } })
+    const expectKept = await restrict(world, first)
+    const second = await world.queue()
+    expect(world.metric(second, 'syncs_started')).toBe(1)
+    await world.run(world.nodeOf(first).collections.close())
+    await expectKept(second)
+  })
+
+  it('are restored from a backup', async () => {
+    await using world = new QueueWorld('limits in a backup')
+    const first = await world.queue()
+    const expectKept = await restrict(world, first)
+    const other = await world.queue({ version: 2 })
+    await world.run(other.restoreItems([...first.replica.machine.source().items()], true))
+    await expectKept(other)
+  })
+})
+
 describe('a queue', () => {
   it.each([4, 4_096])('continues from its disk after a crash, with a log of %i entries', async (entries) => {
     await using world = new QueueWorld('disk')
@@ -94,6 +161,25 @@ describe('a fork', () => {
       expect([...alone!.jobs()]).toEqual([...leader!.jobs()])
     }
   }
+
+  it('keeps the limits, times, stacks, dates and the pause of the side that ends', async () => {
+    await using world = new QueueWorld('limits in a merge')
+    const queues = await world.voters()
+    const merge = await fork(world, queues)
+    const expectKept = await restrict(world, queues[2])
+    await merge()
+    await expectKept(queues[0])
+  })
+
+  it('ends a pause that one side has ended', async () => {
+    await using world = new QueueWorld('resumed')
+    const queues = await world.voters()
+    await world.run(queues[0].pause())
+    const merge = await fork(world, queues)
+    await world.run(queues[2].resume())
+    await merge()
+    expect(queues.map(({ isPaused }) => isPaused)).toEqual([false, false, false])
+  })
 
   it('ends with the jobs and schedules of both sides, even above the capacity', async () => {
     await using world = new QueueWorld('union', { capacity: 4 })

@@ -143,7 +143,10 @@ describe('closing a worker', () => {
     await world.pass(ms - 50)
     expect(manual.abortOf('job')).toBeUndefined()
     await world.run(closed)
-    expect([manual.abortOf('job'), queue.get('job')]).toEqual(['ERR_CLOSED', { id: 'job', data: 'job', state: 'waiting', attempt: 0 }])
+    expect([manual.abortOf('job'), queue.get('job')]).toEqual([
+      'ERR_CLOSED',
+      { addedAt: expect.any(Number), id: 'job', data: 'job', state: 'waiting', attempt: 0 },
+    ])
     if (what === 'its handle') expect(() => other.work(manual.handler)).toThrow(expect.objectContaining({ code: 'ERR_CLOSED' }))
   })
 

@@ -9,7 +9,7 @@ export interface RenderedError {
   readonly stack: string | undefined
 }
 
-const MAX_MESSAGE = 2_000
+const MAX_MESSAGE = 4_096
 const MAX_STACK = 8_000
 /** Maximum number of values that are rendered, counting the thrown one, its parts and its causes. */
 const MAX_VALUES = 10

@@ -1,17 +1,40 @@
-import { MosaikError, check } from '@mosaik/core'
+import { canonicalPooled, check, decodeCanonical, type Duration, MosaikError } from '@mosaik/core'
 import type { Job } from '../../logic/jobs/job.ts'
+import { MAX_WAIT_MS } from '../../logic/jobs/settings.ts'
 import type { ActiveJob } from '../../types/work-queue.ts'
+import { completedBytes, type JobElements } from '../../wire/job-records.ts'
+import type { Registration } from './registration.ts'
 
-/** The errors that `ActiveJob.fatal` has created. */
-const fatalErrors = new WeakSet<object>()
+/** Results up to this size fit beside any data into a record of a merge, in bytes. */
+const SMALL_RESULT_BYTES = 16 * 1024
+/** Maximum size of a job's data and a larger result together. The rest of a command's 16 MiB is left for the report. */
+const MAX_JOB_BYTES = 16 * 1024 * 1024 - SMALL_RESULT_BYTES
 
-export function isFatal(error: unknown): boolean {
-  return fatalErrors.has(error as object)
+/** What the errors of `ActiveJob.fatal` and `ActiveJob.postpone` ask for. A number is the delay, ms. */
+const requests = new WeakMap<object, 'fatal' | number>()
+
+export function requestOf(error: unknown): 'fatal' | number | undefined {
+  return requests.get(error as object)
+}
+
+/** Returns a handler's result as a report carries it, and its size. Throws if the result cannot be stored. */
+export function reportedResult({ spec }: Job, result: unknown, elements: JobElements): { results: readonly unknown[]; size: number } {
+  if (result === undefined) return { results: [], size: 0 }
+  // The lists nest the result as deeply as a command does, plus the level by which a command's limit is lower.
+  const bytes = canonicalPooled([[[[[elements.result.accept(result)]]]]])
+  const size = bytes.length
+  if (size > SMALL_RESULT_BYTES && size + completedBytes(spec, undefined, elements) > MAX_JOB_BYTES)
+    throw new Error(`it has ${size} bytes, and a job's data and result together must stay below 16 MiB`)
+  // Decoding makes a copy, so that the report is valid even if the program changes the result later.
+  return { results: decodeCanonical(bytes.subarray(4)) as readonly unknown[], size }
 }
 
 /** One attempt whose handler a worker on this node has started. */
 export class JobAttempt {
   readonly job: Job
+  readonly registration: Registration
+  /** The handler's argument. */
+  shown: ActiveJob<unknown> | undefined
   /** The progress that has not been sent yet. */
   progress: number | undefined
   /** Cancels the attempt's timeout. */
@@ -19,8 +42,9 @@ export class JobAttempt {
   /** Created on first use, because most handlers never read their signal. */
   #controller: AbortController | undefined
 
-  constructor(job: Job) {
+  constructor(job: Job, registration: Registration) {
     this.job = job
+    this.registration = registration
   }
 
   get controller(): AbortController {
@@ -28,12 +52,7 @@ export class JobAttempt {
   }
 }
 
-/** What the handlers of one worker can make it do. */
-export interface AttemptOwner {
-  /** Aborts the attempts if the lease has run out while the process stood still. */
-  checkLease(): void
-  progressed(attempt: JobAttempt, value: number): void
-}
+export type ProgressListener = (attempt: JobAttempt, value: number) => void
 
 /** An attempt as its handler sees it. The methods work without `this`, so that a handler may destructure them. */
 export class HandlerJob<T> implements ActiveJob<T> {
@@ -41,28 +60,35 @@ export class HandlerJob<T> implements ActiveJob<T> {
   readonly data: T
   readonly attempt: number
   readonly #attempt: JobAttempt
-  readonly #owner: AttemptOwner
+  readonly #onProgress: ProgressListener
 
-  constructor(attempt: JobAttempt, data: T, owner: AttemptOwner) {
+  constructor(attempt: JobAttempt, data: T, onProgress: ProgressListener) {
     this.id = attempt.job.id
     this.data = data
     this.attempt = attempt.job.attempt
     this.#attempt = attempt
-    this.#owner = owner
+    this.#onProgress = onProgress
   }
 
   get signal(): AbortSignal {
-    this.#owner.checkLease()
+    void this.#attempt.registration.lease.signal // aborts the attempt if the lease ran out while the process stood still
     return this.#attempt.controller.signal
   }
 
   get progress(): (value: number) => void {
-    return (value) => this.#owner.progressed(this.#attempt, check.number('progress', value))
+    return (value) => this.#onProgress(this.#attempt, check.number('progress', value))
   }
 
   fatal(message: string): Error {
     const error = new MosaikError('ERR_JOB_FAILED', message)
-    fatalErrors.add(error)
+    requests.set(error, 'fatal')
+    return error
+  }
+
+  postpone(duration: Duration): Error {
+    const ms = Math.ceil(check.duration('duration', duration, { max: MAX_WAIT_MS }))
+    const error = new Error(`the job asks to be postponed by ${ms} ms; its handler must throw this error`)
+    requests.set(error, ms)
     return error
   }
 }

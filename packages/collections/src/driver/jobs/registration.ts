@@ -1,8 +1,9 @@
-import { MAX_WORKERS, type AttemptReport } from '../../logic/jobs/job.ts'
-import type { RetentionLimits } from '../../logic/retention.ts'
+import { MAX_WORKERS, type AttemptReport, type Job, type ReturnReason } from '../../logic/jobs/job.ts'
+import { retentionAfter } from '../../logic/jobs/settings.ts'
+import type { GivenRetention } from '../../logic/retention.ts'
 import { FULL } from '../../machines/jobs/queue.ts'
 import type { WorkQueueState } from '../../machines/jobs/state.ts'
-import type { Lease } from '../lease-keeper.ts'
+import { type Lease, wallTime } from '../lease-keeper.ts'
 import type { CollectionReplica } from '../replica.ts'
 
 /** Size at which the reports of one turn are split into several commands, in bytes. */
@@ -19,14 +20,17 @@ export class Registration {
   readonly id: string
   readonly lease: Lease
   readonly #replica: CollectionReplica<WorkQueueState<unknown, unknown>>
-  readonly #retention: RetentionLimits
+  readonly #retention: GivenRetention | null
   #reports: AttemptReport[] = []
+  /** The stacks of the failures in `#reports`. */
+  #stacks: string[] = []
   #bytes = 0
+  #lastReport: Promise<unknown> = Promise.resolve()
   #isRegistering = false
   #hasWarned = false
   #isStopping = false
 
-  constructor(replica: CollectionReplica<WorkQueueState<unknown, unknown>>, lease: Lease, retention: RetentionLimits) {
+  constructor(replica: CollectionReplica<WorkQueueState<unknown, unknown>>, lease: Lease, retention: GivenRetention | null) {
     this.id = Buffer.from(replica.prng.bytes(8)).toString('hex')
     this.lease = lease
     this.#replica = replica
@@ -37,7 +41,7 @@ export class Registration {
   offer(places: number): void {
     if (this.#isRegistering || this.#isStopping || this.#replica.machine.state.queue.workers.byId.get(this.id)?.places === places) return
     this.#isRegistering = true
-    void this.#send('work', [this.id, this.lease.id, places]).then((reply) => {
+    void this.#send('work', [this.id, this.lease.id, places, this.#now()]).then((reply) => {
       const again = (): void => {
         this.#isRegistering = false
         if (!this.lease.signal.aborted) this.offer(places)
@@ -48,11 +52,29 @@ export class Registration {
     })
   }
 
-  /** Queues a report of about `bytes`. The reports of handlers that end together travel in one command. */
+  /** Queues a report of about `bytes`. The reports of handlers that end in one turn travel in one command. */
   report(report: AttemptReport, bytes: number): void {
     if (this.#bytes + bytes > BATCH_BYTES) this.#flush()
     this.#bytes += bytes + report[0].length
-    if (this.#reports.push(report) === 1) void Promise.resolve().then(this.#flush)
+    if (this.#reports.push(report) === 1) this.#replica.clock.turn(this.#flush)
+  }
+
+  reportFailure({ id, serial }: Job, error: string, stack: string, delay: number | null): void {
+    this.report([id, serial, 'fail', error, delay], 3 * (error.length + stack.length))
+    this.#stacks.push(stack)
+  }
+
+  /** Resolves when the reports so far have been applied, or given up. */
+  reported(): Promise<unknown> {
+    this.#flush()
+    return this.#lastReport
+  }
+
+  /** Returns a job without using its attempt. The command waits until the group has level 2. */
+  giveBack({ id, serial }: Job, reason: ReturnReason): void {
+    this.#flush()
+    const args = [this.id, id, serial, reason, this.#now()]
+    this.#replica.executeUntilApplied('return', args, this.lease.signal).catch((error: unknown) => this.#onFailed('return', error))
   }
 
   /** Asks for no further jobs. */
@@ -65,11 +87,14 @@ export class Registration {
   leave(): Promise<unknown> {
     this.#isStopping = true
     this.#flush()
-    return this.#send('leave', [this.id])
+    return this.#send('leave', [this.id, this.#now()])
   }
 
   readonly #flush = (): void => {
-    if (this.#reports.length > 0) void this.#send('report', [this.id, this.#reports, this.#retention])
+    if (this.#reports.length === 0) return
+    const limits = retentionAfter(this.#retention, this.#replica.machine.state.queue.retention)
+    this.#lastReport = this.#send('report', [this.id, this.#reports, limits, this.#retention, this.#now(), this.#stacks])
+    this.#stacks = []
     this.#reports = []
     this.#bytes = 0
   }
@@ -82,11 +107,18 @@ export class Registration {
         method === 'work' && this.#isStopping ? undefined : (await replica.execute(method, args)).result
       return await replica.retry(send, this.lease.signal)
     } catch (error) {
-      // The end of the lease removes the worker, and frees its jobs.
-      if (!this.lease.signal.aborted)
-        replica.logger.error("collection %s: a worker's %s command has failed: %s", replica.publicName, method, error)
+      this.#onFailed(method, error)
       return undefined
     }
+  }
+
+  #onFailed(method: string, error: unknown): void {
+    if (this.lease.signal.aborted) return // the end of the lease removes the worker, and frees its jobs
+    this.#replica.logger.error("collection %s: a worker's %s command has failed: %o", this.#replica.publicName, method, error)
+  }
+
+  #now(): number {
+    return wallTime(this.#replica.clock)
   }
 
   #warnOfLimit(): void {

@@ -29,11 +29,15 @@ export class ResultWaiters {
       waiter.reject(reason)
     })
     const onJob: JobListener = (id, _, job) => {
-      if ((job === undefined || isFinished(job)) && this.#waiters.has(id) && !this.#endings.has(id)) this.#endings.set(id, job)
+      if (!this.#waiters.has(id)) return
+      if (job === undefined ? !this.#endings.has(id) : isFinished(job)) this.#endings.set(id, job)
     }
     addListener(listeners, onJob, closed)
     replica.listen(() => {
-      for (const [id, job] of this.#endings) this.#settle(id, job, 'it was removed')
+      for (const [id, job] of this.#endings) {
+        if (job?.state === 'completed') this.#settle(id, job)
+        else void this.#confirm(id, job, 'it was removed')
+      }
       this.#endings.clear()
     }, closed)
     replica.onReplaced(() => {
@@ -58,21 +62,24 @@ export class ResultWaiters {
 
   #look(id: string): void {
     const job = findJob(this.#replica.machine.state.queue.entries, id)
-    if (job === undefined) void this.#confirmAbsence(id)
-    else if (isFinished(job)) this.#settle(id, job)
+    if (job?.state === 'completed') this.#settle(id, job)
+    else if (job === undefined || isFinished(job))
+      void this.#confirm(id, job, 'it was never added, or was removed by `remove` or by a retention')
   }
 
-  /** This replica may lag behind, so a job is missing only if it still is after a strong read. */
-  async #confirmAbsence(id: string): Promise<void> {
+  /**
+   * This replica may lag behind an `add` or a `retry` on another node. So a job is missing, or has `failed`, only if a
+   * strong read shows nothing newer.
+   */
+  async #confirm(id: string, failed: Job | undefined, whyMissing: string): Promise<void> {
     const asking = [...(this.#waiters.get(id) ?? [])]
     try {
       await this.#replica.confirmCurrent(this.#ended)
     } catch (error) {
       for (const waiter of this.#take(id, asking)) waiter.reject(error)
     }
-    const job = findJob(this.#replica.machine.state.queue.entries, id)
-    if (job === undefined) this.#settle(id, job, 'it was never added, or was removed by `remove` or by the `retention`', asking)
-    else if (isFinished(job)) this.#settle(id, job)
+    const job = findJob(this.#replica.machine.state.queue.entries, id) ?? failed
+    if (job === undefined || isFinished(job)) this.#settle(id, job, whyMissing, asking)
   }
 
   #settle(id: string, job: Job | undefined, whyMissing?: string, only?: readonly Waiter[]): void {

@@ -1,40 +1,23 @@
-import { canonicalPooled, check, type Counter, decodeCanonical, type Duration, MosaikError, singleLine } from '@mosaik/core'
+import { check, type Duration, MosaikError } from '@mosaik/core'
+import { timeSlice } from '@mosaik/core/internal'
 import { WORK_LOOP_CLOSE_MS } from '../../handles/collection.ts'
-import { failureMessage } from '../../logic/invalid.ts'
-import { type Job, MAX_ERROR } from '../../logic/jobs/job.ts'
-import { backoffAfter } from '../../logic/jobs/settings.ts'
-import type { RetentionLimits } from '../../logic/retention.ts'
+import type { Job } from '../../logic/jobs/job.ts'
+import type { GivenRetention } from '../../logic/retention.ts'
 import type { JobListener, JobQueue } from '../../machines/jobs/queue.ts'
-import type { WorkQueueState } from '../../machines/jobs/state.ts'
 import type { WorkLoop } from '../../types/retention.ts'
-import type { ActiveJob } from '../../types/work-queue.ts'
-import { completedBytes } from '../../wire/job-records.ts'
 import { Alarm } from '../alarm.ts'
 import type { LeaseKeeper } from '../lease-keeper.ts'
-import { addListener, type CollectionReplica } from '../replica.ts'
-import { JobAttempt, type AttemptOwner, HandlerJob, isFatal } from './attempt.ts'
+import { addListener } from '../replica.ts'
 import { Registration } from './registration.ts'
+import { AttemptRunner, type AttemptRunnerInit } from './runner.ts'
 
-/** Shortest time between two writes of progress, ms. */
-const PROGRESS_GAP_MS = 500
 /** How long `close` waits for the queue to confirm that the worker has left, ms. */
 const LEAVE_MS = 750
-/** Results up to this size fit beside any data into a record of a merge, in bytes. */
-const SMALL_RESULT_BYTES = 16 * 1024
-/** Maximum size of a job's data and a larger result together. The rest of a command's 16 MiB is left for the report. */
-const MAX_JOB_BYTES = 16 * 1024 * 1024 - SMALL_RESULT_BYTES
-/** The values of the label `outcome` of the metric `jobs.attempts`. */
-const OUTCOMES = ['completed', 'failed', 'timeout', 'removed', 'lost', 'closed'] as const
-type Outcome = (typeof OUTCOMES)[number]
 
-export interface WorkerInit {
-  readonly replica: CollectionReplica<WorkQueueState<unknown, unknown>>
+export interface WorkerInit extends AttemptRunnerInit {
   readonly leases: LeaseKeeper
-  readonly handler: (job: ActiveJob<unknown>) => unknown
   readonly concurrency: number
-  /** Time limit of an attempt, ms. */
-  readonly timeout: number | undefined
-  readonly retention: RetentionLimits
+  readonly retention: GivenRetention | null
   /** Called once, when the worker no longer needs the handle's lease. */
   readonly ended: () => void
 }
@@ -46,55 +29,46 @@ export interface WorkerInit {
 export class JobWorker implements WorkLoop {
   readonly #init: WorkerInit
   readonly #queue: JobQueue
-  readonly #counters: Readonly<Record<Outcome, Counter>>
+  readonly #runner: AttemptRunner
   readonly #ending = new AbortController()
   readonly #done = Promise.withResolvers<void>()
-  #registration: Registration
-  /** The attempts whose handlers run and have not been aborted, by job id. */
-  readonly #running = new Map<string, JobAttempt>()
+  /** Undefined until the replica is online, at first and after a lost lease. */
+  #registration: Registration | undefined
   /**
    * For each job that is still assigned to this worker, the last record on which the worker has acted. It keeps an
    * attempt from starting again while the report of its end is on its way.
    */
   readonly #known = new Map<string, Job>()
-  /** Ids of the jobs that have changed since the worker last looked at them. */
-  #changed = new Set<string>()
-  #isSyncDue = false
-  readonly #progressed = new Set<JobAttempt>()
-  readonly #progressAlarm: Alarm
-  #progressSentAt = -Infinity
+  /** Ids of the jobs that have changed since the worker last looked at them, in the order of their assignment. */
+  readonly #changed = new Set<string>()
+  #isSyncing = false
+  #hasLostLease = false
   /** Rings when the handlers have had their time to end. Undefined until `close` is called. */
   #closeAlarm: Alarm | undefined
-  readonly #owner: AttemptOwner = {
-    checkLease: () => void this.#registration.lease.signal,
-    progressed: (attempt, value) => this.#onProgress(attempt, value),
-  }
 
   constructor(init: WorkerInit) {
     const { replica } = init
+    const { signal } = this.#ending
     this.#init = init
     this.#queue = replica.machine.state.queue
-    const counters = OUTCOMES.map((outcome) => [outcome, replica.metrics.counter('jobs.attempts', { outcome })])
-    this.#counters = Object.fromEntries(counters) as Record<Outcome, Counter>
-    this.#progressAlarm = new Alarm(replica.clock, this.#ending.signal, () => this.#sendProgress())
-    this.#registration = this.#register()
+    this.#runner = new AttemptRunner(init, signal, () => this.#isClosing && this.#leave())
     const onJob: JobListener = (id, before, after) => {
-      const me = this.#registration.id
-      if (before?.worker === me || after?.worker === me) this.#changed.add(id)
+      const me = this.#registration?.id
+      if (me !== undefined && (before?.worker === me || after?.worker === me)) this.#changed.add(id)
     }
-    const { signal } = this.#ending
     addListener(this.#queue.listeners, onJob, signal)
     replica.onReplaced(() => this.#reviewAll(), signal)
     replica.listen(() => this.#planSync(), signal)
+    this.#planSync()
   }
 
   async close(options?: { timeout?: Duration }): Promise<void> {
     const timeout = check.duration('timeout', check.options('options', options).timeout, { default: WORK_LOOP_CLOSE_MS })
     const { clock } = this.#init.replica
-    if (this.#closeAlarm === undefined && this.#running.size > 0) this.#registration.pause()
+    if (!this.#isClosing && !this.#runner.isIdle) this.#registration?.pause()
     this.#closeAlarm ??= new Alarm(clock, this.#ending.signal, () => this.#leave())
     this.#closeAlarm.ringBy(clock.monotonic() + timeout)
-    if (this.#running.size === 0) this.#leave()
+    if (this.#runner.isIdle) this.#leave()
     await this.#done.promise
   }
 
@@ -102,34 +76,40 @@ export class JobWorker implements WorkLoop {
     return this.close()
   }
 
-  #register(): Registration {
-    const { replica, leases, retention, concurrency } = this.#init
-    const lease = leases.take()
-    const registration = new Registration(replica, lease, retention)
-    const { signal } = lease
-    const onEnd = (): void => this.#onLeaseEnded(signal.reason as Error)
-    // `{ signal }` removes the listener when the worker ends, since the lease may serve other workers for long.
-    signal.addEventListener('abort', onEnd, { once: true, signal: this.#ending.signal })
-    lease.ready().then(
-      () => this.#reviewAll(),
-      () => {}, // `onEnd` handles the end of the lease
-    )
-    registration.offer(concurrency)
-    return registration
+  get #isClosing(): boolean {
+    return this.#closeAlarm !== undefined
+  }
+
+  #register(): void {
+    const { replica, leases, retention } = this.#init
+    try {
+      const lease = leases.take()
+      const { signal } = lease
+      this.#registration = new Registration(replica, lease, retention)
+      // `{ signal }` removes the listener when the worker ends, since the lease may serve other workers for long.
+      signal.addEventListener('abort', () => this.#onLeaseEnded(signal.reason as Error), { once: true, signal: this.#ending.signal })
+      lease.ready().then(
+        () => this.#reviewAll(),
+        () => {}, // the listener handles the end of the lease
+      )
+    } catch (error) {
+      this.#stop(error)
+    }
   }
 
   #onLeaseEnded(reason: Error): void {
-    const { replica } = this.#init
+    this.#registration = undefined
+    this.#hasLostLease = true
     this.#known.clear()
-    for (const attempt of [...this.#running.values()]) this.#abort(attempt, 'lost', reason)
-    if (this.#closeAlarm !== undefined) return this.#leave()
-    try {
-      if (!MosaikError.is(reason, 'ERR_LEASE_LOST')) throw reason
-      this.#registration = this.#register()
-    } catch (error) {
-      if (!MosaikError.is(error, 'ERR_CLOSED')) replica.logger.error('collection %s: a worker has stopped: %s', replica.publicName, error)
-      this.#leave()
-    }
+    this.#runner.abortAll('lost', reason)
+    if (MosaikError.is(reason, 'ERR_LEASE_LOST')) this.#planSync()
+    else this.#stop(reason)
+  }
+
+  #stop(error: unknown): void {
+    const { logger, publicName } = this.#init.replica
+    if (!MosaikError.is(error, 'ERR_CLOSED')) logger.error('collection %s: a worker has stopped: %o', publicName, error)
+    this.#leave()
   }
 
   /** Ends the worker. It aborts the handlers that still run, and hands their jobs back. */
@@ -137,11 +117,9 @@ export class JobWorker implements WorkLoop {
     if (this.#ending.signal.aborted) return
     const { replica, ended } = this.#init
     this.#ending.abort()
-    for (const attempt of [...this.#running.values()]) {
-      const message = 'the worker was closed before the handler ended, so the job is handed back; close({ timeout }) allows more time'
-      this.#abort(attempt, 'closed', new MosaikError('ERR_CLOSED', message))
-    }
-    const left = this.#registration.lease.signal.aborted ? undefined : this.#registration.leave()
+    const message = 'the worker was closed before the handler ended, so the job is handed back; close({ timeout }) allows more time'
+    this.#runner.abortAll('closed', new MosaikError('ERR_CLOSED', message))
+    const left = this.#registration?.lease.signal.aborted === false ? this.#registration.leave() : undefined
     const finish = (): void => {
       cancel()
       this.#done.resolve()
@@ -149,161 +127,74 @@ export class JobWorker implements WorkLoop {
     const cancel = replica.clock.after(LEAVE_MS, finish)
     if (left === undefined || !replica.group.isOnline) finish()
     // Until the queue has the worker's last reports, the lease keeps other workers from starting those jobs again.
-    void Promise.resolve(left).then(() => (finish(), ended()))
+    void Promise.resolve(left).then(() => {
+      finish()
+      ended()
+    })
   }
 
   #reviewAll(): void {
-    for (const id of [...this.#known.keys(), ...this.#queue.index.heldBy(this.#registration.id)]) this.#changed.add(id)
+    if (this.#registration === undefined) return
+    const held = Array.from(this.#queue.index.heldBy(this.#registration.id), (id) => this.#queue.job(id) as Job)
+    for (const { id } of [...this.#known.values(), ...held.sort((a, b) => a.serial - b.serial)]) this.#changed.add(id)
     this.#planSync()
   }
 
-  /** Handlers are the program's code, so they start in a task of their own and not inside the group's. */
   #planSync(): void {
     if (this.#ending.signal.aborted) return
-    this.#registration.offer(this.#init.concurrency)
-    if (this.#changed.size === 0 || this.#isSyncDue) return
-    this.#isSyncDue = true
-    void Promise.resolve().then(() => this.#sync())
+    if (this.#registration === undefined && !this.#isClosing && this.#init.replica.isOnline) this.#register()
+    // A replica that is online may have lost its lease by falling behind. It has caught up when the next lease is valid.
+    if (!this.#hasLostLease || this.#registration?.lease.isValid === true) this.#registration?.offer(this.#init.concurrency)
+    if (this.#changed.size > 0 && !this.#isSyncing) void this.#sync()
   }
 
-  #sync(): void {
-    const changed = this.#changed
-    this.#changed = new Set()
-    this.#isSyncDue = false
+  /**
+   * Acts on the changed jobs, and lets timers and the network run in between. Each handler starts in a microtask of its
+   * own: outside the group's task, and so that work behind a handler's first `await` counts towards the time slice.
+   */
+  async #sync(): Promise<void> {
+    const slice = timeSlice(this.#init.replica.clock)
+    this.#isSyncing = true
+    await Promise.resolve()
+    for (const id of this.#changed) {
+      if (this.#queue.job(id)?.worker !== undefined) {
+        await Promise.resolve()
+        if (slice.isOver) await slice.next()
+      }
+      this.#changed.delete(id)
+      this.#review(id)
+    }
+    this.#isSyncing = false
+  }
+
+  #review(id: string): void {
     const registration = this.#registration
-    const assigned: Job[] = []
-    for (const id of changed) {
-      const [job, known] = [this.#queue.job(id), this.#known.get(id)]
-      const isOurs = job?.worker === registration.id
-      const isKnown = isOurs && job.serial === known?.serial
-      if (known !== undefined && !isKnown) this.#forget(known, job)
-      if (isOurs && (!isKnown || (known.isOffered && !job.isOffered))) assigned.push(job)
-    }
-    for (const job of assigned.sort((a, b) => a.serial - b.serial)) {
-      // A handler may close the worker, or block the event loop until the lease has run out.
-      if (this.#closeAlarm !== undefined || !registration.lease.isValid) return
-      this.#known.set(job.id, job)
-      if (job.isOffered) registration.report([job.id, job.serial, 'confirm'], 0)
-      else void this.#run(new JobAttempt(job))
-    }
+    if (registration === undefined) return
+    const job = this.#queue.job(id)
+    const known = this.#known.get(id)
+    const isOurs = job?.worker === registration.id
+    const isKnown = isOurs && job.serial === known?.serial
+    if (known !== undefined && !isKnown) this.#forget(known, job)
+    if (!isOurs || (isKnown && known.isOffered === job.isOffered)) return
+    // An earlier handler may have closed the worker, or blocked the event loop until the lease ran out.
+    if (this.#ending.signal.aborted || !registration.lease.isValid) return
+    this.#known.set(id, job)
+    // Below level 2 a single job cannot be returned. A closing worker then runs it, so that it does not wait.
+    if (this.#isClosing && this.#queue.hasLevel2) registration.giveBack(job, 'closing')
+    else if (job.isOffered) registration.report([id, job.serial, 'confirm'], 0)
+    else void this.#runner.run(job, registration)
   }
 
   /** Called when an attempt is no longer in the replicated state. `job` is what the queue has under that id now. */
-  #forget(known: Job, job: Job | undefined): void {
-    this.#known.delete(known.id)
-    const attempt = this.#running.get(known.id)
-    if (attempt === undefined) return
-    if (job?.order !== known.order) this.#abort(attempt, 'removed', new MosaikError('ERR_NOT_FOUND', 'the job was removed from its queue'))
+  #forget({ id, order }: Job, job: Job | undefined): void {
+    this.#known.delete(id)
+    if (job?.order !== order)
+      this.#runner.abort(id, 'removed', () => new MosaikError('ERR_NOT_FOUND', 'the job was removed from its queue'))
     else
-      this.#abort(attempt, 'lost', new MosaikError('ERR_LEASE_LOST', 'the queue has taken the job from this worker in a recovery or merge'))
-  }
-
-  async #run(attempt: JobAttempt): Promise<void> {
-    const { replica, handler, timeout } = this.#init
-    const { job } = attempt
-    this.#running.set(job.id, attempt)
-    if (timeout !== undefined) attempt.cancelTimeout = replica.clock.after(timeout, () => this.#onTimeout(attempt, timeout))
-    let result: unknown
-    try {
-      result = await handler(new HandlerJob(attempt, this.#queue.elements.data.copy(job.spec.data), this.#owner))
-    } catch (error) {
-      return this.#fail(attempt, 'failed', messageOf(error), isFatal(error))
-    }
-    if (this.#isRunning(attempt)) this.#complete(attempt, result)
-  }
-
-  #complete(attempt: JobAttempt, result: unknown): void {
-    const { id, serial, spec } = attempt.job
-    const { elements } = this.#queue
-    let bytes: Uint8Array | undefined
-    try {
-      // The lists nest the result as deeply as a command does, plus the level by which a command's limit is lower.
-      if (result !== undefined) bytes = canonicalPooled([[[[[elements.result.accept(result)]]]]])
-      if (
-        bytes !== undefined &&
-        bytes.length > SMALL_RESULT_BYTES &&
-        bytes.length + completedBytes(spec, undefined, elements) > MAX_JOB_BYTES
-      )
-        throw new Error(`it has ${bytes.length} bytes, and a job's data and result together must stay below 16 MiB`)
-    } catch (error) {
-      // Another attempt would repeat the handler's effects, and then fail in the same way.
-      return this.#fail(attempt, 'failed', `the handler's result cannot be stored: ${messageOf(error)}`, true)
-    }
-    this.#sendProgressOf(attempt)
-    // Decoding makes a copy, so that the report is valid even if the program changes the result later.
-    const results = bytes === undefined ? [] : (decodeCanonical(bytes.subarray(4)) as readonly unknown[])
-    this.#registration.report([id, serial, 'complete', results], bytes?.length ?? 0)
-    this.#end(attempt, 'completed')
-  }
-
-  #fail(attempt: JobAttempt, outcome: Outcome, message: string, isFinal: boolean): void {
-    if (!this.#isRunning(attempt)) return
-    const { prng, logger, publicName } = this.#init.replica
-    const { id, serial, spec, attempt: number } = attempt.job
-    const error = message.slice(0, MAX_ERROR).toWellFormed()
-    const delay = isFinal || number >= spec.attempts ? null : backoffAfter(number, spec.backoff, prng.float())
-    // Other nodes can read the first line of a warning, so the job's id and error are on the second.
-    if (delay === null)
-      logger.warn(
-        'collection %s: a job has failed in attempt %d, and stays until it is retried or removed\njob %j: %s',
-        publicName,
-        number,
+      this.#runner.abort(
         id,
-        singleLine(error),
+        'lost',
+        () => new MosaikError('ERR_LEASE_LOST', 'the queue has taken the job from this worker in a recovery or merge'),
       )
-    this.#sendProgressOf(attempt)
-    this.#registration.report([id, serial, 'fail', error, delay], 3 * error.length)
-    this.#end(attempt, outcome)
-  }
-
-  #onTimeout(attempt: JobAttempt, ms: number): void {
-    const reason = new MosaikError('ERR_TIMEOUT', `the attempt has exceeded the worker's timeout of ${ms} ms`)
-    this.#fail(attempt, 'timeout', reason.message, false)
-    attempt.controller.abort(reason)
-  }
-
-  #abort(attempt: JobAttempt, outcome: Outcome, reason: Error): void {
-    if (!this.#isRunning(attempt)) return
-    this.#end(attempt, outcome)
-    attempt.controller.abort(reason)
-  }
-
-  #isRunning(attempt: JobAttempt): boolean {
-    return this.#running.get(attempt.job.id) === attempt
-  }
-
-  #end(attempt: JobAttempt, outcome: Outcome): void {
-    this.#running.delete(attempt.job.id)
-    this.#progressed.delete(attempt)
-    attempt.cancelTimeout?.()
-    this.#counters[outcome].add()
-    if (this.#closeAlarm !== undefined && this.#running.size === 0) this.#leave()
-  }
-
-  #onProgress(attempt: JobAttempt, value: number): void {
-    if (!this.#isRunning(attempt)) return
-    attempt.progress = value
-    this.#progressed.add(attempt)
-    this.#progressAlarm.ringBy(this.#progressSentAt + PROGRESS_GAP_MS)
-  }
-
-  #sendProgress(): void {
-    this.#progressSentAt = this.#init.replica.clock.monotonic()
-    for (const attempt of this.#progressed) this.#sendProgressOf(attempt)
-    this.#progressed.clear()
-  }
-
-  #sendProgressOf(attempt: JobAttempt): void {
-    if (attempt.progress !== undefined) this.#registration.report([attempt.job.id, attempt.job.serial, 'progress', attempt.progress], 0)
-    attempt.progress = undefined
-  }
-}
-
-/** A handler may throw anything, even a value that cannot be converted to text. */
-function messageOf(error: unknown): string {
-  try {
-    return String(failureMessage(error))
-  } catch {
-    return 'the handler threw a value that has no text form'
   }
 }

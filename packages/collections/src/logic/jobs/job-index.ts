@@ -2,9 +2,12 @@ import type { JobState } from '../../types/work-queue.ts'
 import { numberText, priorityText } from '../keys/order.ts'
 import { LabelledArray } from '../structures/labelled-array.ts'
 import { SortedTree } from '../structures/sorted-tree.ts'
-import { isFinished, isJob, type Job, JOB_STATES, type QueueEntry, type Schedule, scheduleKey } from './job.ts'
+import type { Controls } from './controls.ts'
+import { isControl, isFinished, isJob, isSuspect, type Job, JOB_STATES, type QueueEntry, type Schedule, scheduleKey } from './job.ts'
 
 const NO_JOBS: ReadonlySet<string> = new Set()
+/** Stands in for the `agedFrom` of a failed job that has none yet. */
+const UNAGED = Number.MAX_SAFE_INTEGER
 
 /**
  * The orders in which a queue looks at its jobs. They follow from its entries alone, so snapshots do not contain them.
@@ -15,8 +18,20 @@ export class JobIndex {
   readonly byOrder: LabelledArray<Job> = new LabelledArray(JOB_STATES.length)
   /** The schedules, by `scheduleKey`. */
   readonly schedules: SortedTree<Schedule> = new SortedTree()
-  /** Sum of `Job.bytes`. */
-  bytes = 0
+  readonly controls: Controls = {}
+  /** Sums of `Job.bytes`. */
+  readonly bytes: Record<'completed' | 'failed', number> = { completed: 0, failed: 0 }
+  /** Number of unfinished jobs that have lost a worker. */
+  lost = 0
+  /** Ids of the workers that run a suspect job. */
+  readonly suspectWorkers: Set<string> = new Set()
+  /**
+   * The ready jobs that not every worker may get. Jobs with equal restrictions share a tree, so that only the first of
+   * each tree must be looked at.
+   */
+  readonly restricted: Map<string, SortedTree<Job>> = new Map()
+  /** The failed jobs, oldest first. */
+  readonly #failures = new SortedTree<Job>()
   /** The waiting jobs that no key holds back, in the order in which they start. Those of priority 0 are kept apart. */
   readonly #ready = new SortedTree<Job>()
   /** The ready jobs of priority 0, by order. Most jobs have that priority, and this structure is the faster one. */
@@ -28,7 +43,7 @@ export class JobIndex {
   /** Ids of the active jobs, by worker. */
   readonly #held = new Map<string, Set<string>>()
 
-  /** The job that starts next. */
+  /** The first of the ready jobs that any worker may get. */
   get next(): Job | undefined {
     const first = this.#ready.first()
     return first !== undefined && first.spec.priority > 0 ? first : (this.#readyAtZero.first() ?? first)
@@ -36,6 +51,15 @@ export class JobIndex {
 
   get oldestCompleted(): Job | undefined {
     return this.#completions.first()
+  }
+
+  get oldestFailed(): Job | undefined {
+    return this.#failures.first()
+  }
+
+  /** The oldest failed job that lacks `agedFrom`. */
+  get firstUnaged(): Job | undefined {
+    return this.#failures.entries(numberText(UNAGED)).next().value?.[1]
   }
 
   /** Number of jobs that count towards the queue's capacity. */
@@ -54,6 +78,7 @@ export class JobIndex {
   /** Adds an entry to an index that is being rebuilt. */
   include(entry: QueueEntry): void {
     if (isJob(entry)) this.update(undefined, entry)
+    else if (isControl(entry)) Object.assign(this.controls, { [entry.control]: entry.value })
     else this.schedules.set(scheduleKey(entry.name), entry)
   }
 
@@ -68,21 +93,38 @@ export class JobIndex {
     if (after !== undefined) this.#add(after, line)
     const head = line === undefined ? after : this.#headOf(line)
     if (head === headBefore) return
-    if (headBefore?.state === 'waiting') {
-      if (headBefore.spec.priority === 0) this.#readyAtZero.delete(headBefore.order)
-      else this.#ready.delete(readyKey(headBefore))
-    }
-    if (head?.state === 'waiting') {
-      if (head.spec.priority === 0) this.#readyAtZero.set(head.order, head)
-      else this.#ready.set(readyKey(head), head)
-    }
+    if (headBefore?.state === 'waiting') this.#removeReady(headBefore)
+    if (head?.state === 'waiting') this.#addReady(head)
+  }
+
+  #addReady(job: Job): void {
+    const restriction = restrictionOf(job)
+    if (restriction !== undefined) {
+      const jobs = this.restricted.get(restriction) ?? new SortedTree<Job>()
+      jobs.set(readyKey(job), job)
+      this.restricted.set(restriction, jobs)
+    } else if (job.spec.priority === 0) this.#readyAtZero.set(job.order, job)
+    else this.#ready.set(readyKey(job), job)
+  }
+
+  #removeReady(job: Job): void {
+    const restriction = restrictionOf(job)
+    if (restriction !== undefined) {
+      const jobs = this.restricted.get(restriction)
+      jobs?.delete(readyKey(job))
+      if (jobs?.size === 0) this.restricted.delete(restriction)
+    } else if (job.spec.priority === 0) this.#readyAtZero.delete(job.order)
+    else this.#ready.delete(readyKey(job))
   }
 
   #add(job: Job, line: string | undefined): void {
     if (line !== undefined && !isFinished(job)) this.#lines.set(lineKey(line, job), job)
     if (job.state === 'completed') this.#completions.set(job.serial, job)
-    this.bytes += job.bytes
+    if (job.state === 'failed') this.#failures.set(failureKey(job), job)
+    if (job.state === 'completed' || job.state === 'failed') this.bytes[job.state] += job.bytes
+    else if (job.lostBy !== undefined) this.lost++
     if (job.worker === undefined) return
+    if (isSuspect(job)) this.suspectWorkers.add(job.worker)
     const held = this.#held.get(job.worker)
     if (held === undefined) this.#held.set(job.worker, new Set([job.id]))
     else held.add(job.id)
@@ -91,8 +133,11 @@ export class JobIndex {
   #remove(job: Job, line: string | undefined): void {
     if (line !== undefined && !isFinished(job)) this.#lines.delete(lineKey(line, job))
     if (job.state === 'completed') this.#completions.delete(job.serial)
-    this.bytes -= job.bytes
+    if (job.state === 'failed') this.#failures.delete(failureKey(job))
+    if (job.state === 'completed' || job.state === 'failed') this.bytes[job.state] -= job.bytes
+    else if (job.lostBy !== undefined) this.lost--
     if (job.worker === undefined) return
+    if (isSuspect(job)) this.suspectWorkers.delete(job.worker)
     const held = this.#held.get(job.worker)
     if (held?.delete(job.id) === true && held.size === 0) this.#held.delete(job.worker)
   }
@@ -105,6 +150,15 @@ export class JobIndex {
 
 export function stateLabel(state: JobState): number {
   return JOB_STATES.indexOf(state)
+}
+
+function restrictionOf(job: Job): string | undefined {
+  const { lostBy, rejectedBy } = job
+  return lostBy === undefined && rejectedBy === undefined ? undefined : `${isSuspect(job) ? 'suspect' : lostBy} ${rejectedBy?.join()}`
+}
+
+function failureKey({ agedFrom = UNAGED, finishedAt = 0, order }: Job): string {
+  return numberText(agedFrom) + numberText(finishedAt) + numberText(order)
 }
 
 function readyKey({ spec, order }: Job): string {

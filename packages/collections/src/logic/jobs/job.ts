@@ -1,11 +1,12 @@
 import type { BackoffPolicy, PeerId } from '@mosaik/core'
 import type { JobState, Repeat } from '../../types/work-queue.ts'
 import { keyText } from '../keys/key-text.ts'
+import type { Control } from './controls.ts'
 
 export const JOB_STATES: readonly JobState[] = ['waiting', 'delayed', 'active', 'completed', 'failed']
 /** Maximum length of a job's id or key and of a schedule's name, as callers give them. */
 export const MAX_JOB_NAME = 1_024
-/** Maximum length of a job's error message. */
+/** Maximum length of a job's error message, and of its stack. */
 export const MAX_ERROR = 4_096
 export const MAX_CONCURRENCY = 65_536
 export const MAX_SCHEDULES = 10_000
@@ -19,6 +20,11 @@ export interface JobSpec {
   readonly attempts: number
   /** Undefined for the default, which most jobs have. */
   readonly backoff: BackoffPolicy | undefined
+  /**
+   * Whether a worker may test `data` with its schema. The data is the output of the sender's schema, and some schemas
+   * reject their own output. Only commands of level 2 tell.
+   */
+  readonly isCheckable?: boolean | undefined
 }
 
 /** A job in the replicated state. A change replaces the record, because snapshots may still refer to the old one. */
@@ -43,13 +49,30 @@ export interface Job {
    * without ever starting. The last attempt therefore starts, and counts, only after the worker's confirmation.
    */
   readonly isOffered: boolean
-  /** Length of the wait of a delayed job, ms. */
+  /** Length of the wait of a delayed job, ms. 0 if the next tick is to work it out from `dueAt`. */
   readonly delay: number
   readonly progress: number | undefined
   readonly result: unknown
   readonly error: string | undefined
-  /** Encoded size of a completed job's data and result, in bytes. */
+  /** Size that the retention counts, in bytes. A failed job gets it with `agedFrom`. */
   readonly bytes: number
+  // The remaining fields exist from level 2 on. Those that end in `At` are wall-clock times, ms.
+  readonly addedAt: number | undefined
+  /** When the job last entered the state `waiting`. */
+  readonly readyAt: number | undefined
+  readonly startedAt: number | undefined
+  readonly finishedAt: number | undefined
+  /** The option `at`, until the job has left the state `delayed`. */
+  readonly dueAt: number | undefined
+  readonly stack: string | undefined
+  /** Replicated time from which `failedRetention` counts the age of a failed job, ms. The next tick sets it. */
+  readonly agedFrom: number | undefined
+  /** Number of attempts that have ended with the loss of their worker. */
+  readonly losses: number
+  /** The node of the last worker that was lost. */
+  readonly lostBy: PeerId | undefined
+  /** Sorted ids of the workers whose schemas reject the job's data. */
+  readonly rejectedBy: readonly string[] | undefined
 }
 
 /** One call of `work`, as the replicated state knows it. */
@@ -79,8 +102,8 @@ export interface Schedule {
   readonly handledUntil: number | undefined
 }
 
-/** Jobs and schedules share one tree, because a merge treats both by their stamps. */
-export type QueueEntry = Job | Schedule
+/** Jobs, schedules and controls share one tree, because a merge treats them all by their stamps. */
+export type QueueEntry = Job | Schedule | Control
 
 /** What a worker tells the queue about one attempt. `id` and `serial` identify the attempt. */
 export type AttemptReport =
@@ -90,6 +113,13 @@ export type AttemptReport =
   | readonly [id: string, serial: number, type: 'complete', result: readonly unknown[]]
   /** `delay` is the backoff in ms, or null if the job must not be tried again. */
   | readonly [id: string, serial: number, type: 'fail', error: string, delay: number | null]
+
+/** Why a worker returns a job without using its attempt: the worker closes, its schema rejects the data, or a delay in ms. */
+export type ReturnReason = 'closing' | 'misfit' | number
+
+export function isControl(entry: QueueEntry): entry is Control {
+  return 'control' in entry
+}
 
 export function isJob(entry: QueueEntry): entry is Job {
   return 'state' in entry
@@ -105,7 +135,7 @@ export function hasSameTimes(a: Schedule, b: Schedule): boolean {
   return a.repeat.cron === b.repeat.cron && (a.repeat.timeZone ?? 'UTC') === (b.repeat.timeZone ?? 'UTC')
 }
 
-export function newJob(id: string, spec: JobSpec, order: number, delay: number): Job {
+export function newJob(id: string, spec: JobSpec, order: number, delay: number, now?: number): Job {
   return {
     id,
     spec,
@@ -120,18 +150,56 @@ export function newJob(id: string, spec: JobSpec, order: number, delay: number):
     result: undefined,
     error: undefined,
     bytes: 0,
+    addedAt: now,
+    readyAt: now,
+    startedAt: undefined,
+    finishedAt: undefined,
+    dueAt: undefined,
+    stack: undefined,
+    agedFrom: undefined,
+    losses: 0,
+    lostBy: undefined,
+    rejectedBy: undefined,
   }
 }
 
 /** Returns an active job as it is after a failed attempt. With a `delay` of null, it is not tried again. */
-export function afterFailure(job: Job, error: string, delay: number | null): Job {
-  if (delay === null || job.attempt >= job.spec.attempts) return { ...job, state: 'failed', worker: undefined, isOffered: false, error }
-  return { ...job, state: delay > 0 ? 'delayed' : 'waiting', worker: undefined, delay, error }
+export function afterFailure(job: Job, error: string, stack: string | undefined, delay: number | null, now: number | undefined): Job {
+  if (delay === null || job.attempt >= job.spec.attempts)
+    return { ...job, state: 'failed', worker: undefined, isOffered: false, error, stack, finishedAt: notBefore(now, job.startedAt) }
+  return { ...job, state: delay > 0 ? 'delayed' : 'waiting', worker: undefined, delay, error, stack, readyAt: now }
 }
 
 /** Returns an active job as it is after an attempt that does not count. */
 export function handedBack(job: Job): Job {
-  return { ...job, state: 'waiting', attempt: job.attempt - 1, worker: undefined, isOffered: false }
+  return { ...job, state: 'waiting', attempt: job.attempt - 1, worker: undefined, isOffered: false, startedAt: undefined }
+}
+
+/** Returns a failed job as it is after `retry`. */
+export function retried(job: Job, now: number | undefined): Job {
+  const times = { readyAt: now, startedAt: undefined, finishedAt: undefined, agedFrom: undefined }
+  return { ...job, ...times, state: 'waiting', attempt: 0, bytes: 0, losses: 0, lostBy: undefined }
+}
+
+/** Returns a job from another lineage or from a backup, without what refers to the workers and the time there. */
+export function adopted(job: Job): Job {
+  const idle = job.state === 'active' ? handedBack(job) : job
+  return { ...idle, delay: job.dueAt === undefined ? job.delay : 0, agedFrom: undefined, rejectedBy: undefined }
+}
+
+/** Keeps the times of a job in order, although they come from the clocks of different nodes. */
+export function notBefore(time: number | undefined, earlier: number | undefined): number | undefined {
+  return time === undefined || earlier === undefined || time > earlier ? time : earlier
+}
+
+/** Whether a job may be what ends its workers: it has lost two, or one before its last attempt. */
+export function isSuspect({ losses, attempt, state, spec }: Job): boolean {
+  return losses > 1 || (losses === 1 && (state === 'active' ? attempt : attempt + 1) >= spec.attempts)
+}
+
+/** Whether `retryAll` or `removeAll` applies to a job. A job without `finishedAt` is older than any that has it. */
+export function isSelected(job: Job | undefined, state: JobState, before: number | null): boolean {
+  return job?.state === state && (before === null || (job.finishedAt ?? 0) < before)
 }
 
 export function isFinished({ state }: Job): boolean {

@@ -1,6 +1,7 @@
-import { type BackoffPolicy, check } from '@mosaik/core'
+import { type BackoffPolicy, check, MosaikError } from '@mosaik/core'
 import type { JobOptions, RetryOptions, WorkQueueOptions } from '../../types/work-queue.ts'
-import { retentionLimits, type RetentionLimits } from '../retention.ts'
+import { givenRetention, type GivenRetention, mergedRetention, type RetentionLimits } from '../retention.ts'
+import type { Control } from './controls.ts'
 import { type JobSpec, MAX_JOB_NAME } from './job.ts'
 
 /** The options of a queue's definition, checked and with their defaults. */
@@ -8,14 +9,19 @@ export interface QueueSettings {
   readonly attempts: number
   readonly backoff: BackoffPolicy | undefined
   readonly capacity: number
-  readonly retention: RetentionLimits
-  /** Whether the definition has the option `retention`. */
-  readonly hasRetention: boolean
+  /** Null if the definition does not have the option. */
+  readonly retention: GivenRetention | null
+  readonly controls: readonly Control[]
 }
 
 /** Longest delay, backoff or interval: about 100 years, ms. Replicated times must remain safe integers. */
 export const MAX_WAIT_MS: number = 36_500 * 86_400_000
 const DEFAULT_BACKOFF: BackoffPolicy = { initial: 1_000, factor: 2, max: 3_600_000, jitter: 0.2 }
+/** The retention of a queue for which no command has set one. */
+export const NO_RETENTION: RetentionLimits = [Infinity, Infinity, Infinity]
+const DEFAULT_RETENTION: RetentionLimits = [10_000, 16 * 1024 * 1024, 3_600_000]
+/** Highest `rateLimit.max`. Each start that the limit counts takes a timer. */
+const MAX_RATE = 1_000_000
 
 /** Throws `ERR_INVALID_OPTION`. */
 export function queueSettings(options: WorkQueueOptions | undefined): QueueSettings {
@@ -24,9 +30,45 @@ export function queueSettings(options: WorkQueueOptions | undefined): QueueSetti
     attempts: check.integer('attempts', attempts, { min: 1, default: 3 }),
     backoff: backoff === undefined ? undefined : backoffPolicy(backoff, DEFAULT_BACKOFF),
     capacity: check.integer('capacity', capacity, { min: 1, default: 100_000 }),
-    retention: retentionLimits(retention, [10_000, 16 * 1024 * 1024, 3_600_000]),
-    hasRetention: retention !== undefined,
+    retention: retention === undefined ? null : givenRetention(retention),
+    controls: controlsOf(options ?? {}),
   }
+}
+
+function controlsOf({ concurrency, rateLimit, failedRetention }: WorkQueueOptions): Control[] {
+  const limit = (name: string, value: number | undefined, max: number): number =>
+    value === Infinity ? value : check.integer(name, value, { min: 1, max })
+  const controls: Control[] = []
+  if (concurrency !== undefined)
+    controls.push({ control: 'concurrency', value: limit('concurrency', concurrency, Number.MAX_SAFE_INTEGER) })
+  if (rateLimit !== undefined) {
+    const { max, per } = check.options('rateLimit', rateLimit)
+    const ms = Math.ceil(check.duration('rateLimit.per', per, { min: 1, max: MAX_WAIT_MS }))
+    controls.push({ control: 'rateLimit', value: [limit('rateLimit.max', max, MAX_RATE), ms] })
+  }
+  if (failedRetention !== undefined)
+    controls.push({ control: 'failedRetention', value: givenRetention(failedRetention, 'failedRetention') })
+  return controls
+}
+
+/** Returns a queue's retention after a command that names the limits `given`. A limit that nobody has named gets its default. */
+export function retentionAfter(given: GivenRetention | null, current: RetentionLimits): RetentionLimits {
+  const base = isUnlimited(current) ? DEFAULT_RETENTION : current
+  const limits = given === null ? base : mergedRetention(given, base)
+  // A program that lifts all limits must leave something other than `NO_RETENTION`.
+  return isUnlimited(limits) ? [Number.MAX_SAFE_INTEGER, Infinity, Infinity] : limits
+}
+
+export function isUnlimited(limits: RetentionLimits): boolean {
+  return limits.every((limit) => limit === Infinity)
+}
+
+/** Checks an option that is a point in time, and returns it in ms since the epoch. Throws `ERR_INVALID_OPTION`. */
+export function timeOption(name: string, value: Date | number): number {
+  const ms: unknown = (value as Partial<Date> | null)?.getTime?.() ?? value
+  if (typeof ms === 'number' && Number.isSafeInteger(Math.ceil(ms))) return Math.max(0, Math.ceil(ms))
+  const shown = typeof value === 'string' ? JSON.stringify(value) : String(value)
+  throw new MosaikError('ERR_INVALID_OPTION', `${name} is ${shown}; it must be a valid Date, or a number of ms since the epoch`, { value })
 }
 
 /** Throws `ERR_INVALID_OPTION`. */

@@ -44,10 +44,11 @@ export class WorkerTable {
    * Returns the worker with the smallest share of its places in use; among equals, the one that has waited longest for
    * a job. The order of `#free` differs between members, so the choice must not depend on it.
    */
-  choose(): Worker | undefined {
+  choose(isEligible?: (worker: Worker) => boolean): Worker | undefined {
     let best: Worker | undefined
     let bestShare = 1
     for (const worker of this.#free.values()) {
+      if (isEligible?.(worker) === false) continue
       const share = this.#loadOf(worker.id) / worker.places
       if (best !== undefined && (share - bestShare || worker.lastSerial - best.lastSerial || (worker.id < best.id ? -1 : 1)) > 0) continue
       best = worker

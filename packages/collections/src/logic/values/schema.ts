@@ -49,6 +49,11 @@ export class Schema {
     return this.#hasRejectedStored
   }
 
+  /** Whether this schema has produced data that it does not accept as input. */
+  get storesRejected(): boolean {
+    return this.#storesRejected
+  }
+
   /** Returns the schema's output for `value`, or undefined if the schema rejects it. */
   parse(value: unknown): unknown {
     try {

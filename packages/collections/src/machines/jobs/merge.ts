@@ -1,7 +1,7 @@
 import { canonicalPooled } from '@mosaik/core'
 import type { Steps } from '@mosaik/raft'
 import { JobIndex } from '../../logic/jobs/job-index.ts'
-import { handedBack, isJob, type Job, type QueueEntry, type Schedule } from '../../logic/jobs/job.ts'
+import { adopted, isControl, isJob, type Job, type QueueEntry, type Schedule } from '../../logic/jobs/job.ts'
 import { numberText } from '../../logic/keys/order.ts'
 import { isSameWrite, type PackedStamp } from '../../logic/stamps/stamp-table.ts'
 import type { KeyTree } from '../../logic/structures/key-tree.ts'
@@ -16,7 +16,7 @@ import type { Timers } from '../time/timers.ts'
 import type { JobQueue, QueueCounters } from './queue.ts'
 
 /**
- * Merges the jobs and schedules of another lineage into a queue. That lineage's workers and timers do not come along.
+ * Merges the entries of another lineage into a queue. That lineage's workers and timers do not come along.
  * `committed` is called when a merge has changed the queue.
  */
 export function mergeableQueue(queue: JobQueue, committed: () => void): Mergeable<QueueEntry> {
@@ -66,10 +66,10 @@ class QueueDraft implements Draft<QueueEntry> {
   set(key: string, entry: QueueEntry, stamp: PackedStamp, order?: number): void {
     this.#timers.clear(key)
     if (!isJob(entry)) {
-      if (entry.interval > 0) this.#timers.set(key, entry.interval)
+      if (!isControl(entry) && entry.interval > 0) this.#timers.set(key, entry.interval)
       return void this.tree.set(key, entry, stamp)
     }
-    const job = entry.state === 'active' ? handedBack(entry) : entry
+    const job = adopted(entry)
     this.tree.set(key, { ...job, order: order ?? job.order }, stamp)
     if (order === undefined) this.#added.set(numberText(job.order) + key, key)
     if (job.state === 'completed') this.#completed.set(numberText(job.serial) + key, key)
@@ -83,7 +83,7 @@ class QueueDraft implements Draft<QueueEntry> {
 
   resolve(key: string, incoming: RecordEntry | undefined, merge: MergeContext): boolean | undefined {
     const ours = incoming && this.tree.get(key)
-    if (incoming === undefined || ours === undefined) return undefined
+    if (incoming === undefined || ours === undefined || isControl(ours)) return undefined
     const { value } = incoming
     const theirs = value && merge.decode((misfit) => decodeQueueEntry(key, value, this.#queue.elements, misfit))?.value
     if (theirs === undefined) return false
@@ -150,5 +150,6 @@ class QueueDraft implements Draft<QueueEntry> {
 }
 
 function displacedOf(kept: QueueEntry, lost: QueueEntry, { data }: JobElements): Displaced {
-  return { key: isJob(lost) ? lost.id : lost.name, kept: data.copy(kept.spec.data), value: data.copy(lost.spec.data) }
+  const shown = (entry: QueueEntry): unknown => (isControl(entry) ? structuredClone(entry.value) : data.copy(entry.spec.data))
+  return { key: isJob(lost) ? lost.id : isControl(lost) ? lost.control : lost.name, kept: shown(kept), value: shown(lost) }
 }

@@ -105,7 +105,7 @@ export function assignedWorker({ worker }: Job, workers: KeyTree<Worker>): Worke
 }
 
 export function infoOf<T, R>(job: Job, worker: Worker | undefined, elements: JobElements): JobInfo<T, R> {
-  const { id, state, attempt, progress, result, error } = job
+  const { id, state, attempt, progress, result, error, stack, addedAt, startedAt, finishedAt } = job
   return {
     id,
     data: elements.data.copy(job.spec.data) as T,
@@ -115,5 +115,9 @@ export function infoOf<T, R>(job: Job, worker: Worker | undefined, elements: Job
     ...(progress !== undefined && { progress }),
     ...(result !== undefined && { result: elements.result.copy(result) as R }),
     ...(error !== undefined && { error }),
+    ...(stack !== undefined && { stack }),
+    ...(addedAt !== undefined && { addedAt }),
+    ...(startedAt !== undefined && { startedAt }),
+    ...(finishedAt !== undefined && { finishedAt }),
   }
 }

@@ -1,7 +1,7 @@
 import type { CanonicalValue, PeerId } from '@mosaik/core'
 import { createKeyTree, type KeyTree } from '../../logic/structures/key-tree.ts'
 import { type Argument, asArray, checkedArgument, countArgument, textArgument } from '../../logic/values/argument.ts'
-import { housekeepingMethod, type Method } from '../method.ts'
+import { extended, housekeepingMethod, type Method } from '../method.ts'
 import { type Section, treeSection, valueSection } from '../sections.ts'
 import { type AgeMark, Ages, type Aging } from './ages.ts'
 import { type Timer, Timers } from './timers.ts'
@@ -28,6 +28,8 @@ export interface TimeHooks {
    * wall time of the node that sent the command, ms.
    */
   leaseEnded?(id: string, cause: 'revoked' | 'expired', wall: number): void
+  /** Called with the leader's wall time before a tick fires timers. Only the ticks of a kind with this hook carry it, from level 2 on. */
+  ticking?(wall: number): void
   readonly aging?: Aging
 }
 
@@ -70,11 +72,19 @@ export class Timekeeper {
   /** Returns the housekeeping commands. `term` returns the term of the entry that is being applied. */
   methods(term: () => number): Record<string, Method> {
     const [lease, count] = [leaseArgument(), countArgument]
+    const ofTick = [count('term'), count('previous'), count('id'), count('elapsed'), count('serial'), count('end')] as const
+    const tick = (
+      ...[sentIn, previous, id, elapsed, serial, end, wall]: [number, number, number, number, number, number, number?]
+    ): boolean => {
+      if (sentIn !== term() || previous !== this.tickId) return false
+      if (wall !== undefined) this.#hooks.ticking?.(wall)
+      return this.#tick(id, elapsed, serial, end)
+    }
     return {
-      '~tick': housekeepingMethod(
-        [count('term'), count('previous'), count('id'), count('elapsed'), count('serial'), count('end')],
-        (sentIn, previous, ...tick) => sentIn === term() && previous === this.tickId && this.#tick(...tick),
-      ),
+      '~tick':
+        this.#hooks.ticking === undefined
+          ? housekeepingMethod<Parameters<typeof tick>>([...ofTick], tick)
+          : extended(housekeepingMethod<Required<Parameters<typeof tick>>>([...ofTick, count('wall')], tick), ofTick.length),
       '~open': housekeepingMethod(
         [lease, textArgument('peer', 128), count('timeout')],
         (id, peer, timeout) =>

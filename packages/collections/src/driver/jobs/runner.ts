@@ -1,0 +1,201 @@
+import { type Counter, MosaikError } from '@mosaik/core'
+import { bindContext, renderError, timeSlice } from '@mosaik/core/internal'
+import { type Job, MAX_ERROR } from '../../logic/jobs/job.ts'
+import { backoffAfter } from '../../logic/jobs/settings.ts'
+import type { WorkQueueState } from '../../machines/jobs/state.ts'
+import type { ActiveJob, WorkOptions } from '../../types/work-queue.ts'
+import { Alarm } from '../alarm.ts'
+import type { CollectionReplica } from '../replica.ts'
+import { HandlerJob, JobAttempt, reportedResult, requestOf } from './attempt.ts'
+import type { Registration } from './registration.ts'
+
+/** Shortest time between two writes of progress, ms. */
+const PROGRESS_GAP_MS = 500
+/** The values of the label `outcome` of the metric `jobs.attempts`. */
+const OUTCOMES = ['completed', 'failed', 'timeout', 'postponed', 'rejected', 'removed', 'lost', 'closed'] as const
+type Outcome = (typeof OUTCOMES)[number]
+
+export interface AttemptRunnerInit {
+  readonly replica: CollectionReplica<WorkQueueState<unknown, unknown>>
+  readonly handler: (job: ActiveJob<unknown>) => unknown
+  readonly onFailure: WorkOptions<unknown>['onFailure']
+  /** Time limit of an attempt, ms. */
+  readonly timeout: number | undefined
+}
+
+/** Runs the program's code for the attempts of one worker, and reports how each has ended. */
+export class AttemptRunner {
+  readonly #init: AttemptRunnerInit
+  readonly #onIdle: () => void
+  readonly #counters: Readonly<Record<Outcome, Counter>>
+  /** The attempts whose handlers run and have not been aborted, by job id. */
+  readonly #running = new Map<string, JobAttempt>()
+  /** Number of calls of `onFailure` that are due or running. */
+  #hooks = 0
+  readonly #progressed = new Set<JobAttempt>()
+  readonly #progressAlarm: Alarm
+  #progressSentAt = -Infinity
+  #hasRejected = false
+  /** Aborts a handler's signal, so that its listeners run in the context of `work`. */
+  readonly #signal = bindContext((attempt: JobAttempt, reason: Error) => attempt.controller.abort(reason))
+
+  /** `onIdle` is called whenever `isIdle` has become true. */
+  constructor({ replica, handler, onFailure, timeout }: AttemptRunnerInit, ended: AbortSignal, onIdle: () => void) {
+    this.#init = { replica, handler: bindContext(handler), onFailure: onFailure && bindContext(onFailure), timeout }
+    this.#onIdle = onIdle
+    const counters = OUTCOMES.map((outcome) => [outcome, replica.metrics.counter('jobs.attempts', { outcome })])
+    this.#counters = Object.fromEntries(counters) as Record<Outcome, Counter>
+    this.#progressAlarm = new Alarm(replica.clock, ended, () => this.#sendProgress())
+  }
+
+  get isIdle(): boolean {
+    return this.#running.size === 0 && this.#hooks === 0
+  }
+
+  /** Never rejects. */
+  async run(job: Job, registration: Registration): Promise<void> {
+    const { replica, handler, timeout } = this.#init
+    const { data } = replica.machine.state.queue.elements
+    const attempt = new JobAttempt(job, registration)
+    this.#running.set(job.id, attempt)
+    const misfit = job.spec.isCheckable === true ? data.schema?.misfit(job.spec.data) : undefined
+    if (misfit !== undefined) return this.#reject(attempt, misfit)
+    if (timeout !== undefined) attempt.cancelTimeout = replica.clock.after(timeout, () => this.#onTimeout(attempt, timeout))
+    let result: unknown
+    try {
+      attempt.shown = new HandlerJob(attempt, data.copy(job.spec.data), this.#onProgress)
+      result = await handler(attempt.shown)
+    } catch (error) {
+      if (this.#isRunning(attempt)) this.#onThrown(attempt, error)
+      return
+    }
+    if (this.#isRunning(attempt)) this.#complete(attempt, result)
+  }
+
+  /** Ends the attempt of one job, if it runs. The handler's outcome is then ignored. */
+  abort(id: string, outcome: Outcome, reason: () => Error): void {
+    const attempt = this.#running.get(id)
+    if (attempt === undefined) return
+    this.#end(attempt, outcome)
+    this.#signal(attempt, reason())
+  }
+
+  abortAll(outcome: Outcome, reason: Error): void {
+    for (const id of [...this.#running.keys()]) this.abort(id, outcome, () => reason)
+  }
+
+  #complete(attempt: JobAttempt, result: unknown): void {
+    const { job, registration } = attempt
+    try {
+      const { results, size } = reportedResult(job, result, this.#init.replica.machine.state.queue.elements)
+      this.#sendProgressOf(attempt)
+      registration.report([job.id, job.serial, 'complete', results], size)
+    } catch (error) {
+      // Another attempt would repeat the handler's effects, and then fail in the same way.
+      const message = `the handler's result cannot be stored: ${renderError(error).message}`
+      return this.#fail(attempt, 'failed', new MosaikError('ERR_INVALID_DATUM', message), true)
+    }
+    this.#end(attempt, 'completed')
+  }
+
+  /** Passes on a job whose data does not fit this node's schema. */
+  #reject(attempt: JobAttempt, misfit: string): void {
+    const { logger, publicName } = this.#init.replica
+    if (!this.#hasRejected)
+      logger.warn(
+        "collection %s: this node's schema rejects a job, which waits for another worker; deploy a worker that accepts it, or remove it. Further such jobs are counted but not logged\njob %j: %s",
+        publicName,
+        attempt.job.id,
+        misfit,
+      )
+    this.#hasRejected = true
+    attempt.registration.giveBack(attempt.job, 'misfit')
+    this.#end(attempt, 'rejected')
+  }
+
+  #onThrown(attempt: JobAttempt, error: unknown): void {
+    const request = requestOf(error)
+    if (typeof request !== 'number') return this.#fail(attempt, 'failed', error, request === 'fatal')
+    this.#sendProgressOf(attempt)
+    attempt.registration.giveBack(attempt.job, request)
+    this.#end(attempt, 'postponed')
+  }
+
+  #onTimeout(attempt: JobAttempt, ms: number): void {
+    const reason = new MosaikError('ERR_TIMEOUT', `the attempt has exceeded the worker's timeout of ${ms} ms`)
+    this.#fail(attempt, 'timeout', reason, false)
+    this.#signal(attempt, reason)
+  }
+
+  #fail(attempt: JobAttempt, outcome: Outcome, error: unknown, isFatal: boolean): void {
+    const { prng, logger, publicName } = this.#init.replica
+    const { job, registration } = attempt
+    const delay = isFatal || job.attempt >= job.spec.attempts ? null : backoffAfter(job.attempt, job.spec.backoff, prng.float())
+    const consequence = delay === null ? 'stays until it is retried or removed' : 'is tried again'
+    // Other nodes can read the first line of a warning, so the job's id and error are on the second.
+    logger.warn('collection %s: a job has failed in attempt %d, and %s\njob %j: %o', publicName, job.attempt, consequence, job.id, error)
+    const { message, stack = '' } = renderError(error)
+    // The errors that the worker or `fatal` has created say all in their message, which programs may compare.
+    const isOwn = (isFatal || outcome !== 'failed') && (error as Error).cause === undefined
+    this.#sendProgressOf(attempt)
+    registration.reportFailure(job, storedText((isOwn && (error as Error).message) || message), storedText(stack), delay)
+    void this.#callHook(attempt, error, delay === null)
+    this.#end(attempt, outcome)
+  }
+
+  async #callHook({ job, shown, registration }: JobAttempt, error: unknown, isFinal: boolean): Promise<void> {
+    const { replica, onFailure } = this.#init
+    if (onFailure === undefined || shown === undefined) return
+    this.#hooks++
+    await registration.reported()
+    const slice = timeSlice(replica.clock)
+    if (slice.isOver) await slice.next()
+    try {
+      await onFailure(shown, error, { isFinal })
+    } catch (thrown) {
+      replica.logger.error(
+        'collection %s: onFailure has thrown, which does not affect the job\njob %j: %o',
+        replica.publicName,
+        job.id,
+        thrown,
+      )
+    }
+    this.#hooks--
+    if (this.isIdle) this.#onIdle()
+  }
+
+  #isRunning(attempt: JobAttempt): boolean {
+    return this.#running.get(attempt.job.id) === attempt
+  }
+
+  #end(attempt: JobAttempt, outcome: Outcome): void {
+    this.#running.delete(attempt.job.id)
+    this.#progressed.delete(attempt)
+    attempt.cancelTimeout?.()
+    this.#counters[outcome].add()
+    if (this.isIdle) this.#onIdle()
+  }
+
+  readonly #onProgress = (attempt: JobAttempt, value: number): void => {
+    if (!this.#isRunning(attempt)) return
+    attempt.progress = value
+    this.#progressed.add(attempt)
+    this.#progressAlarm.ringBy(this.#progressSentAt + PROGRESS_GAP_MS)
+  }
+
+  #sendProgress(): void {
+    this.#progressSentAt = this.#init.replica.clock.monotonic()
+    for (const attempt of this.#progressed) this.#sendProgressOf(attempt)
+    this.#progressed.clear()
+  }
+
+  #sendProgressOf(attempt: JobAttempt): void {
+    const { job, registration, progress } = attempt
+    if (progress !== undefined) registration.report([job.id, job.serial, 'progress', progress], 0)
+    attempt.progress = undefined
+  }
+}
+
+function storedText(text: string): string {
+  return text.slice(0, MAX_ERROR).toWellFormed()
+}
