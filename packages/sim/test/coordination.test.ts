@@ -3,13 +3,12 @@ import { TIME_FACTOR } from '../../../tools/test/time.ts'
 import { failureReport } from '../src/report.ts'
 import { WORLDS } from '../src/worlds.ts'
 
-/** A few short seeds that together reach every situation that these worlds count. */
-const SEEDS = { map: [4, 10, 12], locks: [2, 10, 11, 14], jobs: [7, 11, 13], topic: [4, 5, 9, 10, 11] }
+const SEEDS = 20
 
-it('map, locks, jobs and topic: some seeds pass, and reach every situation', { timeout: 120_000 * TIME_FACTOR }, async () => {
+it('map, locks, jobs and topic: 20 seeds of each pass, and reach every situation', { timeout: 120_000 * TIME_FACTOR }, async () => {
   const totals = new Map<string, number>()
   for (const world of ['map', 'locks', 'jobs', 'topic'] as const) {
-    for (const seed of SEEDS[world]) {
+    for (let seed = 1; seed <= SEEDS; seed++) {
       const outcome = await WORLDS[world](String(seed))
       expect(outcome.violation, failureReport(outcome)).toBeUndefined()
       for (const [name, count] of Object.entries(outcome.counts)) totals.set(name, (totals.get(name) ?? 0) + count)

@@ -4,11 +4,13 @@ import type { Logger } from '@mosaik/core'
 import { type Collection, fileLog, type Network, networkOn } from '@mosaik/node'
 import { CHECK_MS } from './interruptions.ts'
 import { CoordinationMember } from './member.ts'
-import { CLOCK_DRIFT } from './plan.ts'
+import { CLOCK_DRIFT, LONG_CLOSE_MS } from './plan.ts'
 import type { CoordinationRun } from './run.ts'
 
 /** Time within which the members notice a kill, in ms. */
 const NOTICED_MS = 2_500
+/** Time within which a close ends whatever its timeout, since no handler takes this long, in ms. */
+const PROMPT_CLOSE_MS = 60_000
 
 /** The clients and the oracle of one kind of collection. */
 export interface KindWorkload<Handle extends Collection<unknown> = Collection<unknown>> {
@@ -19,6 +21,8 @@ export interface KindWorkload<Handle extends Collection<unknown> = Collection<un
   check(members: readonly CoordinationMember<Handle>[]): void
   /** Whether the collection serves its clients, so that a fault would meet some work. Default: true. */
   isReady?(): boolean
+  /** Lets `member` submit work whose handler calls `harm` wherever it runs. Resolves when the handler no longer does. */
+  sabotage?(member: CoordinationMember<Handle>, harm: (victim: CoordinationMember) => void): Promise<void>
   /** Describes work that is not finished yet, if there is any. It is called after the clients have stopped. */
   unfinished?(member: CoordinationMember<Handle>): string | undefined
   /** Returns a replica's state, which must become the same on all members. */
@@ -117,7 +121,11 @@ export class CoordinationCluster {
         interruptions.fault(NOTICED_MS, { isLeaderless: true, hasLostMemory: plan.storage === 'memory' })
     }
     note()
-    await member.network.close()
+    member.isPatient = member.draw.chance(0.5)
+    await member.network.close(member.isPatient ? { timeout: LONG_CLOSE_MS } : {})
+    run.count('closes with a long timeout', Number(member.isPatient))
+    if (run.now - member.stoppedAt > PROMPT_CLOSE_MS)
+      run.violate('work-ends', `${member.name} took ${run.now - member.stoppedAt} ms to close`)
     note()
     Object.assign(member, { state: 'closed', endedAt: run.now })
   }

@@ -22,6 +22,8 @@ export class CoordinationMember<Handle extends Collection<unknown> = Collection<
   readonly draw: Draw
   state: 'running' | 'closing' | 'closed' | 'killed' = 'running'
   awakeSince = 0
+  /** False once the process closes with a timeout that a handler may exceed. */
+  isPatient = true
   /** Virtual time at which the process was killed or began to close. */
   stoppedAt = Infinity
   /** Virtual time at which the process was killed or finished closing. */

@@ -1,6 +1,6 @@
 import type { Draw } from '../../draw.ts'
 import { CLOCK_STEPS_MS, NodeFaults } from '../../node-faults.ts'
-import type { CoordinationCluster } from './cluster.ts'
+import type { CoordinationCluster, KindWorkload } from './cluster.ts'
 import type { CoordinationMember } from './member.ts'
 import type { Episode } from './plan.ts'
 import type { CoordinationRun } from './run.ts'
@@ -17,10 +17,12 @@ const CHAOS = ['kill', 'close', 'pause', 'cut', 'cut', 'break', 'break', 'slow',
 export class CoordinationOperator {
   readonly #run: CoordinationRun
   readonly #cluster: CoordinationCluster
+  readonly #workload: KindWorkload
   readonly #draw: Draw
   readonly #faults: NodeFaults
 
-  constructor(run: CoordinationRun, cluster: CoordinationCluster) {
+  constructor(run: CoordinationRun, cluster: CoordinationCluster, workload: KindWorkload) {
+    this.#workload = workload
     this.#run = run
     this.#cluster = cluster
     this.#draw = run.draw.under('operator')
@@ -45,6 +47,8 @@ export class CoordinationOperator {
     else if (episode === 'fork') await this.#fork()
     else if (episode === 'roll') await this.#roll()
     else if (episode === 'step') await Promise.all([this.#step(this.#victim()), this.#step(this.#victim())])
+    else if (episode === 'block' || episode === 'crash') await this.#sabotage(episode)
+    else if (episode === 'stop') await this.#stopAll()
     else await this.#chaos()
   }
 
@@ -82,6 +86,37 @@ export class CoordinationOperator {
     const { members, voters } = this.#cluster
     this.#run.count('outages')
     return this.#restart(this.#run.plan.storage === 'disk' ? [...members] : this.#draw.some(voters, voters.length - 1), 'kill')
+  }
+
+  /** Closes or kills all processes with disks, and starts them much later. */
+  async #stopAll(): Promise<void> {
+    const run = this.#run
+    const cluster = this.#cluster
+    if (run.plan.storage !== 'disk') return
+    run.count('full stops')
+    if (this.#draw.chance(0.5)) await Promise.all(cluster.members.map((member) => cluster.close(member)))
+    else for (const member of cluster.members) cluster.kill(member, true)
+    await run.pass(this.#draw.pick([12_000, 60_000]))
+    for (const place of cluster.members.keys()) await cluster.start(place, true)
+  }
+
+  /** Lets one piece of work block or crash each process that runs it. In a kind without such work, any process is hit. */
+  async #sabotage(how: 'block' | 'crash'): Promise<void> {
+    const run = this.#run
+    const ms = run.plan.leaseMs + this.#draw.pick([3_000, 14_000])
+    const faults: Promise<void>[] = []
+    const harm = (victim: CoordinationMember): void => {
+      run.count(`${how}ing handlers`)
+      faults.push(how === 'block' ? this.#pause(victim, ms) : this.#restart([victim], 'kill'))
+      const seated = this.#cluster.voters.filter(({ endpoint }) => seats.has(endpoint.id))
+      const blocked = seated.filter(({ awakeSince }) => awakeSince === Infinity).length
+      if (blocked > 1 && 2 * blocked >= this.#cluster.voters.length) run.violate('one-job-one-replica', `one job blocks ${blocked} voters`)
+    }
+    const member = this.#victim()
+    const seats = new Set(member.handle.group.members.value.flatMap(({ peerId, standing }) => (standing === 'voter' ? [peerId] : [])))
+    if (this.#workload.sabotage === undefined) harm(member)
+    else await this.#workload.sabotage(member, harm)
+    await Promise.all(faults)
   }
 
   async #roll(): Promise<void> {

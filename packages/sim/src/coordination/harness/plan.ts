@@ -2,6 +2,8 @@ import type { Draw } from '../../draw.ts'
 
 /** The largest share by which a machine's clocks run fast or slow. */
 export const CLOCK_DRIFT = 0.01
+/** A timeout of `close` that no handler exceeds, in ms. */
+export const LONG_CLOSE_MS = 7_200_000
 
 const EPISODES = [
   'kill',
@@ -20,9 +22,11 @@ const EPISODES = [
   'chaos',
   'chaos',
 ] as const
+/** What the program itself does: a handler blocks or crashes its process, or all processes stop. A plan ends with one. */
+const LAST_EPISODES = ['block', 'crash', 'stop'] as const
 
 /** One operation or fault. The system recovers from each before the next begins. */
-export type Episode = (typeof EPISODES)[number]
+export type Episode = (typeof EPISODES | typeof LAST_EPISODES)[number]
 
 export interface CoordinationPlan {
   /** Number of processes that may vote. */
@@ -49,6 +53,6 @@ export function drawCoordinationPlan(draw: Draw, nodes: number | undefined): Coo
     leaseMs: draw.pick([1_000, 3_000, 6_000, 6_000, 10_000]),
     logEntries: draw.pick([4, 16, 256]),
     maxLatencyMs: draw.pick([2, 5, 20]),
-    episodes: Array.from({ length: 3 }, () => draw.pick(EPISODES)),
+    episodes: [...Array.from({ length: 3 }, () => draw.pick(EPISODES)), draw.pick(LAST_EPISODES)],
   }
 }

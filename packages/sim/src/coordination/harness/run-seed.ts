@@ -31,7 +31,7 @@ export function seedRunnerOf<Rule extends string, Count extends string>(
 /** Returns how long the members took to agree after the last fault, in ms. */
 async function play(run: CoordinationRun, cluster: CoordinationCluster, workload: KindWorkload): Promise<number> {
   const { voters, observers, episodes, leaseMs } = run.plan
-  const operator = new CoordinationOperator(run, cluster)
+  const operator = new CoordinationOperator(run, cluster, workload)
   for (let place = 0; place < voters + observers; place++) await cluster.start(place, false)
   run.every(CHECK_MS, () => cluster.observe())
   await operator.converge()

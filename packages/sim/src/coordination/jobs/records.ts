@@ -4,6 +4,8 @@ import type { CoordinationMember } from '../harness/member.ts'
 
 /** The first wait after a handler threw, in ms. It doubles with each attempt. */
 export const BACKOFF_MS = 700
+/** The time by which a handler postpones its job, in ms. */
+export const POSTPONE_MS = 400
 /** The period of the schedule, in ms. */
 export const EVERY_MS = 6_000
 /** The `attempts` of a scheduled job. */
@@ -16,6 +18,8 @@ export interface JobScript {
   readonly failures: number
   readonly isFatal: boolean
   readonly isScheduled: boolean
+  /** Whether the handler does what the operator has passed to `KindWorkload.sabotage`. */
+  readonly isHarmful?: boolean
 }
 
 /** A job's result is the number of the run that returned it. */
@@ -53,7 +57,7 @@ export interface JobRun extends Holding {
   readonly at: number
   endedAt: number
   /** `aborted` if the signal had aborted when the handler ended. */
-  outcome: 'running' | 'returned' | 'threw' | 'fatal' | 'aborted'
+  outcome: 'running' | 'returned' | 'threw' | 'fatal' | 'postponed' | 'aborted'
 }
 
 export function createJobRecord(id: string, options: JobRecord['options'], calledAt: number): JobRecord {

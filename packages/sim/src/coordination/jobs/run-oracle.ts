@@ -9,6 +9,8 @@ export interface WorkerRecord {
   readonly concurrency: number
   readonly running: Set<JobRun>
   isOpen: boolean
+  /** False once the worker closes with a timeout that a handler may exceed. */
+  isPatient: boolean
   /** Virtual time at which the worker last had no room for a job, or could not take one. */
   busyAt: number
 }
@@ -19,7 +21,6 @@ export class RunOracle {
   readonly #jobs: Map<string, JobRecord>
   readonly #holdings: HoldingOracle
   #workers: WorkerRecord[] = []
-  readonly #closingAt = new Map<string | undefined, number>()
   #started = 0
 
   constructor(run: JobsRun, jobs: Map<string, JobRecord>) {
@@ -29,7 +30,7 @@ export class RunOracle {
   }
 
   createWorker(member: JobsMember, concurrency: number): WorkerRecord {
-    const worker = { member, concurrency, running: new Set<JobRun>(), isOpen: true, busyAt: this.#run.now }
+    const worker = { member, concurrency, running: new Set<JobRun>(), isOpen: true, isPatient: true, busyAt: this.#run.now }
     this.#workers.push(worker)
     return worker
   }
@@ -37,11 +38,6 @@ export class RunOracle {
   /** Returns the virtual time since which some worker has had room for a job. */
   idleSince(): number {
     return Math.min(this.#run.now, ...this.#workers.map(({ busyAt }) => busyAt))
-  }
-
-  /** Returns the last virtual time at which a worker on this peer was closing. It keeps its unstarted jobs until it ends. */
-  closingAt(peer: string | undefined): number {
-    return this.#closingAt.get(peer) ?? 0
   }
 
   started(worker: WorkerRecord, { id, attempt, signal }: ActiveJob<JobScript>): JobRun {
@@ -62,6 +58,8 @@ export class RunOracle {
       outcome: 'running',
     }
     this.#run.detail?.(`${member.name} starts attempt ${attempt} of ${id} as run ${run.number}`)
+    if (!worker.isOpen || member.state === 'closing')
+      this.#run.violate('closes-take-no-work', `${id} starts on ${member.name}, which is closing`)
     this.#jobs.set(id, job)
     running.add(run)
     worker.busyAt = now
@@ -84,6 +82,8 @@ export class RunOracle {
     if (!signal.aborted || member.state === 'killed' || MosaikError.is(reason, 'ERR_LEASE_LOST')) return
     if (MosaikError.is(reason, 'ERR_TIMEOUT')) this.#run.count('attempts timed out')
     else if (MosaikError.is(reason, 'ERR_NOT_FOUND') && job.removingAt !== Infinity) this.#run.count('active jobs removed')
+    else if (MosaikError.is(reason, 'ERR_CLOSED') && worker.isPatient && member.isPatient)
+      this.#run.violate('closes-wait', `${job.id} on ${member.name} was aborted by a close with a long timeout`)
     else if (MosaikError.is(reason, 'ERR_CLOSED') && !(worker.isOpen && member.isRunning)) this.#run.count('jobs handed back')
     else if (!this.#run.interruptions.hasForkedSince(run.at))
       this.#run.surprise(`${job.id} on ${member.name} was aborted: ${String(reason)}`)
@@ -101,7 +101,6 @@ export class RunOracle {
     this.#workers = this.#workers.filter(({ member, isOpen, running }) => member.isRunning && (isOpen || running.size > 0))
     for (const worker of this.#workers) {
       const { member, isOpen, running, concurrency } = worker
-      if (!isOpen) this.#closingAt.set(member.endpoint.id, now)
       if (!isOpen || running.size >= concurrency || !member.isServed) worker.busyAt = now
       for (const { job, at, signal } of running) {
         if (job.removedAt === Infinity || at > job.removingAt || signal.aborted || !member.isServed) continue
@@ -128,9 +127,10 @@ export class RunOracle {
       run.violate('never-early', `${text} starts ${Math.round(run.now - job.calledAt)} ms after add(), with a delay of ${options.delay} ms`)
     if (!isOneJob || interruptions.hasForkedSince(job.calledAt)) return
     if (job.completedAt !== Infinity && !member.hasStoodStill) run.violate('completed-once', `${text} starts after the job was completed`)
-    // Only an attempt that `close` may have handed back is free.
+    // Only an attempt that was postponed, or that `close` may have handed back, is free.
     const counted = runs.filter(
-      ({ signal, member: other }) => other.stoppedAt === other.endedAt && !MosaikError.is(signal.reason, 'ERR_CLOSED'),
+      ({ signal, outcome, member: other }) =>
+        outcome !== 'postponed' && other.stoppedAt === other.endedAt && !MosaikError.is(signal.reason, 'ERR_CLOSED'),
     )
     if (attempt < 1 || Math.max(attempt, counted.length + 1) > options.attempts * (1 + job.retries))
       run.violate('attempts-count', `${text} starts after ${counted.length} runs, although it has ${options.attempts} attempts`)

@@ -1,12 +1,12 @@
 import type { JobInfo } from '@mosaik/node'
 import { CATCH_UP_MS } from '../harness/member.ts'
-import { BACKOFF_MS, createJobRecord, EVERY_MS, SCHEDULED_ATTEMPTS } from './records.ts'
+import { BACKOFF_MS, createJobRecord, EVERY_MS, POSTPONE_MS, SCHEDULED_ATTEMPTS } from './records.ts'
 import type { JobRecord, JobScript, JobsMember } from './records.ts'
 import type { JobsRun } from './rules.ts'
 import type { RunOracle } from './run-oracle.ts'
 
 type Info = JobInfo<JobScript, number>
-type WorkerTimes = Pick<RunOracle, 'idleSince' | 'closingAt'>
+type WorkerTimes = Pick<RunOracle, 'idleSince'>
 
 /** A job that is not completed, as one member's `changes()` show it. */
 interface ShownJob {
@@ -24,6 +24,10 @@ export class StateOracle {
   readonly #shown = new Map<JobsMember, Map<string, ShownJob>>()
   readonly #scheduledIds = new Set<string>()
   readonly #deadLetters = new Set<string>()
+  /** Ids of the jobs that have lost a worker. The queue may hold them back to protect its majority. */
+  readonly #lost = new Set<string>()
+  /** Virtual time at which such a job was last active, or a voter was missing. */
+  #riskyAt = 0
   /** Virtual time at which a call of `schedule` first returned. */
   #scheduledAt = Infinity
   /** Virtual time at which the schedule last had a reason to add no job. */
@@ -69,6 +73,9 @@ export class StateOracle {
     if (shown.length >= this.#capacity) run.count('full queues')
     const added = shown.filter(({ info }) => !info.data.isScheduled).length
     if (added > this.#capacity && !run.interruptions.hasForkedSince(0)) run.violate('capacity-holds', `${reader.name} has ${added} jobs`)
+    const voters = reader.handle.group.members.value.filter(({ standing }) => standing === 'voter')
+    const isWhole = voters.every(({ peerId }) => members.some(({ endpoint, isServed }) => endpoint.id === peerId && isServed))
+    if (!isWhole || shown.some(({ info }) => info.state === 'active' && this.#lost.has(info.id))) this.#riskyAt = run.now
     for (const job of shown) this.#checkProgress(job, members, workers)
     const scheduled = shown.filter(({ info }) => info.data.isScheduled && info.state !== 'failed')
     if (scheduled.length > 1 && !run.interruptions.hasForkedSince(0))
@@ -104,6 +111,7 @@ export class StateOracle {
     const run = this.#run
     const shown = this.#shown.get(member) as Map<string, ShownJob>
     const before = shown.get(id)
+    if (info?.error?.startsWith('the worker was lost') === true) this.#lost.add(id)
     if (info === undefined || info.state === 'completed') shown.delete(id)
     else if (before?.info.state !== info.state || before.info.attempt !== info.attempt || before.info.worker !== info.worker)
       shown.set(id, { info, at: run.now, index })
@@ -158,7 +166,7 @@ export class StateOracle {
   #checkOrder(job: JobRecord, index: number, shown: ReadonlyMap<string, ShownJob>): void {
     for (const [id, { info, index: since }] of shown) {
       const other = this.#jobs.get(id) as JobRecord
-      if (info.state !== 'waiting' || since >= index || other.options.key !== undefined || other.retries > 0) continue
+      if (info.state !== 'waiting' || since >= index || other.options.key !== undefined || other.retries > 0 || this.#lost.has(id)) continue
       const isEarlier =
         other.addedAt < job.calledAt && other.removingAt === Infinity && !this.#run.interruptions.hasForkedSince(other.calledAt)
       if (other.options.priority > job.options.priority || (other.options.priority === job.options.priority && isEarlier && job.adds > 0))
@@ -169,7 +177,7 @@ export class StateOracle {
   /** Checks a job whose wait after a failed attempt has just ended. */
   #checkBackoff({ id, runs, retries, calledAt, adds }: JobRecord, attempt: number): void {
     const run = this.#run
-    const failed = runs.find((each) => each.attempt === attempt)
+    const failed = runs.find((each) => each.attempt === attempt && each.outcome !== 'postponed')
     if (failed === undefined || retries > 0 || adds > 1 || run.interruptions.hasForkedSince(calledAt)) return
     if (run.now < run.interruptions.earliest(Math.min(failed.endedAt, run.now), backoffOf(attempt)))
       run.violate('never-early', `${id} waited only ${Math.round(run.now - failed.endedAt)} ms after attempt ${attempt}`)
@@ -188,17 +196,21 @@ export class StateOracle {
     if (staysCompleted && completedAt < run.now - interruptions.slackMs && interruptions.isSteadyFor(CATCH_UP_MS))
       run.violate('completed-once', `${text()}, but was completed`)
     if (state === 'delayed') {
-      const ms = attempt === 0 ? options.delay : backoffOf(retries > 0 ? options.attempts : attempt)
+      const ms = attempt === 0 ? Math.max(options.delay, POSTPONE_MS) : backoffOf(retries > 0 ? options.attempts : attempt)
       if (interruptions.isOverdue(at, ms)) run.violate('at-most-1s-late', `${text()}, instead of ${ms} ms`)
     } else if (state === 'waiting') {
       const isCalm = interruptions.hasOnlyLiveLeases && interruptions.isLeaseOverdue(run.clockSteppedAt)
-      if (options.key === undefined && isCalm && interruptions.isOverdue(Math.max(at, workers.idleSince()), 0))
+      if (
+        options.key === undefined &&
+        isCalm &&
+        interruptions.isOverdue(Math.max(at, workers.idleSince(), this.#lost.has(id) ? this.#riskyAt : 0), 0)
+      )
         run.violate('workers-work', `${text()}, although a worker has room`)
     } else if (state === 'active' && !runs.some(({ outcome, member }) => outcome === 'running' && member.endedAt === Infinity)) {
       const last = runs.at(-1)
       const isOrphan =
         last?.attempt === attempt && !members.some(({ endpoint }) => endpoint.id === info.worker) && last.member.endpoint.id === info.worker
-      const since = Math.max(at, workers.closingAt(info.worker), Math.min(last?.endedAt ?? 0, last?.member.endedAt ?? 0))
+      const since = Math.max(at, Math.min(last?.endedAt ?? 0, last?.member.endedAt ?? 0))
       // A job that was handed back may go to an earlier worker of the same process, whose lost lease has not ended yet.
       const hasOneLease = interruptions.hasOnlyLiveLeases || last?.member.state === 'killed'
       if (

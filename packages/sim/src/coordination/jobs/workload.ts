@@ -2,7 +2,8 @@ import type { OpenOptions } from '@mosaik/collections'
 import { type ActiveJob, defineWorkQueue, MosaikError, type Network, type WorkLoop } from '@mosaik/node'
 import type { KindWorkload } from '../harness/cluster.ts'
 import type { CoordinationWorld } from '../harness/run-seed.ts'
-import { BACKOFF_MS, createJobRecord, EVERY_MS, SCHEDULED_ATTEMPTS } from './records.ts'
+import { LONG_CLOSE_MS } from '../harness/plan.ts'
+import { BACKOFF_MS, createJobRecord, EVERY_MS, POSTPONE_MS, SCHEDULED_ATTEMPTS } from './records.ts'
 import type { ScriptQueue, JobRecord, JobScript, JobsMember } from './records.ts'
 import { JOB_COUNTS, JOB_RULES, type JobsRun } from './rules.ts'
 import { RunOracle, type WorkerRecord } from './run-oracle.ts'
@@ -21,6 +22,7 @@ class JobsWorkload implements KindWorkload<ScriptQueue> {
   readonly #states: StateOracle
   /** The calls of `result` that have not ended. */
   readonly #waits = new Set<{ readonly member: JobsMember; readonly id: string }>()
+  #harm: ((member: JobsMember) => void) | undefined
 
   constructor(run: JobsRun) {
     this.#run = run
@@ -53,6 +55,18 @@ class JobsWorkload implements KindWorkload<ScriptQueue> {
     this.#states.check(members, reader, this.#runs)
   }
 
+  async sabotage(member: JobsMember, harm: (victim: JobsMember) => void): Promise<void> {
+    const run = this.#run
+    const job = createJobRecord('harmful', { attempts: 3, priority: 2, delay: 0 }, run.now)
+    this.#harm = harm
+    this.#jobs.set(job.id, job)
+    job.adds++
+    const script = { ms: 50, failures: 0, isFatal: false, isScheduled: false, isHarmful: true }
+    member.spawn(() => member.call('add(harmful)', () => member.handle.add(script, { id: job.id, ...job.options })))
+    await run.until(() => job.completedAt !== Infinity || job.runs.length >= job.options.attempts, 30_000)
+    this.#harm = undefined
+  }
+
   unfinished(member: JobsMember): string | undefined {
     const job = [...member.handle.jobs()].find(({ state, data }) => state !== 'completed' && state !== 'failed' && !data.isScheduled)
     const wait = [...this.#waits].find((each) => each.member === member)
@@ -78,7 +92,9 @@ class JobsWorkload implements KindWorkload<ScriptQueue> {
     let [worker, loop] = begin()
     member.repeat(8_000, async () => {
       worker.isOpen = false
-      await loop.close({ timeout: draw.pick([1, 300, 4_000]) })
+      const timeout = draw.pick([1, 300, 4_000, LONG_CLOSE_MS])
+      worker.isPatient = timeout === LONG_CLOSE_MS
+      await loop.close({ timeout })
       if (member.isRunning) [worker, loop] = begin()
     })
   }
@@ -87,11 +103,16 @@ class JobsWorkload implements KindWorkload<ScriptQueue> {
     const { ms, failures, isFatal } = job.data
     const run = this.#runs.started(worker, job)
     if (ms > 1_000) job.progress(job.attempt)
+    if (job.data.isHarmful === true) worker.member.endpoint.clock.after(0, () => this.#harm?.(worker.member))
     await worker.member.sleep(ms, job.signal)
-    const outcome = job.attempt > failures ? 'returned' : isFatal ? 'fatal' : 'threw'
+    const isPostponed = job.attempt === 1 && worker.member.draw.chance(0.05)
+    const outcome = isPostponed ? 'postponed' : job.attempt > failures ? 'returned' : isFatal ? 'fatal' : 'threw'
     this.#runs.ended(worker, run, outcome)
     if (outcome === 'returned') return run.number
-    throw outcome === 'fatal' ? job.fatal('the job is hopeless') : new Error('the handler fails')
+    this.#run.count('jobs postponed', Number(isPostponed))
+    if (isPostponed) throw job.postpone(POSTPONE_MS)
+    // The queue stores the stack, whose paths would make a seed's run depend on the checkout.
+    throw Object.assign(outcome === 'fatal' ? job.fatal('the job is hopeless') : new Error('the handler fails'), { stack: 'at handler' })
   }
 
   /** Adds a new job, or sometimes the last one again. */
