@@ -159,4 +159,17 @@ export interface MergingStateMachine<Command, Query, Result, Reply> extends Keye
    * with `ERR_UNSUPPORTED` if the group has such a member.
    */
   needsUpgrade?(command: Command): boolean
+  /**
+   * Returns the level that the group needs for this command: 0 if every release knows it, 1 from 0.5 on (the same as
+   * `needsUpgrade`), 2 from 0.6 on. A call without a `fallback` raises the level. While an older member prevents level
+   * 2 or above, later calls overtake that call, and at its timeout it rejects with `ERR_UNSUPPORTED`.
+   */
+  levelOf?(command: Command): number
+  /** Returns the command to send in place of `command` while the group is below its level, if there is one. */
+  fallback?(command: Command): Command | undefined
+  /**
+   * The level of a group that is founded without an older member. Any other group rises to it after an hour without
+   * such a member. Default 0.
+   */
+  readonly preferredLevel?: number
 }

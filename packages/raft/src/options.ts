@@ -1,6 +1,7 @@
 import { check, optionNames, type OptionNames, type TicketValidator } from '@mosaik/core'
 import type { HeartbeatTiming } from './bond/types.ts'
 import { type ConsensusOptions, type SyncOptions, VOTERS } from './group-id.ts'
+import { MAX_LEVEL } from './logic/level.ts'
 import { DEFAULT_LIMITS, type Limits, type Timing } from './logic/options.ts'
 import type { CallOptions, GroupsOptions, JoinOptions, Preference } from './types.ts'
 
@@ -25,6 +26,8 @@ export interface GroupSettings {
   readonly maxVoters: number
   readonly minMembers: number
   readonly quorum: number
+  /** The level that this member announces. The group does not rise above it. */
+  readonly maxLevel: number
   readonly preference: Preference
   readonly validators: readonly TicketValidator[]
   readonly resubmit: boolean
@@ -74,7 +77,7 @@ const SYNC: SyncSettings = { fetchBatchSize: 2_000, snapshotTtl: 10_000, snapsho
  * Validates the options of `join` and applies defaults. `durable` is whether this node's store is durable. Throws
  * `ERR_INVALID_OPTION`.
  */
-export function groupSettings(options: JoinOptions, durable: boolean, defaultQuorum = 1): GroupSettings {
+export function groupSettings(options: JoinOptions, durable: boolean, defaultQuorum = 1, maxLevel: number = MAX_LEVEL): GroupSettings {
   const given: ConsensusOptions = options.consensus === 'fast' ? { preset: 'fast' } : check.options('consensus', options.consensus)
   const base = given.preset === 'fast' ? FAST : NORMAL
   const ms = (name: keyof ConsensusOptions & keyof Defaults, min: number): number =>
@@ -111,6 +114,7 @@ export function groupSettings(options: JoinOptions, durable: boolean, defaultQuo
     maxVoters: check.integer('consensus.maxVoters', given.maxVoters, { min: 1, max: 255, default: MAX_VOTERS }),
     minMembers: check.integer('consensus.minMembers', given.minMembers, { min: 1, max: 255, default: 1 }),
     quorum: quorumOf(options.quorum, defaultQuorum),
+    maxLevel,
     preference: mayVote ? preference : 'observer',
     validators: [options.requireTicket ?? []].flat(),
     resubmit: options.resubmit ?? false,
@@ -141,6 +145,11 @@ function limitsFor(retention: JoinOptions['retention']): Limits {
   const tailEntries = check.integer('retention.entries', entries, { min: 1, max: MAX_RETENTION, default: DEFAULT_LIMITS.tailEntries })
   const tailBytes = check.integer('retention.bytes', bytes, { min: 1, default: DEFAULT_LIMITS.tailBytes })
   return { ...DEFAULT_LIMITS, tailEntries, tailBytes, snapshotEntries: 2 * tailEntries, snapshotBytes: 2 * tailBytes }
+}
+
+export function maxLevelOf(compatibleWith: GroupsOptions['compatibleWith']): number {
+  if (compatibleWith === undefined) return MAX_LEVEL
+  return { '0.5': 1 }[check.oneOf('compatibleWith', compatibleWith, ['0.5'] as const)]
 }
 
 export function quorumOf(given: number | undefined, fallback = 1): number {
@@ -182,6 +191,7 @@ const SYNC_NAMES = optionNames<SyncOptions>('sync', {
 })
 
 export const GROUPS_OPTION_NAMES: OptionNames = optionNames<GroupsOptions>('groups', {
+  compatibleWith: true,
   handshakeTimeout: true,
   quorum: true,
   storage: true,

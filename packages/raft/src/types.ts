@@ -345,6 +345,12 @@ export interface Group<Command, Query, Result, Reply> extends AsyncDisposable {
   /** Whether this member currently knows a leader. */
   readonly isOnline: boolean
   readonly term: Term
+  /**
+   * The level that this member has applied. It says which releases' commands the log may hold.
+   *
+   * Internal: shared by Mosaik's packages; programs should not need it.
+   */
+  readonly level: number
   readonly committed: Watch<Index>
   /** Term and index of the last entry applied on this node. */
   readonly position: Watch<Cursor>
@@ -462,6 +468,11 @@ export interface UnreadyGroup {
 }
 
 export interface GroupsOptions {
+  /**
+   * Keeps this node's collections usable by that release, for a late rollback or for older nodes that join later. Calls
+   * that need a newer release then reject with `ERR_UNSUPPORTED` at their timeout. Default: no such limit.
+   */
+  compatibleWith?: '0.5'
   /** Creates the store of each group and collection that has no `storage` option of its own. Default: `memoryLog()`. */
   storage?: (group: GroupId) => LogStore
   /** Timeout of a new bond's handshake, in which both members prove that they have the group's key. Default 2 s. */

@@ -44,7 +44,7 @@ export const data: fc.Arbitrary<EntryData> = fc.oneof<fc.Arbitrary<EntryData>[]>
   fc.constant({ kind: 'no-op' as const }),
   fc.record({ kind: fc.constantFrom('session-open' as const, 'session-expire' as const), session: sessions }),
   fc.constant({ kind: 'snapshot-mark' as const }),
-  fc.constant({ kind: 'upgrade' as const }),
+  fc.record({ kind: fc.constant('upgrade' as const), level: fc.constantFrom(1, 2) }),
   fc.record({ kind: fc.constant('snapshot-root' as const), mark: counts, root: sessions }),
   fc.record({ kind: fc.constant('meet' as const), other: ids }),
   fc.record({ kind: fc.constant('yield' as const), to: ids }),

@@ -10,10 +10,11 @@ import {
   type PieceData,
   type Span,
 } from '../logic/entry.ts'
+import { LEVELS } from '../logic/level.ts'
 import type { Index } from '../logic/types.ts'
 import type { Steps } from '../merging.ts'
 import type { SnapshotItem, SnapshotSource } from '../types.ts'
-import { NO_ITEMS, type ReceivedAnnex } from '../wire/annex.ts'
+import { NO_ITEMS, type ReceivedAnnex, sectionOfLevel } from '../wire/annex.ts'
 import { bytes, count, listOf, malformed, UnsupportedError } from '../wire/shape.ts'
 import type { MemberEnvironment } from './context.ts'
 import { StateMerger } from './lineage/state-merger.ts'
@@ -45,7 +46,7 @@ export interface ApplyListener {
    * is being merged into this one.
    */
   staged?(piece: PieceData): void
-  /** Called when an `upgrade` entry has been applied. */
+  /** Called when an `upgrade` entry has been applied, or a snapshot that includes one has been installed. */
   upgraded?(): void
 }
 
@@ -63,11 +64,6 @@ export interface ApplyOptions {
 
 const SESSIONS = 0
 const MACHINE = 1
-/**
- * The snapshot section that stands for the `upgrade` entry once the log is pruned. Older releases stop at the section
- * as they do at the entry. The sections 2 to 5 belong to the annex.
- */
-const UPGRADED = 6
 
 /** Applies log entries to a member's replicated state: the user's state machine and the client sessions. */
 export class Applier {
@@ -77,7 +73,7 @@ export class Applier {
   readonly #sessions = new ClientSessions()
   /** The machine's state before the first command, kept for `reset`. */
   readonly #genesis: SnapshotSource
-  #isUpgraded = false
+  #level = 0
 
   constructor(env: ApplierEnvironment, listener: ApplyListener) {
     this.#env = env
@@ -107,7 +103,7 @@ export class Applier {
         this.merger.stage(data)
         listener.staged?.(data)
       } else if (data.kind === 'upgrade') {
-        this.#isUpgraded = true
+        this.#level = Math.max(this.#level, data.level)
         listener.upgraded?.()
       }
     }
@@ -136,9 +132,9 @@ export class Applier {
     }
   }
 
-  /** Whether the state includes an `upgrade` entry, and so may hold writes that older releases do not know. */
-  get isUpgraded(): boolean {
-    return this.#isUpgraded
+  /** The highest level of the `upgrade` entries that the state includes, or 0. */
+  get level(): number {
+    return this.#level
   }
 
   /** Number of client sessions in the replicated state. */
@@ -154,7 +150,9 @@ export class Applier {
   view(): readonly SnapshotSource[] {
     const { host } = this.#env
     const sections = [sessionSource(this.#sessions.store(), host), host.source()]
-    return this.#isUpgraded ? [...sections, NO_ITEMS, NO_ITEMS, NO_ITEMS, NO_ITEMS, singleItem(new Uint8Array())] : sections
+    if (this.#level === 0) return sections
+    while (sections.length < sectionOfLevel(this.#level)) sections.push(NO_ITEMS)
+    return [...sections, singleItem(new Uint8Array())]
   }
 
   /**
@@ -166,17 +164,16 @@ export class Applier {
     const { host } = this.#env
     const sessions = new SessionReceiver(host)
     const machine = host.receiver(annex?.stamps)
-    let isUpgraded = false
+    let level = 0
     return {
       add: (section, items) => {
         if (section === SESSIONS) sessions.add(items)
         else if (section === MACHINE) machine.add(items)
-        else if (section === UPGRADED) isUpgraded = true
-        else throw new UnsupportedError(`section ${section} of the snapshot`)
+        else level = levelOfSection(section)
       },
       commit: () => {
         machine.commit()
-        this.#isUpgraded = isUpgraded
+        this.#level = level
         this.merger.restore(annex)
         this.#restore(sessions.sessions, options?.isQuiet === true ? QUIET : this.#listener)
         return this.view()
@@ -189,7 +186,7 @@ export class Applier {
     const machine = this.#env.host.receiver()
     machine.add([...this.#genesis.items()])
     machine.commit()
-    this.#isUpgraded = false
+    this.#level = 0
     this.merger.restore(undefined)
     this.#sessions.restore([])
   }
@@ -203,6 +200,7 @@ export class Applier {
       for (const { number, outcome } of outcomes) listener.applied(session, number, outcome)
     }
     listener.restored()
+    if (this.#level > 0) listener.upgraded?.()
   }
 
   #applyBatch(index: Index, term: number, data: CommandsData, listener: ApplyListener): void {
@@ -242,6 +240,12 @@ export class Applier {
     }
     return hasSkipped ? [] : replies
   }
+}
+
+function levelOfSection(section: number): number {
+  const level = LEVELS.find((each) => sectionOfLevel(each) === section)
+  if (level === undefined) throw new UnsupportedError(`section ${section} of the snapshot`)
+  return level
 }
 
 const NUMBER_BYTES = 8

@@ -195,10 +195,12 @@ export interface DriverContext {
 
 /** Holds back the commands that older releases do not know. See `UpgradeGate`. */
 export interface Gate {
-  /** Whether the state includes an `upgrade` entry, so that any command may be proposed. */
-  readonly isOpen: boolean
-  /** Asks the leader for an `upgrade` entry. The caller repeats this until `isOpen` is true. */
-  request(cause: UpgradeCause): void
-  /** Called when the leader has refused the entry because the member `older` runs an older release. */
-  refused(older: PeerId): void
+  /** The level that this member has applied. Commands up to that level may be proposed. */
+  readonly level: number
+  /** Asks the leader for an `upgrade` entry. The caller repeats this until the group has the level. */
+  request(cause: UpgradeCause, level: number): void
+  /** Called when the leader has refused the entry. `older` is the member that prevents it, if that is the reason. */
+  refused(level: number, older: PeerId | undefined): void
+  /** Whether a leader has refused `level`. Until then, the group may have a level that this member has yet to apply. */
+  wasRefused(level: number): boolean
 }

@@ -113,8 +113,8 @@ export class EffectExecutor {
       case 'merge-postponed':
         return env.logger.warn(POSTPONED, view.lineage, effect.other)
       case 'upgrade-refused':
-        context.gate.refused(effect.older)
-        return calls.unsupported(effect.older)
+        context.gate.refused(effect.level, effect.older)
+        return calls.unsupported(effect.level, effect.older)
       case 'need-successor':
         return context.migration.begin(effect)
       default:

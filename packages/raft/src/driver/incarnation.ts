@@ -4,6 +4,7 @@ import type { GroupTransport } from '../bond/types.ts'
 import { type Core, createCore } from '../logic/core.ts'
 import type { RestoredState, SendEffect } from '../logic/effects.ts'
 import { lastIndexOf } from '../logic/entry.ts'
+import { versionOfLevel } from '../logic/level.ts'
 import type { Holdings } from '../logic/lineage/state.ts'
 import type { AppendRequest, ForwardRequest, Message } from '../logic/messages.ts'
 import type { Preference } from '../logic/options.ts'
@@ -108,6 +109,8 @@ class RunningIncarnation implements Incarnation {
         maxVoters: settings.maxVoters,
         minMembers: Math.max(settings.minMembers, settings.quorum),
         quorum: settings.quorum,
+        maxLevel: settings.maxLevel,
+        preferredLevel: context.env.host.preferredLevel,
         limits: settings.limits,
       },
       prng,
@@ -150,7 +153,7 @@ class RunningIncarnation implements Incarnation {
       this.#announce()
     }
     const before = this.#holdings
-    const isSame = before?.hasStamps === holdings.hasStamps && before.isUpgraded === holdings.isUpgraded
+    const isSame = before?.hasStamps === holdings.hasStamps && before.level === holdings.level
     if (isSame && before.first === holdings.first && before.isClosing === holdings.isClosing) return
     this.#holdings = holdings
     this.runner.submit({ type: 'holdings', holdings })
@@ -164,7 +167,10 @@ class RunningIncarnation implements Incarnation {
   #announce(): void {
     const quorum = this.#isObserver ? 0 : this.#context.env.settings.quorum
     const [hasStamps, isHandingOver] = [this.#holdings?.hasStamps === true, this.#isHandingOver]
-    this.membership.setStatus(encodeStatus({ hasStamps, isHandingOver, quorum, process: this.#context.env.processes?.self }))
+    const { processes, settings } = this.#context.env
+    this.membership.setStatus(
+      encodeStatus({ hasStamps, isHandingOver, quorum, process: processes?.self }, versionOfLevel(settings.maxLevel)),
+    )
   }
 
   close(force: boolean): void {

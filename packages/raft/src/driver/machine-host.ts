@@ -57,8 +57,9 @@ export function electionMachine(): AnyMachine {
 export class MachineHost {
   /** The state machine's methods for merging the states of two lineages. Undefined if it does not support merging. */
   readonly merging: StateMerging<unknown, unknown> | undefined
-  /** Whether older releases do not know a command. See `MergingStateMachine.needsUpgrade`. */
-  readonly needsUpgrade: (command: unknown) => boolean
+  /** See `MergingStateMachine.preferredLevel`. */
+  readonly preferredLevel: number
+  readonly #levels: Partial<MergingStateMachine<unknown, unknown, unknown, unknown>>
   readonly #machine: AnyMachine
   readonly #commands: Codec<unknown>
   /**
@@ -78,8 +79,10 @@ export class MachineHost {
     const { command, query, reply, snapshot } = (machine.codecs ?? {}) as NonNullable<StateMachine<unknown, unknown, unknown>['codecs']>
     this.#machine = machine
     this.merging = mergingOf(machine)
-    this.needsUpgrade =
-      (machine as Partial<MergingStateMachine<unknown, unknown, unknown, unknown>>).needsUpgrade?.bind(machine) ?? (() => false)
+    const levels = machine as Partial<MergingStateMachine<unknown, unknown, unknown, unknown>>
+    // An application's machine may have a `levelOf` or a `fallback` that means something else.
+    this.#levels = this.merging !== undefined || levels.needsUpgrade !== undefined ? levels : {}
+    this.preferredLevel = this.#levels.preferredLevel ?? 0
     this.#commands = datumCodec(command, GIVEN)
     this.#singleCommand = datumCodec(withoutCopies(command), GIVEN)
     // A query is never sent to another node, and is encoded only to validate it. Nothing keeps the encoded bytes, so
@@ -114,6 +117,31 @@ export class MachineHost {
       payloads[i] = payload
     }
     return payloads
+  }
+
+  /** Returns the level that a group needs for all of `commands`. */
+  levelOf(commands: readonly unknown[]): number {
+    const machine = this.#levels
+    let level = 0
+    for (const command of commands) level = Math.max(level, machine.levelOf?.(command) || Number(machine.needsUpgrade?.(command) === true))
+    return level
+  }
+
+  levelOfEncoded(payloads: readonly Uint8Array[]): number {
+    if (this.#levels.levelOf === undefined && this.#levels.needsUpgrade === undefined) return 0
+    return this.levelOf(payloads.map((payload) => this.decodeCommand(payload)))
+  }
+
+  /** Replaces each command above level `limit` with its fallback, if it has one. Also returns the level of the result. */
+  fallbackOf(given: readonly Uint8Array[], limit: number): { readonly payloads: readonly Uint8Array[]; readonly level: number } {
+    let level = 0
+    const payloads = given.map((payload) => {
+      const command = this.decodeCommand(payload)
+      const older = this.levelOf([command]) > limit ? this.#levels.fallback?.(command) : undefined
+      level = Math.max(level, this.levelOf([older ?? command]))
+      return older === undefined ? payload : this.#commands.encode(older)
+    })
+    return { payloads, level }
   }
 
   decodeCommand(payload: Uint8Array): unknown {

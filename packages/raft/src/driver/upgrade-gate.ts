@@ -1,5 +1,6 @@
 import type { PeerId } from '@mosaik/core'
 import type { UpgradeCause } from '../logic/messages.ts'
+import { knowsOlderMember } from '../logic/upgrade.ts'
 import type { Applier } from './applier.ts'
 import type { DriverContext, Gate } from './context.ts'
 
@@ -10,15 +11,22 @@ interface GateContext extends DriverContext {
 const MERGE_WAITS =
   'this member holds writes from another Raft log (lineage) that the older release of the voter %s cannot apply. The writes are kept, and calls on this member wait until they are merged; upgrade all members'
 
+/** Time without an older member after which a group rises to its preferred level, ms. A rollback works until then. */
+const ROLLBACK_MS = 3_600_000
+
 /**
  * Keeps commands that older releases do not know out of the log, until this member has applied an `upgrade` entry.
  * Older members stop at that entry, so they never reach the commands behind it. See `logic/upgrade.ts`.
  */
 export class UpgradeGate implements Gate {
   readonly #context: GateContext
-  /** Monotonic time before which the request for an `upgrade` entry is not repeated. */
-  #askAt = 0
+  /** For each cause and level, the monotonic time before which its request is not repeated. */
+  readonly #askAt = new Map<string, number>()
   #askedFor: UpgradeCause | undefined
+  /** For each level that a leader has refused, the incarnation of this member that received the refusal. */
+  readonly #refusals = new Map<number, string | undefined>()
+  /** Monotonic time since which this member has had a lineage and known no older member. */
+  #withoutOlderSince: number | undefined
   /** The older voter that this member has last warned about. */
   #blamed: PeerId | undefined
 
@@ -26,23 +34,43 @@ export class UpgradeGate implements Gate {
     this.#context = context
   }
 
-  get isOpen(): boolean {
-    return this.#context.applier.isUpgraded
+  get level(): number {
+    return this.#context.applier.level
   }
 
-  request(cause: UpgradeCause): void {
+  request(cause: UpgradeCause, level: number): void {
     const { env, incarnation } = this.#context
     const now = env.clock.monotonic()
-    if (now < this.#askAt) return
-    this.#askAt = now + env.settings.timing.heartbeatInterval / 4
+    if (now < (this.#askAt.get(`${cause} ${level}`) ?? 0)) return
+    this.#askAt.set(`${cause} ${level}`, now + env.settings.timing.heartbeatInterval / 4)
     this.#askedFor = cause
-    incarnation?.runner.submit({ type: 'upgrade', cause })
+    incarnation?.runner.submit({ type: 'upgrade', cause, level })
   }
 
-  refused(older: PeerId): void {
-    if (this.#askedFor === 'write') this.#askAt = 0 // the refused calls have ended, and the next call asks at once
+  refused(level: number, older: PeerId | undefined): void {
+    this.#refusals.set(level, this.#context.incarnation?.id)
+    if (older === undefined) return
+    this.#withoutOlderSince = undefined
+    this.#askAt.delete(`write ${level}`) // the next call asks at once, since later calls wait behind it
     if (this.#askedFor !== 'merge' || this.#blamed === older) return
     this.#blamed = older
     this.#context.env.logger.warn(MERGE_WAITS, older)
+  }
+
+  wasRefused(level: number): boolean {
+    const { incarnation } = this.#context
+    return incarnation !== undefined && this.#refusals.get(level) === incarnation.id
+  }
+
+  /** Raises the group to its machine's preferred level once this leader has known no older member for `ROLLBACK_MS`. */
+  tick(now: number): void {
+    const { env, state } = this.#context
+    const { preferredLevel } = env.host
+    if (this.level >= preferredLevel || state?.lineage === undefined || knowsOlderMember(state, preferredLevel)) {
+      this.#withoutOlderSince = undefined
+      return
+    }
+    this.#withoutOlderSince ??= now
+    if (state.leading !== undefined && now - this.#withoutOlderSince >= ROLLBACK_MS) this.request('write', preferredLevel)
   }
 }

@@ -26,7 +26,7 @@ import { resetElectionTimer } from './election-timeout.ts'
 import { onSnapshotTaken } from './snapshot.ts'
 import { initialReadState, type State } from './state.ts'
 import { onTick } from './tick.ts'
-import { requestUpgrade } from './upgrade.ts'
+import { beginAtPreferredLevel, requestUpgrade } from './upgrade.ts'
 import { onPeerVersion } from './versions.ts'
 
 // This folder implements Raft as described in Ongaro's thesis. Start with `election.ts`, `replication.ts` and
@@ -110,7 +110,7 @@ function dispatch(s: State, event: Event): void {
       s.holdings = event.holdings
       return
     case 'upgrade':
-      return requestUpgrade(s, event.cause)
+      return requestUpgrade(s, event)
     case 'recover':
       return recoverNow(s)
     case 'read':
@@ -136,6 +136,7 @@ function dispatch(s: State, event: Event): void {
  */
 function finishStep(s: State): void {
   beginStamps(s)
+  beginAtPreferredLevel(s)
   if (s.leading !== undefined && isInTransition(s)) {
     reviewMembership(s)
     releaseLeavers(s)

@@ -88,8 +88,8 @@ export type Effect =
   | { readonly type: 'breach'; readonly reason: string }
   /** This member's log or state differs from the majority's, so it has to rejoin the group under a new member id. */
   | { readonly type: 'diverged'; readonly index: Index; readonly peerId: PeerId }
-  /** The leader appends no `upgrade` entry, because the member `older` runs a release that would stop at it. */
-  | { readonly type: 'upgrade-refused'; readonly older: PeerId }
+  /** The leader appends no `upgrade` entry. `older` is the member that would stop at it, if that is the reason. */
+  | { readonly type: 'upgrade-refused'; readonly older: PeerId | undefined; readonly level: number }
   /** Deliver the next tick in `ms` milliseconds, ahead of the regular schedule. */
   | { readonly type: 'tick-in'; readonly ms: number }
   /** A write to the store has been pending for `ms` milliseconds. */

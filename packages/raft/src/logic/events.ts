@@ -1,6 +1,6 @@
 import type { PeerId } from '@mosaik/core'
 import type { Holdings } from './lineage/state.ts'
-import type { Message, Proposal, UpgradeCause } from './messages.ts'
+import type { Message, Proposal, Upgrade } from './messages.ts'
 import type { Preference } from './options.ts'
 import type { PeerStatus } from './peer.ts'
 import type { SnapshotMeta } from './snapshot-meta.ts'
@@ -66,7 +66,7 @@ export type Event =
    */
   | { readonly type: 'holdings'; readonly holdings: Holdings }
   /** Ask the leader for an `upgrade` entry. An `upgrade-refused` effect follows if an older member prevents it. */
-  | { readonly type: 'upgrade'; readonly cause: UpgradeCause }
+  | ({ readonly type: 'upgrade' } & Upgrade)
   /** An operator declares that the missing voters will not return, even those with a log on disk. */
   | { readonly type: 'recover' }
   /** Start a linearizable read. It ends in a `read-ready` or `read-refused` effect. */

@@ -362,19 +362,32 @@ export interface SightingMessage {
   readonly other: LineageId
 }
 
-/** What waits for an `upgrade` entry: a new call, or writes that a merge brings in from another lineage. */
-export type UpgradeCause = 'write' | 'merge'
+/**
+ * What waits for an `upgrade` entry: a new call, writes that a merge brings in from another lineage, or a call that can
+ * do without the entry (`preference`). The last raises only the level of a new group.
+ */
+export type UpgradeCause = 'write' | 'merge' | 'preference'
+
+export interface Upgrade {
+  readonly cause: UpgradeCause
+  readonly level: number
+}
 
 /** Asks the leader to append an `upgrade` entry. */
 export interface UpgradeRequest {
   readonly type: 'upgrade-request'
+  /** Default 1. */
+  readonly level?: number
   readonly cause: UpgradeCause
 }
 
 /** The leader's response to an `upgrade-request`, if the member `older` runs a release that would stop at the entry. */
 export interface UpgradeRefusal {
   readonly type: 'upgrade-refusal'
-  readonly older: PeerId
+  /** The requested level. Default 1. */
+  readonly level?: number
+  /** Absent if the leader declines a `preference` because the group is not new. */
+  readonly older?: PeerId
 }
 
 /**

@@ -16,7 +16,6 @@ import { randomizeElectionTimeout } from './election-timeout.ts'
 import { becomeFollower, startFastElection } from './role.ts'
 import type { State } from './state.ts'
 import type { MemberId } from './types.ts'
-import { UPGRADE_VERSION } from './versions.ts'
 
 export function onBondUp(s: State, member: MemberId): void {
   const voter = voterOf(s.log.configuration, member.peerId)
@@ -45,7 +44,7 @@ export function onBondDown(s: State, peerId: PeerId, isBroken: boolean): void {
   forgetReadsOf(s, peerId)
   if (s.recovery.fetching?.peerId === peerId) abandonFetch(s)
   const absence = witnessAbsence(s, peer.id)
-  if (absence !== undefined && peer.version > 1 && peer.version < UPGRADE_VERSION) absence.wasOlder = true
+  if (absence !== undefined && peer.version > 1) absence.version = peer.version
   if (absence !== undefined) probeFollowers(s)
   noteAbsences(s)
 }

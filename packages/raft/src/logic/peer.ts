@@ -125,6 +125,6 @@ export interface Absence {
   isForGood: boolean
   /** Whether the voter has told this member that it is leaving. */
   hasLeft: boolean
-  /** Whether the voter had announced a version that does not know the `upgrade` entry. */
-  wasOlder?: true
+  /** The protocol version that the voter had announced, if any. */
+  version?: number
 }

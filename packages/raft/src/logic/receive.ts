@@ -211,9 +211,9 @@ function handle(s: State, peer: Peer, m: Message): void {
     case 'sighting':
       return onSighting(s, peer, m)
     case 'upgrade-request':
-      return onUpgradeRequest(s, peer, m.cause)
+      return onUpgradeRequest(s, peer, m)
     case 'upgrade-refusal':
-      return isFromLeader(s, peer) ? s.out.emit({ type: 'upgrade-refused', older: m.older }) : undefined
+      return isFromLeader(s, peer) ? s.out.emit({ type: 'upgrade-refused', older: m.older, level: m.level ?? 1 }) : undefined
     case 'departure-answer':
       return isFromLeader(s, peer) ? onDepartureResponse(s) : undefined
     case 'hello':

@@ -48,8 +48,10 @@ export interface Leadership {
    * of the command that wrote an entry of the state. The states of two lineages can be merged only if they have stamps.
    */
   hasBegunStamps?: boolean
-  /** Whether this leader has appended an `upgrade` entry. */
-  hasUpgraded?: boolean
+  /** Level of the last `upgrade` entry that this leader has appended. */
+  level?: number
+  /** Whether an older member has kept this leader from appending an `upgrade` entry. */
+  hasMetOlder?: boolean
 }
 
 /** A write that the store has not completed yet. `last` is the last log index that it covers. */

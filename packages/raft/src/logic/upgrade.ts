@@ -2,11 +2,11 @@ import type { PeerId } from '@mosaik/core'
 import { appendOwn } from './append.ts'
 import { advanceCommit } from './commit.ts'
 import { isVoter } from './configuration.ts'
+import { MAX_LEVEL, versionOfLevel } from './level.ts'
 import { isOfOtherLineage } from './membership/reachability.ts'
-import type { UpgradeCause } from './messages.ts'
+import type { Upgrade, UpgradeRequest } from './messages.ts'
 import type { Peer } from './peer.ts'
 import type { State } from './state.ts'
-import { UPGRADE_VERSION } from './versions.ts'
 
 // A member of an older release skips a command that it does not know, so its state would diverge. The log therefore
 // gets an `upgrade` entry before the first such command, and older members stop at that entry. This file decides
@@ -15,43 +15,78 @@ import { UPGRADE_VERSION } from './versions.ts'
 /** Time for which a peer may send messages without announcing a version before it counts as version 1, in heartbeat intervals. */
 const SILENT_INTERVALS = 2
 
-/** Asks the leader for an `upgrade` entry. The driver repeats the request until that entry is applied. */
-export function requestUpgrade(s: State, cause: UpgradeCause): void {
-  const leader = s.leading === undefined && s.leader !== undefined ? s.peers.get(s.leader) : undefined
-  if (leader !== undefined && leader.version >= UPGRADE_VERSION)
-    return s.out.send(leader.id.peerId, { type: 'upgrade-request', cause }, 'nothing')
-  const older = leader !== undefined && isOlder(s, leader) ? leader.id.peerId : appendUpgrade(s, cause)
-  if (older !== undefined) s.out.emit({ type: 'upgrade-refused', older })
+interface Refusal {
+  readonly older?: PeerId
 }
 
-export function onUpgradeRequest(s: State, peer: Peer, cause: UpgradeCause): void {
-  const older = appendUpgrade(s, cause)
-  if (older !== undefined) s.out.send(peer.id.peerId, { type: 'upgrade-refusal', older }, 'nothing')
+/** Asks the leader for an `upgrade` entry. The driver repeats the request until that entry is applied. */
+export function requestUpgrade(s: State, { cause, level }: Upgrade): void {
+  const leader = s.leading === undefined && s.leader !== undefined ? s.peers.get(s.leader) : undefined
+  if (leader !== undefined && leader.version >= versionOfLevel(level))
+    return s.out.send(leader.id.peerId, { type: 'upgrade-request', cause, ...levelField(level) }, 'nothing')
+  const refusal = leader !== undefined && isOlder(s, leader) ? { older: leader.id.peerId } : appendUpgrade(s, { cause, level })
+  if (refusal !== undefined) s.out.emit({ type: 'upgrade-refused', older: refusal.older, level })
+}
+
+export function onUpgradeRequest(s: State, peer: Peer, { cause, level = 1 }: UpgradeRequest): void {
+  const refusal = appendUpgrade(s, { cause, level })
+  if (refusal !== undefined) s.out.send(peer.id.peerId, { type: 'upgrade-refusal', ...refusal, ...levelField(level) }, 'nothing')
+}
+
+function levelField(level: number): { readonly level?: number } {
+  return level === 1 ? {} : { level }
+}
+
+/** Raises a group that this leader has just founded to its machine's preferred level, unless it has an older member. */
+export function beginAtPreferredLevel(s: State): void {
+  const level = s.options.preferredLevel ?? 0
+  if (level > 0 && isNewGroup(s)) appendUpgrade(s, { cause: 'preference', level })
+}
+
+function isNewGroup({ leading }: State): boolean {
+  return leading?.start === 1 && leading.level === undefined && leading.hasMetOlder !== true
 }
 
 /**
- * Appends an `upgrade` entry, if this member is the leader and knows that the entry will stop no member. Returns a
- * member whose older release prevents the entry, if there is one.
- *
- * A merge considers only the voters, because its writes have already been acknowledged in another lineage.
+ * Appends an `upgrade` entry, if this member is the leader and knows that the entry will stop no member. Returns
+ * undefined if the log has the entry, or if the leader cannot decide yet.
  */
-function appendUpgrade(s: State, cause: UpgradeCause): PeerId | undefined {
+function appendUpgrade(s: State, { cause, level }: Upgrade): Refusal | undefined {
   const { leading, log } = s
-  if (leading === undefined || leading.hasUpgraded === true || leading.transfer !== undefined || log.yieldIndex !== undefined)
-    return undefined
-  const doubtful = [...s.peers.values()].filter(
-    (peer) => peer.version < UPGRADE_VERSION && !isOfOtherLineage(s, peer) && (cause === 'write' || isVoter(log.configuration, peer.id)),
-  )
-  const older = doubtful.find((peer) => isOlder(s, peer))?.id.peerId ?? absentOlderVoter(s)
-  if (older !== undefined || doubtful.length > 0) return older
-  leading.hasUpgraded = true
-  appendOwn(s, { kind: 'upgrade' })
+  if (leading === undefined || leading.transfer !== undefined || log.yieldIndex !== undefined) return undefined
+  if (Math.max(leading.level ?? 0, s.holdings?.level ?? 0) >= level) return undefined
+  // Entries of earlier terms that this leader has not applied yet may raise the level.
+  if (cause === 'preference' && !isNewGroup(s)) return s.applied >= leading.start ? {} : undefined
+  const doubtful = [...s.peers.values()].filter((peer) => peer.version < versionOfLevel(level) && hasSay(s, peer, cause))
+  const older = doubtful.find((peer) => isOlder(s, peer))?.id.peerId ?? unbondedOlderMember(s, level)
+  if (older !== undefined) {
+    leading.hasMetOlder = true
+    return { older }
+  }
+  if (doubtful.length > 0) return undefined
+  leading.level = level
+  appendOwn(s, { kind: 'upgrade', level })
   advanceCommit(s)
   return undefined
 }
 
 /**
- * Whether a peer that has not announced `UPGRADE_VERSION` certainly runs an older release.
+ * Whether an older peer prevents an upgrade. A merge considers only the voters, because its writes have already been
+ * acknowledged in another lineage. A preference yields even to a peer that has not joined this lineage yet.
+ */
+function hasSay(s: State, peer: Peer, cause: Upgrade['cause']): boolean {
+  if (cause === 'preference') return true
+  return !isOfOtherLineage(s, peer) && (cause === 'write' || isVoter(s.log.configuration, peer.id))
+}
+
+/** Whether this member knows a member of any lineage that has announced a level below `level`. */
+export function knowsOlderMember(s: Readonly<State>, level: number): boolean {
+  const isBelow = ({ version }: Peer): boolean => version > 1 && version < versionOfLevel(level)
+  return s.peers.values().some(isBelow) || unbondedOlderMember(s, level) !== undefined
+}
+
+/**
+ * Whether a peer that has not announced the required version certainly runs an older release.
  *
  * Version 1 announces nothing. Silence alone does not identify that version, since a current peer may be slow or
  * paused. The peer must also have stayed in contact while its announcement was awaited.
@@ -62,7 +97,13 @@ function isOlder(s: State, peer: Peer): boolean {
   return peer.lastContactAt - peer.versionAwaitedAt >= SILENT_INTERVALS * s.options.timing.heartbeatInterval
 }
 
-/** Returns a voter that ran an older release when its connection broke, and that may still be running. */
-function absentOlderVoter({ absences }: State): PeerId | undefined {
-  return absences.entries().find(([, { wasOlder, hasLeft, isForGood }]) => wasOlder === true && !hasLeft && !isForGood)?.[0]
+/**
+ * Returns this member if it is held below `level`. Otherwise returns a voter that ran an older release when its
+ * connection broke, and that may still be running.
+ */
+function unbondedOlderMember({ absences, options }: Readonly<State>, level: number): PeerId | undefined {
+  if ((options.maxLevel ?? MAX_LEVEL) < level) return options.me.peerId
+  return absences
+    .entries()
+    .find(([, { version = Infinity, hasLeft, isForGood }]) => version < versionOfLevel(level) && !hasLeft && !isForGood)?.[0]
 }

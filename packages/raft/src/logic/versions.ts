@@ -13,9 +13,6 @@ export const MERGE_VERSION = 2
  */
 export const STAMPS_VERSION = 3
 
-/** The first protocol version that knows the `upgrade` entry, and the commands that may follow it. */
-export const UPGRADE_VERSION = 4
-
 export function onPeerVersion(s: State, peerId: PeerId, { version, hasStamps = false }: PeerStatus): void {
   const peer = s.peers.get(peerId)
   if (peer === undefined) return

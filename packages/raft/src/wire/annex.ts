@@ -1,4 +1,5 @@
 import { canonical, decodeCanonical } from '@mosaik/core'
+import { LEVELS } from '../logic/level.ts'
 import type { StampRange } from '../logic/lineage/coverage.ts'
 import type { BatchName } from '../logic/lineage/unmerged.ts'
 import type { SnapshotItem, SnapshotSource } from '../types.ts'
@@ -18,15 +19,26 @@ import { count, flag, listOf, malformed, optional, toCanonical, struct, type Sha
  * merged into the current one. It is stored locally, but never sent to peers.
  */
 const [COVERAGE, STAMPS, STAGED, CONTRIBUTION] = [2, 3, 4, 5]
-/**
- * The section that lists the contributions with `isUpgraded`. Older releases refuse a store with this section, and so
- * never send such a state to a group that lacks the `upgrade` entry.
- */
-export const UPGRADED_CONTRIBUTIONS = 7
 const RANGES_PER_RECORD = 1_024
 const MAX_IDS = 1_024
 const KEY_BYTES = 4
 export const NO_ITEMS: SnapshotSource = { count: 0, items: () => [] }
+
+/**
+ * Returns the snapshot section that stands for the `upgrade` entry of `level` once the log is pruned. Older releases
+ * stop at the section as they do at the entry.
+ */
+export function sectionOfLevel(level: number): number {
+  return 4 + 2 * level
+}
+
+/**
+ * Returns the level whose contributions `section` lists, if it is such a list. Each follows its `sectionOfLevel`. Older
+ * releases refuse a store with this section, and so never send such a state to a group that lacks the level.
+ */
+export function levelListedIn(section: number): number | undefined {
+  return LEVELS.find((level) => sectionOfLevel(level) + 1 === section)
+}
 
 /** A state encoded as a list of records. In a merge, a member sends its state to the other lineage in this form. */
 export interface Records {
@@ -62,8 +74,8 @@ export interface Contribution extends Records {
    * brought the state. Absent if the state combines the writes of several former lineages.
    */
   readonly lastWrite?: BatchName
-  /** Whether the state may hold writes that older releases do not know. Default false. */
-  readonly isUpgraded?: boolean
+  /** The level of the state. Default 0. */
+  readonly level?: number
 }
 
 /**
@@ -99,7 +111,7 @@ const headShape: Shape<Head> = struct<Head>({
   merged: listOf(text, MAX_IDS),
   staged: listOf(struct<Head['staged'][number]>({ id: text, coverage: count, entries: count }), MAX_IDS),
 })
-const contributionShape = struct<Omit<Contribution, keyof Records | 'isUpgraded'> & { coverage: number }>({
+const contributionShape = struct<Omit<Contribution, keyof Records | 'level'> & { coverage: number }>({
   id: text,
   lineages: listOf(text, MAX_IDS),
   lastWrite: optional(struct<BatchName>({ session: text, number: count })),
@@ -140,24 +152,17 @@ function coverageRecord(ranges: readonly StampRange[], number: number): Uint8Arr
  */
 export function annexSections(annex: AnnexView | undefined, contributions: readonly Contribution[] = []): readonly SnapshotSource[] {
   const own = contributions.length === 0 ? NO_ITEMS : contributionSource(contributions)
-  const positions = contributions.flatMap(({ isUpgraded }, position) => (isUpgraded === true ? [position] : []))
-  const upgraded = numbered(positions.length, (number) => Uint8Array.of(positions[number] as number))
-  if (annex === undefined) return [NO_ITEMS, NO_ITEMS, NO_ITEMS, NO_ITEMS, NO_ITEMS, own, NO_ITEMS, upgraded]
+  const lists = LEVELS.flatMap((listed) => {
+    const positions = contributions.flatMap(({ level }, position) => (level === listed ? [position] : []))
+    return [NO_ITEMS, numbered(positions.length, (number) => Uint8Array.of(positions[number] as number))]
+  })
+  if (annex === undefined) return [NO_ITEMS, NO_ITEMS, NO_ITEMS, NO_ITEMS, NO_ITEMS, own, ...lists]
   const { coverage, stamps, staged, merged } = annex
   const sizes = staged.map((each) => ({ id: each.id, coverage: each.coverage.length, entries: each.entries.length }))
   const head = canonical({ hasStamps: stamps !== undefined, merged, staged: sizes })
   const pieces = staged.flatMap((each) => [...each.coverage, ...each.entries])
   const covered = numbered(1 + recordsOf(coverage), (number) => (number === 0 ? head : coverageRecord(coverage, number - 1)))
-  return [
-    NO_ITEMS,
-    NO_ITEMS,
-    covered,
-    stamps ?? NO_ITEMS,
-    numbered(pieces.length, (number) => pieces[number] as Uint8Array),
-    own,
-    NO_ITEMS,
-    upgraded,
-  ]
+  return [NO_ITEMS, NO_ITEMS, covered, stamps ?? NO_ITEMS, numbered(pieces.length, (number) => pieces[number] as Uint8Array), own, ...lists]
 }
 
 /** Returns a snapshot section of `length` items, whose keys are consecutive numbers starting at 0. */
@@ -184,7 +189,7 @@ function contributionSource(contributions: readonly Contribution[]): SnapshotSou
   return {
     count: Number.NaN,
     *items() {
-      for (const [number, { coverage, entries, isUpgraded: _, ...head }] of contributions.entries()) {
+      for (const [number, { coverage, entries, level: _, ...head }] of contributions.entries()) {
         let at = 0
         for (const values of [[canonical(toCanonical({ ...head, coverage: coverage.length }))], coverage, entries]) {
           for (const value of values) yield [Uint8Array.of(number, ...keyOf(at++)), value]
@@ -202,7 +207,7 @@ function keyOf(number: number): Uint8Array {
 
 export function isAnnexChunk(chunk: Uint8Array): boolean {
   const section = sectionOf(chunk)
-  return (section >= COVERAGE && section <= CONTRIBUTION) || section === UPGRADED_CONTRIBUTIONS
+  return (section >= COVERAGE && section <= CONTRIBUTION) || levelListedIn(section) !== undefined
 }
 
 /**
@@ -215,9 +220,10 @@ export class AnnexReceiver {
   readonly #stamps: SnapshotItem[] = []
   readonly #pieces: Uint8Array[] = []
   readonly #contributions = new Map<number | undefined, Uint8Array[]>()
-  readonly #upgraded = new Set<number | undefined>()
+  readonly #levels = new Map<number | undefined, number>()
 
   add(section: number, items: readonly SnapshotItem[]): void {
+    const level = levelListedIn(section)
     for (const item of items) {
       const [key, value] = item
       if (section === COVERAGE && this.#head === undefined) this.#head = headShape(decodeCanonical(value), 'annex')
@@ -225,7 +231,7 @@ export class AnnexReceiver {
       else if (section === STAMPS) this.#stamps.push(item)
       else if (section === STAGED) this.#pieces.push(value)
       else if (section === CONTRIBUTION) this.#recordsOf(key[0]).push(value)
-      else if (section === UPGRADED_CONTRIBUTIONS) this.#upgraded.add(value[0])
+      else if (level !== undefined) this.#levels.set(value[0], level)
       else throw new UnsupportedError(`section ${section} of a snapshot's merge metadata`)
     }
   }
@@ -248,8 +254,8 @@ export class AnnexReceiver {
   contributions(): Contribution[] {
     return [...this.#contributions].map(([position, [head, ...records]]) => {
       const { coverage, ...names } = contributionShape(decodeCanonical(head as Uint8Array), 'contribution')
-      const upgraded = this.#upgraded.has(position) && { isUpgraded: true }
-      return { ...names, ...upgraded, coverage: records.slice(0, coverage), entries: records.slice(coverage) }
+      const level = this.#levels.get(position)
+      return { ...names, ...(level !== undefined && { level }), coverage: records.slice(0, coverage), entries: records.slice(coverage) }
     })
   }
 

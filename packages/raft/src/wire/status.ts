@@ -1,3 +1,4 @@
+import { MAX_LEVEL, versionOfLevel } from '../logic/level.ts'
 import type { PeerStatus } from '../logic/peer.ts'
 
 /**
@@ -6,7 +7,7 @@ import type { PeerStatus } from '../logic/peer.ts'
  * A member that announces no version speaks version 1. It must be sent only what version 1 defines, because an unknown
  * field or message type makes it close its connection for that group.
  */
-export const GROUP_VERSION = 4
+export const GROUP_VERSION: number = versionOfLevel(MAX_LEVEL)
 
 const HAS_STAMPS = 1
 const HANDS_OVER = 2
@@ -34,13 +35,11 @@ export interface AnnouncedStatus extends Required<PeerStatus> {
  * flags, the `quorum` option, and the length of the process id. The process id follows. Later versions may append
  * fields.
  */
-export function encodeStatus({
-  hasStamps,
-  isHandingOver,
-  quorum,
-  process: id = new Uint8Array(0),
-}: Omit<AnnouncedStatus, 'version'>): Uint8Array {
-  return Uint8Array.of(GROUP_VERSION, (hasStamps ? HAS_STAMPS : 0) | (isHandingOver ? HANDS_OVER : 0), quorum, id.length, ...id)
+export function encodeStatus(
+  { hasStamps, isHandingOver, quorum, process: id = new Uint8Array(0) }: Omit<AnnouncedStatus, 'version'>,
+  version: number = GROUP_VERSION,
+): Uint8Array {
+  return Uint8Array.of(version, (hasStamps ? HAS_STAMPS : 0) | (isHandingOver ? HANDS_OVER : 0), quorum, id.length, ...id)
 }
 
 /** Decodes a status. Returns undefined if the peer announces no version. */

@@ -41,7 +41,7 @@ export class Caller {
       },
       newId: () => node.name,
       isHandingOver: false,
-      gate: { isOpen: true },
+      gate: { level: Infinity },
       missing: () => 'a leader',
     }
     this.calls = new PendingProposals(stubContext({ clock, afterCalls: () => {}, settings: { forwardTimeout: TRY_MS } }, parts))

@@ -41,6 +41,8 @@ export class PendingCall<Result> {
   readonly promise: Promise<Result>
   /** The encoded commands. They are encoded again if the client session ends before the call is sent. */
   data!: SealedCommands
+  /** The level that `data` needs. Not computed while the group has the highest level. */
+  level: number | undefined
   /** Monotonic time at which the call was last proposed. Undefined while it waits to be proposed. */
   triedAt: number | undefined
   /** Whether the current leader has appended the call's commands to its log. */

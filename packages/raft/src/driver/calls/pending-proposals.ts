@@ -6,6 +6,7 @@ import { SequenceMap } from '../../logic/sequence-map.ts'
 import type { Index, Term } from '../../logic/types.ts'
 import { CommandSealer, gatherRuns } from '../../wire/run-codec.ts'
 import type { DriverContext } from '../context.ts'
+import { CallLevels } from './call-levels.ts'
 import { type CallLimits, type CallMethod, type CallOutcome, PendingCall } from './call.ts'
 
 /** Maximum number of pending calls on one member. Further calls are refused. */
@@ -50,6 +51,7 @@ export class PendingProposals {
   /** Calls that have not been proposed yet, in order. The queue may still hold calls that have finished. */
   readonly #waiting = createFifo<AnyCall>()
   readonly #sealer = new CommandSealer()
+  readonly #levels: CallLevels
   readonly #aborts: AbortTracker<AnyCall>
   #isFlushDue = false
   /** Bytes of the calls that have been proposed but not yet appended by the leader. */
@@ -70,8 +72,9 @@ export class PendingProposals {
   constructor(context: DriverContext) {
     this.#context = context
     this.#clock = context.env.clock
+    this.#levels = new CallLevels(context, this.#sealer)
     this.#aborts = new AbortTracker(this.#clock, (call, reason) => {
-      this.#forget(call.data.number)
+      if (!this.#levels.parked.delete(call)) this.#forget(call.data.number)
       this.#reject(call, reason)
     })
     this.#session = new ClientSession(this.#newSessionName())
@@ -83,6 +86,11 @@ export class PendingProposals {
 
   get size(): number {
     return this.#calls.size
+  }
+
+  /** Number of calls that wait for an older member to leave. `size` does not count them. */
+  get parked(): number {
+    return this.#levels.parked.size
   }
 
   /** Whether new calls are waiting for a scheduled `flush`, which will propose them together. */
@@ -104,15 +112,23 @@ export class PendingProposals {
       call.reject(refusal.error)
       return call.promise
     }
+    this.#seal(call, payloads)
+    if (signal !== undefined) this.#aborts.add(signal, call)
+    if (!this.#levels.parksNew(call)) this.#add(call)
+    return call.promise
+  }
+
+  #seal(call: AnyCall, payloads: readonly Uint8Array[]): void {
     const number = this.#next
     this.#next += payloads.length
     call.data = this.#sealer.seal(this.#session.name, number, this.#lowest(number), payloads)
-    if (signal !== undefined) this.#aborts.add(signal, call)
+  }
+
+  #add(call: AnyCall): void {
     if (this.#calls.size === 0) this.#context.wake()
-    this.#calls.set(number, call)
+    this.#calls.set(call.data.number, call)
     // If there is no leader or a retry is due, the call is sent later, together with all other waiting calls.
     if (this.#hasLeader && !this.#mustRetry) this.#enqueue(call)
-    return call.promise
   }
 
   #enqueue(call: AnyCall): void {
@@ -162,7 +178,7 @@ export class PendingProposals {
   #refusal(signal: AbortSignal | undefined, commands: readonly unknown[]): { readonly error: unknown } | undefined {
     if (signal?.aborted === true) return { error: signal.reason }
     if (this.#error !== undefined) return { error: this.#error }
-    if (this.#calls.size < MAX_CALLS) return undefined
+    if (this.#calls.size + this.parked < MAX_CALLS) return undefined
     return {
       error: new MosaikError('ERR_OFFLINE', `${MAX_CALLS} calls to this group are already pending; await some of them before making more`, {
         commands,
@@ -210,27 +226,49 @@ export class PendingProposals {
     this.#mustRetry = true
   }
 
-  /** Whether a call must wait for an `upgrade` entry. The later calls wait behind it, which keeps their order. */
-  #isHeld({ commands }: AnyCall): boolean {
-    const { gate, env } = this.#context
-    return !gate.isOpen && commands.some(env.host.needsUpgrade)
-  }
-
-  /** Called when an `upgrade` entry has been applied. Proposes the calls that have waited for it. */
+  /** Called when the level may have risen. Proposes the calls that have waited for it. */
   upgraded(): void {
-    if (this.#waiting.length > 0) this.#flushSoon()
-  }
-
-  /** Rejects the calls that wait for an `upgrade` entry, which the older release of the member `older` prevents. */
-  unsupported(older: PeerId): void {
-    // While writes from another lineage are being merged, the refusal concerns those writes, and all calls wait.
-    if (this.#context.isHandingOver) return
-    for (const call of this.#calls.values()) {
-      if (!this.#isHeld(call)) continue
-      this.#forget(call.data.number)
-      this.#reject(call, call.sent ? unknown('its Raft log (lineage) has ended', call) : unsupported(older, call))
+    for (const [call, level] of this.#levels.parked) {
+      if (level > this.#context.gate.level) continue
+      this.#levels.parked.delete(call)
+      this.#seal(call, call.data.open().payloads)
+      this.#add(call)
     }
     if (this.#waiting.length > 0) this.#flushSoon()
+  }
+
+  /** Called when the leader has refused `level`. Parks the calls that the member `older` prevents, or at level 1 rejects them. */
+  unsupported(level: number, older: PeerId | undefined): void {
+    // While writes from another lineage are being merged, the refusal concerns those writes, and all calls wait.
+    if (this.#context.isHandingOver) return
+    if (this.#waiting.length > 0) this.#flushSoon()
+    if (older === undefined) return
+    this.#levels.older = older
+    for (const call of this.#calls.values()) {
+      const awaited = call.triedAt === undefined ? this.#levels.fit(call) : undefined
+      if (awaited?.cause !== 'write' || awaited.level < level) continue
+      this.#forget(call.data.number)
+      if (call.sent) this.#reject(call, unknown('its Raft log (lineage) has ended', call))
+      else if (awaited.level === 1) this.#reject(call, this.#levels.unsupported(call))
+      else this.#levels.park(call, awaited.level)
+    }
+    this.#waiting.clear()
+    for (const call of this.#calls.values()) if (call.triedAt === undefined) this.#waiting.push(call)
+  }
+
+  #tickParked(): void {
+    const { gate, isHandingOver } = this.#context
+    const now = this.#clock.monotonic()
+    let lowest = Infinity
+    for (const [call, level] of this.#levels.parked) {
+      if (now < call.deadline) lowest = Math.min(lowest, level)
+      else {
+        this.#levels.parked.delete(call)
+        this.#reject(call, this.#levels.unsupported(call))
+      }
+    }
+    if (lowest <= gate.level) this.upgraded()
+    else if (lowest < Infinity && !isHandingOver) gate.request('write', lowest)
   }
 
   opened(session: string): void {
@@ -277,6 +315,7 @@ export class PendingProposals {
 
   /** Fails the calls whose deadline has passed, and retries the proposals that have timed out. */
   tick(): void {
+    if (this.parked > 0) this.#tickParked()
     if (this.size === 0 && !this.#mustRetry) return
     const now = this.#clock.monotonic()
     const again: AnyCall[] = []
@@ -297,7 +336,8 @@ export class PendingProposals {
   /** Rejects all pending and future calls with `error`. */
   fail(error: Error): void {
     this.#error = error
-    for (const call of this.#calls.values()) this.#reject(call, error)
+    for (const call of [...this.#calls.values(), ...this.#levels.parked.keys()]) this.#reject(call, error)
+    this.#levels.parked.clear()
     this.#calls.clear()
   }
 
@@ -394,8 +434,10 @@ export class PendingProposals {
     let calls: AnyCall[] | undefined
     for (let call = this.#waiting.first; call !== undefined; call = this.#waiting.first) {
       const isDue = !call.accepted && !call.isOver
-      if (isDue && this.#isHeld(call)) {
-        this.#context.gate.request('write')
+      const awaited = isDue ? this.#levels.fit(call) : undefined
+      if (awaited !== undefined) {
+        // The later calls wait for the leader's response too, which keeps their order.
+        this.#context.gate.request(awaited.cause, awaited.level)
         break
       }
       if (isDue && this.#inFlightBytes > 0 && this.#inFlightBytes + bytesOf(call) > WINDOW_BYTES) break
@@ -452,11 +494,6 @@ function bytesOf({ data }: AnyCall): number {
 function unknown(why: string, { commands }: AnyCall): MosaikError {
   const what = commands.length === 1 ? 'a command' : `a batch of ${commands.length} commands`
   return new MosaikError('ERR_UNKNOWN', `${what} may or may not have been applied: ${why}`, { commands })
-}
-
-function unsupported(older: PeerId, { commands }: AnyCall): MosaikError {
-  const message = `the member ${older} runs an older release of Mosaik that cannot apply this write, so nothing was sent; upgrade or stop that member`
-  return new MosaikError('ERR_UNSUPPORTED', message, { commands })
 }
 
 function appliedElsewhere({ commands }: AnyCall): MosaikError {

@@ -268,14 +268,14 @@ export class Contributor {
   async #send(contribution: Contribution, signal: AbortSignal): Promise<void> {
     const { env, gate } = this.#context
     const merger = this.#merger
-    const { id } = contribution
+    const { id, level = 0 } = contribution
     const pieces = this.#pieces(contribution)
     const window: Window = { pieces: [], sent: 0 }
     this.#isProbing = true
     for (let staged = 0; !merger.isMerged(id) && merger.piecesOf(id) >= staged;) {
       staged = merger.piecesOf(id)
       for (; (window.pieces[0]?.number ?? staged) < staged; window.sent = Math.max(0, window.sent - 1)) window.pieces.shift()
-      if (contribution.isUpgraded === true && !gate.isOpen) gate.request('merge')
+      if (level > gate.level) gate.request('merge', level)
       else if (this.#maySend()) this.#flush(window)
       const hasRoom = window.pieces.reduce((bytes, { record }) => bytes + record.length, 0) < WINDOW_BYTES
       const piece = hasRoom && merger.hasStamps ? pieces.next().value : undefined

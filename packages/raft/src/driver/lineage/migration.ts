@@ -417,11 +417,10 @@ export class LineageMigration {
     if (!hasStamps) await env.background.run(merger.beginStamps())
     if (earlier !== undefined && !merger.isMerged(earlier.id)) await env.background.run(merger.merge(earlier.id, earlier))
     const lineages = [...(earlier?.lineages ?? []), lineage].slice(-MAX_NAMED)
-    const isUpgraded = applier.isUpgraded || earlier?.isUpgraded === true
     const contribution = {
       id,
       lineages,
-      isUpgraded,
+      level: Math.max(applier.level, earlier?.level ?? 0),
       ...(earlier === undefined && lastWrite !== undefined && { lastWrite }),
       ...merger.records(),
     }

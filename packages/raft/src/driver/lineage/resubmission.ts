@@ -231,12 +231,22 @@ export class Resubmission {
     if (this.#leaderSince !== undefined) this.#propose([...this.#awaited.values()])
   }
 
-  #propose(batches: readonly CommandsData[]): void {
+  #propose(given: readonly CommandsData[]): void {
     const { gate, env } = this.#context
-    const needsUpgrade = (payload: Uint8Array): boolean => env.host.needsUpgrade(env.host.decodeCommand(payload))
-    if (!gate.isOpen && env.host.merging !== undefined && batches.some(({ payloads }) => payloads.some(needsUpgrade))) {
-      this.#triedAt = env.clock.monotonic()
-      return gate.request('merge')
+    const batches: CommandsData[] = []
+    for (const batch of given) {
+      const level = env.host.levelOfEncoded(batch.payloads)
+      if (level <= gate.level) {
+        batches.push(batch)
+        continue
+      }
+      const older = env.host.fallbackOf(batch.payloads, gate.level)
+      if (older.level > gate.level) {
+        this.#triedAt = env.clock.monotonic()
+        return gate.request('merge', older.level)
+      }
+      const { kind, session, number, lowWater, caller } = batch
+      batches.push({ kind, session, number, lowWater, payloads: older.payloads, ...(caller !== undefined && { caller }) })
     }
     const isKnown = this.#votersKnowCallers()
     this.#triedAt = this.#context.env.clock.monotonic()

@@ -10,7 +10,7 @@ import {
   type Contribution,
   isAnnexChunk,
   type ReceivedAnnex,
-  UPGRADED_CONTRIBUTIONS,
+  levelListedIn,
 } from '../../wire/annex.ts'
 import { Chunker, sectionOf, Unchunker } from '../../wire/chunks.ts'
 import { toCanonical } from '../../wire/shape.ts'
@@ -476,8 +476,8 @@ export class SnapshotManager {
       signal?.throwIfAborted()
     }
     return {
-      // One section goes into the snapshot's own file, so that releases that ignore the annex also refuse the store.
-      annexChunks: leading.filter((chunk) => sectionOf(chunk) !== UPGRADED_CONTRIBUTIONS).length,
+      // The lists of levels go into the snapshot's own file, so that releases that ignore the annex also refuse the store.
+      annexChunks: leading.filter((chunk) => levelListedIn(sectionOf(chunk)) === undefined).length,
       chunks: snapshot === undefined ? leading : until(signal, leading, snapshot.state.chunks(background)),
     }
   }

@@ -62,6 +62,8 @@ export interface LineageSummary {
   readonly handover?: Handover
   /** Whether every voter knows the `upgrade` entry. Older releases omit the field. */
   readonly canUpgrade?: boolean
+  /** Highest level that the lineage has or that its voters allow. Releases up to 0.5 omit the field. */
+  readonly maxLevel?: number
 }
 
 export interface Handover {

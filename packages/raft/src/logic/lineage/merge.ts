@@ -191,7 +191,9 @@ function awaitsStamps(s: State): boolean {
 function postpones(s: State, own: LineageSummary, other: LineageSummary): boolean {
   const { postponed } = s.merge
   // A lineage with older voters could not take over the writes that follow this lineage's `upgrade` entry.
-  const wouldStrand = s.holdings?.isUpgraded === true && other.canUpgrade !== true && !prevails(own, other)
+  // From level 2 on, it is not absorbed either: a group may have that level unasked, and those voters would all stop.
+  const level = s.holdings?.level ?? 0
+  const wouldStrand = level > (other.maxLevel ?? Number(other.canUpgrade === true)) && (level > 1 || !prevails(own, other))
   if (!wouldStrand && !awaitsUpgrade(own, other)) {
     postponed.delete(other.id)
     return false

@@ -218,8 +218,8 @@ export interface Holdings {
    * states cannot be merged without them.
    */
   readonly hasStamps: boolean
-  /** Whether the state includes an `upgrade` entry. Default false. */
-  readonly isUpgraded?: boolean
+  /** The level of the state. Default 0. */
+  readonly level?: number
   /** Whether the member resubmits the commands of its old lineage to the lineage that it joins after a merge. */
   readonly resubmits: boolean
   /**

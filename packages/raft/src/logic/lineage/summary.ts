@@ -1,7 +1,8 @@
 import { majorityOf } from '../configuration.ts'
+import { LEVELS, MAX_LEVEL, versionOfLevel } from '../level.ts'
 import type { State } from '../state.ts'
 import type { Index, LineageId } from '../types.ts'
-import { everyVoterKnows, STAMPS_VERSION, UPGRADE_VERSION } from '../versions.ts'
+import { everyVoterKnows, STAMPS_VERSION } from '../versions.ts'
 import type { LineageSummary, Lineage } from './lineage.ts'
 
 /**
@@ -20,7 +21,8 @@ export function lineageSummaryOf(s: State, id: LineageId): LineageSummary {
   const claim = { ...ancestry, commands: log.commandsUpTo(s.commit), durable }
   if (holdings === undefined) return claim
   const handover = { mergesStates: holdings.hasStamps && everyVoterKnows(s, STAMPS_VERSION), first: holdings.first, forks }
-  return { ...claim, handover, canUpgrade: everyVoterKnows(s, UPGRADE_VERSION) }
+  const allowed = LEVELS.findLast((level) => level <= (s.options.maxLevel ?? MAX_LEVEL) && everyVoterKnows(s, versionOfLevel(level))) ?? 0
+  return { ...claim, handover, canUpgrade: allowed > 0, maxLevel: Math.max(allowed, holdings.level ?? 0) }
 }
 
 /**

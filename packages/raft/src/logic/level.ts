@@ -1,0 +1,16 @@
+/**
+ * The highest level that this release can apply. A group's level says which commands its log may hold: 0 for those of
+ * the releases up to 0.4.0, 1 for those of 0.5, and 2 for those of 0.6.
+ *
+ * A release that adds a command raises this constant. The announced protocol version, the kind of the `upgrade` entry
+ * and the sections of a snapshot all follow from it.
+ */
+export const MAX_LEVEL = 2
+
+/** The levels that an `upgrade` entry can have, in ascending order. */
+export const LEVELS: readonly number[] = Array.from({ length: MAX_LEVEL }, (_, i) => i + 1)
+
+/** Returns the first protocol version that can apply `level`, which is at least 1. */
+export function versionOfLevel(level: number): number {
+  return 3 + level
+}
