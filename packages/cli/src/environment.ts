@@ -23,7 +23,13 @@ const SHARED: ReadonlySet<string> = new Set([
 ])
 
 /** Variables that the library reads by itself, or that `mosaik locks` sets. A program need not have a flag for them. */
-export const LIBRARY_VARIABLES: readonly string[] = ['MOSAIK_QUORUM', 'MOSAIK_MACHINE_DIR', 'MOSAIK_DATA_DIR', 'MOSAIK_LOCK_TOKEN']
+export const LIBRARY_VARIABLES: readonly string[] = [
+  'MOSAIK_QUORUM',
+  'MOSAIK_COMPATIBLE_WITH',
+  'MOSAIK_MACHINE_DIR',
+  'MOSAIK_DATA_DIR',
+  'MOSAIK_LOCK_TOKEN',
+]
 
 /**
  * Prefix of the environment variables that set the flags of the `mosaik` command. For example, `MOSAIK_CLI_PORT` sets

@@ -12,6 +12,7 @@ const VARIABLES: readonly string[] = [
   'MOSAIK_LISTEN',
   'MOSAIK_ANNOUNCE',
   'MOSAIK_QUORUM',
+  'MOSAIK_COMPATIBLE_WITH',
   'MOSAIK_DATA_DIR',
   SECRET,
   PREVIOUS_SECRET,
@@ -34,8 +35,16 @@ export function withEnvironment(options: NetworkOptions, env: Environment): Netw
   const added = Object.entries(fromEnvironment).filter(
     ([name, value]) => value !== undefined && options[name as keyof NetworkOptions] === undefined,
   )
+  const groups = withCompatibility(options.groups, env)
   const bootstrap = [options.bootstrap ?? [], list(env['MOSAIK_PEERS'] ? 'MOSAIK_PEERS' : 'MOSAIK_BOOTSTRAP')].flat()
-  return { ...options, ...Object.fromEntries(added), bootstrap }
+  return { ...options, ...Object.fromEntries(added), bootstrap, ...(groups !== undefined && { groups }) }
+}
+
+/** Completes the option `groups` from `MOSAIK_COMPATIBLE_WITH`. Throws `ERR_INVALID_OPTION`. */
+export function withCompatibility(groups: NetworkOptions['groups'], env: Environment): NetworkOptions['groups'] {
+  const text = env['MOSAIK_COMPATIBLE_WITH']?.trim()
+  if (!text || check.options('groups', groups).compatibleWith !== undefined) return groups
+  return { ...groups, compatibleWith: check.oneOf('MOSAIK_COMPATIBLE_WITH', text as '0.5', ['0.5'] as const) }
 }
 
 /** Reads `MOSAIK_QUORUM`. Throws `ERR_INVALID_OPTION`. */

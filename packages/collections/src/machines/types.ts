@@ -11,6 +11,8 @@ import type { Timekeeper } from './time/timekeeper.ts'
 export interface CollectionCommand {
   readonly method: string
   readonly args: readonly unknown[]
+  /** The name and the arguments as they were sent. Set for a decoded command that has an older form. */
+  readonly sent?: readonly unknown[] | undefined
 }
 
 /**

@@ -46,7 +46,7 @@ async function follower() {
   const clock = { turn: (task: () => void) => void turns.push(task), monotonic: () => 0, after: () => () => {} } as unknown as Clock
   const key = groupKey('forwards')
   const settings = groupSettings({ key }, false)
-  const env = { me, key, settings, clock, prng: seededPrng('forwards'), bonds, isBootstrapping: () => false, store }
+  const env = { host: {}, me, key, settings, clock, prng: seededPrng('forwards'), bonds, isBootstrapping: () => false, store }
   const parts = {
     preference: 'normal',
     executor: { execute: (effect: Effect, { writer }: Incarnation) => effect.type === 'persist' && writer.persist(effect) },

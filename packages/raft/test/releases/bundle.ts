@@ -13,7 +13,7 @@ import { rolldown } from 'rolldown'
 const ENTRY = `
 export { createDiscovery } from '@mosaik/discovery'
 export { createGroups, fileLog, groupKey, memoryLog } from '@mosaik/raft'
-export { createCollections, defineCell, defineMap, defineOnce, definePriorityQueue, defineSet, defineVec } from '@mosaik/collections'
+export * from '@mosaik/collections'
 export * as machines from '@mosaik/collections/machines'
 export * as entries from '@mosaik/raft/wire/entry-codec.ts'
 export * as messages from '@mosaik/raft/wire/message-codec.ts'

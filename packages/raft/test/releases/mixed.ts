@@ -23,6 +23,8 @@ export const unstamped: Release = release('0.2.0')
 export const ungathered: Release = release('0.4.0')
 /** The first release that can upgrade a group, and so writes stores of format 4. */
 export const upgrading: Release = release('0.5.0')
+/** The last release of level 1. */
+export const levelOne: Release = release('0.5.1')
 export const current: Release = {
   ...collections,
   createDiscovery,

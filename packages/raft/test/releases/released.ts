@@ -10,9 +10,9 @@ import type { fileLog, groupKey, Groups, memoryLog } from '../../src/index.ts'
 import type * as entries from '../../src/wire/entry-codec.ts'
 import type * as messages from '../../src/wire/message-codec.ts'
 
-type Definers = Pick<typeof collections, `define${'Cell' | 'Map' | 'Once' | 'PriorityQueue' | 'Set' | 'Vec'}`>
+type Definers = Pick<typeof collections, `define${'Cell' | 'Map' | 'Once' | 'PriorityQueue' | 'Set' | 'Topic' | 'Vec' | 'WorkQueue'}`>
 
-/** What tests use of a release. Its objects are its own: nothing but an endpoint, stores and plain data goes in or out. The bundle of 0.1.0 defines only Maps. */
+/** What tests use of a release. Its objects are its own: nothing but an endpoint, stores and plain data goes in or out. The bundle of 0.1.0 defines only Maps, and those before 0.5.1 no queues or topics. */
 export interface Release extends Definers {
   createDiscovery(endpoint: Endpoint, options?: DiscoveryOptions): Promise<Discovery>
   createGroups(discovery: Discovery): Groups
@@ -43,7 +43,13 @@ function require(id: string): unknown {
 }
 
 /** The commit of each release that has a bundle in this folder. The commit is the bundle's file name. */
-const COMMITS: Readonly<Record<string, string>> = { '0.1.0': 'c52e8b1', '0.2.0': '5ff6c4d', '0.4.0': 'dcdaa29', '0.5.0': '44aca2d' }
+const COMMITS: Readonly<Record<string, string>> = {
+  '0.1.0': 'c52e8b1',
+  '0.2.0': '5ff6c4d',
+  '0.4.0': 'dcdaa29',
+  '0.5.0': '44aca2d',
+  '0.5.1': 'ab42982',
+}
 
 /** Loads a release that `bundle.ts` has packed, by its version or its commit. */
 export function release(version: string): Release {
