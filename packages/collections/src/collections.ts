@@ -12,7 +12,7 @@ import {
   type StoreId,
   warnUnknownOptions,
 } from '@mosaik/core'
-import { allPending } from '@mosaik/core/internal'
+import { allPending, withoutContext } from '@mosaik/core/internal'
 import type { Group, Groups, JoinOptions, LogStore, Preference } from '@mosaik/raft'
 import { type Definition, type CollectionDefinitionParts, partsOf } from './definition.ts'
 import { DisplacedLog, type DisplacedSummary } from './driver/displaced-values.ts'
@@ -170,11 +170,11 @@ class NodeCollections implements Collections {
   }
 
   reader<R, W>(definition: Definition<R, W>, options?: OpenOptions): R {
-    return this.#open(definition, 'reader', options) as R
+    return withoutContext(() => this.#open(definition, 'reader', options)) as R
   }
 
   writer<R, W>(definition: Definition<R, W>, options?: OpenOptions): W {
-    return this.#open(definition, 'writer', options) as W
+    return withoutContext(() => this.#open(definition, 'writer', options)) as W
   }
 
   describe(): readonly CollectionDescription[] {

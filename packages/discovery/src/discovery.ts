@@ -11,6 +11,7 @@ import {
   warnUnknownOptions,
 } from '@mosaik/core'
 import type { Endpoint, FunctionId, PeerId, Ticket, UniqueId, WaitOptions, Watch } from '@mosaik/core'
+import { withoutContext } from '@mosaik/core/internal'
 import { checkTags, DISCOVERY, readOptions, checkDialTarget } from './config.ts'
 import { DiscoveryNode } from './driver/node.ts'
 import type { CatalogState } from './driver/catalog/catalog-state.ts'
@@ -33,7 +34,7 @@ export async function createDiscovery(endpoint: Endpoint, options?: DiscoveryOpt
   const node = new DiscoveryNode(endpoint, readOptions(options))
   warnUnknownOptions(endpoint.logger, DISCOVERY, options)
   try {
-    await node.start()
+    await withoutContext(() => node.start())
   } catch (error) {
     await node.close()
     throw error
@@ -76,7 +77,8 @@ class DiscoveryHandle implements Discovery {
   dial(...addresses: string[]): void {
     this.#assertOpen('dial')
     const checked = addresses.map((address, i) => checkDialTarget(`addresses[${i}]`, address))
-    for (const address of checked) if (splitAddress(address).peerId !== this.endpoint.id) this.#node.connector.dial(address)
+    for (const address of checked)
+      if (splitAddress(address).peerId !== this.endpoint.id) withoutContext(() => this.#node.connector.dial(address))
   }
 
   async syncWith(address: string, options: WaitOptions = {}): Promise<void> {
@@ -84,7 +86,11 @@ class DiscoveryHandle implements Discovery {
     warnUnknownOptions(this.endpoint.logger, waitNames, options)
     const { signal } = options
     const to = checkDialTarget('address', address)
-    await explained(this.#node.syncWith(to, signal), signal, () => `waited for a catalog sync with ${to}, but that node has not answered`)
+    await explained(
+      withoutContext(() => this.#node.syncWith(to, signal)),
+      signal,
+      () => `waited for a catalog sync with ${to}, but that node has not answered`,
+    )
   }
 
   addTags(...text: string[]): void {
@@ -211,7 +217,7 @@ class DiscoveryHandle implements Discovery {
 
   #change(what: string, change: (own: OwnEntry, now: number) => boolean): void {
     this.#assertOpen(what)
-    this.#state.changeOwn(change)
+    withoutContext(() => this.#state.changeOwn(change))
     this.#state.publishSnapshot()
   }
 

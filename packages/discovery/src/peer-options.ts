@@ -1,5 +1,6 @@
 import { check, MosaikError, optionNames, uniqueId, waitNames } from '@mosaik/core'
 import type { OptionNames, TicketValidator, WaitOptions } from '@mosaik/core'
+import { bindContext } from '@mosaik/core/internal'
 import type { Condition } from './logic/condition.ts'
 import type { PeerCondition, PeerRules, PeerView } from './types.ts'
 
@@ -49,7 +50,7 @@ export function resolveCondition(name: string, condition: PeerCondition | undefi
   return {
     minimumOf: check.integer(`${name}.minimumOf`, given.minimumOf, { min: 0, default: condition === undefined ? minimumOf : 1 }),
     tags: check.list(`${name}.tags`, given.tags, (each, tag) => uniqueId(check.text<string>(each, tag as string))),
-    where: check.callback(`${name}.where`, given.where),
+    where: bound(check.callback(`${name}.where`, given.where)),
   }
 }
 
@@ -64,9 +65,13 @@ export function resolveCondition(name: string, condition: PeerCondition | undefi
 export function resolveRules(...sources: readonly PeerRules[]): PeerRequirements {
   for (const source of sources) check.guard(source, 'requireTicket')
   return {
-    require: sources.flatMap(({ require }) => check.callback('require', require) ?? []),
+    require: sources.flatMap(({ require }) => bound(check.callback('require', require)) ?? []),
     tickets: sources.flatMap(({ requireTicket }) => check.list('requireTicket', requireTicket, validator)),
   }
+}
+
+function bound<A, R>(rule: ((peer: A) => R) | undefined): ((peer: A) => R) | undefined {
+  return rule && bindContext(rule)
 }
 
 function validator(name: string, value: unknown): TicketValidator {

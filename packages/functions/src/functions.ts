@@ -1,6 +1,6 @@
-import { AsyncLocalStorage } from 'node:async_hooks'
 import { check, createClosing, MosaikError, warnUnknownOptions } from '@mosaik/core'
 import type { Duration, OptionNames } from '@mosaik/core'
+import { withoutContext } from '@mosaik/core/internal'
 import type { Discovery } from '@mosaik/discovery'
 import {
   CALLER_NAMES, callerSettings, checkTimeout, DEFINITION_NAMES, drainTimeout, FUNCTIONS_NAMES, HANDLER_NAMES, handlerSettings, TYPES_NAMES,
@@ -8,7 +8,7 @@ import {
 import { type FunctionParts, functionPartsOf } from './define.ts'
 import { currentCall } from './driver/call-context.ts'
 import { NodeCallers } from './driver/caller/callers.ts'
-import { FunctionsContext, type Isolation } from './driver/context.ts'
+import { FunctionsContext } from './driver/context.ts'
 import { NodeHandlers } from './driver/handler/handlers.ts'
 import type { Implementation } from './driver/handler/run.ts'
 import type { CallerOptions, FunctionDescription, FunctionHandler, Functions, FunctionsOptions, HandlerOptions } from './types.ts'
@@ -35,7 +35,6 @@ class NodeFunctions implements Functions {
   readonly #discovery: Discovery
   readonly #timeout: number
   readonly #closing = createClosing()
-  readonly #isolated: Isolation = AsyncLocalStorage.snapshot()
   /** Created at first use, so that a node without functions pays nothing for them. */
   #sides: Sides | undefined
   #isDraining = false
@@ -65,7 +64,7 @@ class NodeFunctions implements Functions {
     if (this.#closing.hasBegun && (this.#areHandlersClosed || currentCall() === undefined)) throw closed('create a caller')
     const parts = this.#partsOf(definition, CALLER_NAMES, options)
     const settings = callerSettings(parts.defaults, options)
-    return this.#use().callers.create(parts, settings) as never // one class implements the callers of both overloads
+    return withoutContext(() => this.#use().callers.create(parts, settings)) as never // one class implements both overloads
   }
 
   describe(): readonly FunctionDescription[] {
@@ -99,8 +98,11 @@ class NodeFunctions implements Functions {
   }
 
   #use(): Sides {
-    if (this.#sides !== undefined) return this.#sides
-    const context = new FunctionsContext(this.#discovery, this.#isolated)
+    return (this.#sides ??= withoutContext(() => this.#start()))
+  }
+
+  #start(): Sides {
+    const context = new FunctionsContext(this.#discovery)
     const handlers = new NodeHandlers(context, () => callers.roster.refresh())
     const callers: NodeCallers = new NodeCallers(context, this.#timeout, handlers)
     const following = new AbortController()
@@ -109,7 +111,7 @@ class NodeFunctions implements Functions {
         context.logger.error('could not follow changes of the catalog, so the functions of this node are being closed: %o', error)
       void this.close({ timeout: 0 }) // functions cannot work without discovery
     })
-    return (this.#sides = { context, handlers, callers, following })
+    return { context, handlers, callers, following }
   }
 
   #partsOf(definition: unknown, names: OptionNames, options: unknown): FunctionParts {

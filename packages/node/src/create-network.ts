@@ -1,5 +1,6 @@
 import { check, createMetrics, MosaikError, mustAwait, warnUnknownOptions } from '@mosaik/core'
 import type { Endpoint } from '@mosaik/core'
+import { withoutContext } from '@mosaik/core/internal'
 import { systemDisk, systemEnvironment } from '@mosaik/core/system'
 import { createEndpoint } from '@mosaik/libp2p'
 import type { EndpointOptions } from '@mosaik/libp2p'
@@ -24,7 +25,7 @@ const ENDPOINT_OPTIONS = ['secretKey', 'listen', 'announce', 'relay', 'mdns', 'z
  * - `signal.reason` on abort.
  */
 export function createNetwork(name: string, options?: NetworkOptions): Promise<Network> {
-  return ofNetwork(start(name, options))
+  return ofNetwork(withoutContext(start, name, options))
 }
 
 const ofNetwork = mustAwait('createNetwork', [

@@ -1,6 +1,7 @@
 import { createCollections } from '@mosaik/collections'
 import { createClosing, explained, MosaikError, waitNames, warnUnknownOptions } from '@mosaik/core'
 import type { Endpoint, WaitOptions } from '@mosaik/core'
+import { withoutContext } from '@mosaik/core/internal'
 import { createDiscovery } from '@mosaik/discovery'
 import type { Discovery } from '@mosaik/discovery'
 import { createFunctions } from '@mosaik/functions'
@@ -37,7 +38,7 @@ export interface Lifecycle {
  * `signal.reason`. In both cases you still own the endpoint.
  */
 export function networkOn(endpoint: Endpoint, options: LayerOptions = {}): Promise<Network> {
-  return buildNetwork(endpoint, options)
+  return withoutContext(buildNetwork, endpoint, options)
 }
 
 export async function buildNetwork(endpoint: Endpoint, options: LayerOptions, lifecycle?: Lifecycle): Promise<Network> {

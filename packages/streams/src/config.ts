@@ -1,4 +1,5 @@
 import { backoff, check, type Codec, datumCodec, layered, type Prng, withoutCopies } from '@mosaik/core'
+import { bindContext } from '@mosaik/core/internal'
 import { type PeerRequirements, type Condition, resolveCondition, resolveRules } from '@mosaik/discovery'
 import { RetrySchedule } from './logic/retry.ts'
 import type { BackoffOptions, ConsumerOptions, Datum, Lagging, ProducerOptions, StreamDefaults } from './types.ts'
@@ -54,13 +55,14 @@ export function producerSettings(defaults: StreamDefaults<unknown>, options: Pro
   const section = check.options('producer', defaults.producer)
   const call = check.options('options', options)
   const chosen = layered<ProducerOptions<unknown>>({ onlineWhen: defaults.onlineWhen }, section, call)
+  const undelivered = check.callback('undelivered', chosen.undelivered)
   return {
     rules: resolveRules(defaults, section, call),
     onlineWhen: resolveCondition('onlineWhen', chosen.onlineWhen, 1),
     bufferSize: bufferSize(chosen.bufferSize),
     maxConsumers: check.integer('maxConsumers', chosen.maxConsumers, { min: 1, default: Number.MAX_SAFE_INTEGER }),
     lagging: check.oneOf('lagging', chosen.lagging, ['disconnect', 'drop', 'wait'] as const, { default: 'disconnect' }),
-    undelivered: check.callback('undelivered', chosen.undelivered),
+    undelivered: undelivered && bindContext(undelivered),
   }
 }
 

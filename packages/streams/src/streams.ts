@@ -1,5 +1,6 @@
 import { check, CloseReasons, createClosing, MosaikError, warnUnknownOptions } from '@mosaik/core'
 import type { ByteStream, OptionNames, PeerId, StreamId } from '@mosaik/core'
+import { withoutContext } from '@mosaik/core/internal'
 import { createPeerRoster, sameContent } from '@mosaik/discovery'
 import type { Discovery, PeerEntry, PeerFollower, PeerRoster } from '@mosaik/discovery'
 import { consumerSettings, producerSettings, resolveBackoff } from './config.ts'
@@ -107,9 +108,11 @@ class NodeStreams implements Streams, PeerFollower {
       subscriptions: this.#subscriptions,
       onClose: () => this.#consumers.delete(consumer),
     })
-    this.#roster.refresh()
-    this.#consumers.add(consumer)
-    for (const entry of [...this.#roster.entries, this.#context.discovery.me]) consumer.onEntry(entry.peerId, entry)
+    withoutContext(() => {
+      this.#roster.refresh()
+      this.#consumers.add(consumer)
+      for (const entry of [...this.#roster.entries, this.#context.discovery.me]) consumer.onEntry(entry.peerId, entry)
+    })
     return consumer as Consumer<T>
   }
 

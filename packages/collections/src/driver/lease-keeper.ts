@@ -1,4 +1,5 @@
 import { type Clock, MosaikError } from '@mosaik/core'
+import { withoutContext } from '@mosaik/core/internal'
 import { MAX_LEASES } from '../machines/time/timekeeper.ts'
 import { type CollectionReplica, isTransient } from './replica.ts'
 
@@ -56,7 +57,7 @@ export class LeaseKeeper {
     if (error !== undefined) throw error
     // Reading `signal` may end the lease, and a listener of that signal may then open the next one.
     for (let lease = this.#lease; lease?.signal.aborted === true; lease = this.#lease) if (this.#lease === lease) this.#lease = undefined
-    return (this.#lease ??= new KeptLease(this.#replica, this.timeout, this.#isNeeded))
+    return (this.#lease ??= withoutContext(() => new KeptLease(this.#replica, this.timeout, this.#isNeeded)))
   }
 
   /** Ends the lease with `reason`. Returns a promise for its revocation, if one is worth waiting for. Never rejects. */
@@ -123,7 +124,7 @@ class KeptLease implements Lease {
       () => {},
     )
     this.#ready.reject(reason)
-    this.#ending.abort(reason)
+    withoutContext(() => this.#ending.abort(reason))
     return revoked
   }
 

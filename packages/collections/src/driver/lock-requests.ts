@@ -1,4 +1,5 @@
 import { MosaikError, type PeerId, showAs } from '@mosaik/core'
+import { timeSlice, withoutContext } from '@mosaik/core/internal'
 import type { LockRequest } from '../logic/structures/lock-table.ts'
 import type { LocksState } from '../machines/locks-state.ts'
 import { type AcquireResult, MAX_LOCK_REQUESTS } from '../machines/locks.ts'
@@ -69,7 +70,7 @@ export class LockRequests {
       }
       const call: Call = { ...asked, resolve: (lock) => (answered(), resolve(lock)), reject: (error) => (answered(), reject(error)) }
       signal?.addEventListener('abort', onAbort)
-      this.#begin(call)
+      withoutContext(() => this.#begin(call))
     })
   }
 
@@ -128,14 +129,24 @@ export class LockRequests {
     if (this.#granted.length === 0) return
     const granted = this.#granted
     this.#granted = []
-    for (const { lease, number } of granted) if (lease === this.#lease?.id) this.#check(this.#lease, number)
+    for (const { lease, number } of granted) if (lease === this.#lease?.id) this.#checkInTurn(this.#lease, number)
   }
 
   #checkAll(): void {
     const lease = this.#lease
     if (lease === undefined) return
     const listed = this.#replica.machine.state.table.ofLease(lease.id).map(({ number }) => number)
-    for (const number of new Set([...this.#requests.keys(), ...listed])) this.#check(lease, number)
+    for (const number of new Set([...this.#requests.keys(), ...listed])) this.#checkInTurn(lease, number)
+  }
+
+  /** A grant starts the program's code, so many grants share the time slice. The loss of a lock never waits. */
+  #checkInTurn(lease: Lease, number: number): void {
+    const request = this.#requests.get(number)
+    if (request === undefined || request.lock !== undefined) return this.#check(lease, number)
+    timeSlice(this.#replica.clock).start(() => {
+      this.#check(lease, number)
+      return request.lock !== undefined
+    })
   }
 
   /** Brings one request of this handle in line with the replica's state. */
@@ -246,8 +257,8 @@ class Lock implements HeldLock {
   }
 
   end(reason: () => Error): void {
-    this.#reason ??= reason
-    this.#ending?.abort(this.#reason())
+    const first = (this.#reason ??= reason)
+    if (this.#ending !== undefined) withoutContext(() => this.#ending?.abort(first()))
   }
 }
 

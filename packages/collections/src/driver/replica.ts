@@ -73,7 +73,7 @@ export class CollectionReplica<State> {
    * Broadcasts the changes to the readers of `changes()`. Each change is published as a function, so that each reader
    * builds its own copy.
    */
-  readonly #changes: Broadcast<() => Change> = createBroadcast({ backlog: BACKLOG })
+  readonly #changes: Broadcast<() => Change>
   /** Wakes the callers that wait for a condition. Its value changes whenever a condition may have become true. */
   readonly #wakeups: WatchSource<number>
   readonly #ending = new AbortController()
@@ -101,6 +101,7 @@ export class CollectionReplica<State> {
 
   constructor(init: ReplicaInit<State>) {
     this.#init = init
+    this.#changes = createBroadcast({ backlog: BACKLOG, clock: init.clock })
     this.machine = init.machine
     this.group = init.group
     this.name = init.name

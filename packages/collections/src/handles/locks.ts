@@ -1,4 +1,5 @@
 import { check, createWatch, lazyWatch, mustAwait, optionNames, warnUnknownOptions, type Watch, type WatchSource } from '@mosaik/core'
+import { withoutContext } from '@mosaik/core/internal'
 import { LockRequests } from '../driver/lock-requests.ts'
 import { holderOf } from '../logic/structures/lock-table.ts'
 import type { LocksState } from '../machines/locks-state.ts'
@@ -20,11 +21,14 @@ export class LocksReaderHandle extends CollectionHandle<LocksState, ReadonlyMap<
   holders(name: string): Watch<Holders> {
     check.text('name', name, { max: MAX_LOCK_NAME })
     let last: Holders = []
-    return lazyWatch(this.#follow(), () => {
-      const holders = this.state.table.holdersOf(name)
-      if (holders.length !== last.length || holders.some(({ grant }, i) => grant?.token !== last[i]?.token)) last = holders.map(holderOf)
-      return last
-    })
+    return lazyWatch(
+      withoutContext(() => this.#follow()),
+      () => {
+        const holders = this.state.table.holdersOf(name)
+        if (holders.length !== last.length || holders.some(({ grant }, i) => grant?.token !== last[i]?.token)) last = holders.map(holderOf)
+        return last
+      },
+    )
   }
 
   #follow(): Watch<number> {

@@ -1,3 +1,4 @@
+import { ReaderPace } from '@mosaik/core/internal'
 import type { CollectionReplica } from '../driver/replica.ts'
 import { isWithin, type KeyInterval } from '../logic/keys/key-range.ts'
 import { ChangeQueue, type EntryChange, type HistoryListener } from '../logic/map/history.ts'
@@ -20,6 +21,7 @@ export interface WatchInit<K, V> {
 export class MapWatcher<K, V> implements AsyncIterableIterator<MapEvent<K, V>>, HistoryListener<V> {
   readonly #init: WatchInit<K, V>
   readonly #entries: MapEntries<K, V>
+  readonly #pace: ReaderPace
   readonly #ended = new AbortController()
   /** The version to continue from, until the replica has reached it or is known never to reach it. */
   #since: Version | undefined
@@ -32,6 +34,7 @@ export class MapWatcher<K, V> implements AsyncIterableIterator<MapEvent<K, V>>, 
     const { replica, since, signal, closed } = init
     this.#init = init
     this.#entries = replica.machine.state
+    this.#pace = new ReaderPace(replica.clock)
     this.#since = since
     if (since === undefined) {
       this.#initial = { tree: this.#entries.tree.clone(), version: replica.version }
@@ -48,6 +51,8 @@ export class MapWatcher<K, V> implements AsyncIterableIterator<MapEvent<K, V>>, 
 
   async next(): Promise<IteratorResult<MapEvent<K, V>, undefined>> {
     const { signal } = this.#ended
+    const pause = this.#pace.pause(this.#hasEvent())
+    if (pause !== undefined) await pause
     while (!signal.aborted) {
       if (!this.#hasEvent()) {
         await this.#init.replica.until(this.#hasEvent, { signal }).catch(this.#end)

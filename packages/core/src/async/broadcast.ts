@@ -1,4 +1,6 @@
 import { check } from '../check/options.ts'
+import type { Clock } from '../time/clock.ts'
+import { ReaderPace } from '../time/time-slice.ts'
 import type { WaitOptions } from './watch.ts'
 
 /** Tells a slow reader that it has missed events. `missed` is the number of events that were skipped. */
@@ -37,6 +39,8 @@ export interface Broadcast<T> {
 export interface BroadcastOptions {
   /** Number of events kept for readers that fall behind, 1 to 2²⁰. */
   readonly backlog: number
+  /** With a clock, a loop over many waiting events lets timers and the network run. */
+  readonly clock?: Clock
 }
 
 const MAX_BACKLOG = 2 ** 20
@@ -49,18 +53,20 @@ const MAX_BACKLOG = 2 ** 20
  * @category Internal
  */
 export function createBroadcast<T>(options: BroadcastOptions): Broadcast<T> {
-  return new RingBroadcast<T>(check.integer('backlog', options.backlog, { min: 1, max: MAX_BACKLOG }))
+  return new RingBroadcast<T>(check.integer('backlog', options.backlog, { min: 1, max: MAX_BACKLOG }), options.clock)
 }
 
 /** All readers share one ring buffer and store only their position in it, so a slow reader uses no extra memory. */
 class RingBroadcast<T> implements Broadcast<T> {
   readonly backlog: number
+  readonly clock: Clock | undefined
   readonly #ring: T[] = []
   readonly #waiting = new Set<() => void>()
   published = 0
   closed = false
 
-  constructor(backlog: number) {
+  constructor(backlog: number, clock: Clock | undefined) {
+    this.clock = clock
     this.backlog = backlog
   }
 
@@ -103,6 +109,7 @@ type Step<T> = IteratorResult<T | Lagged, undefined>
 class Reader<T> implements AsyncIterableIterator<T | Lagged> {
   readonly #source: RingBroadcast<T>
   readonly #signal: AbortSignal | undefined
+  readonly #pace: ReaderPace | undefined
   #position: number
   #finished = false
   /** Callbacks that settle pending `next()` calls when `return()` ends the iteration. */
@@ -111,6 +118,7 @@ class Reader<T> implements AsyncIterableIterator<T | Lagged> {
   constructor(source: RingBroadcast<T>, signal: AbortSignal | undefined) {
     this.#source = source
     this.#signal = signal
+    this.#pace = source.clock && new ReaderPace(source.clock)
     this.#position = source.published
   }
 
@@ -119,6 +127,10 @@ class Reader<T> implements AsyncIterableIterator<T | Lagged> {
   }
 
   next(): Promise<Step<T>> {
+    return this.#pace?.pause(this.#position < this.#source.published)?.then(() => this.#next()) ?? this.#next()
+  }
+
+  #next(): Promise<Step<T>> {
     return new Promise<Step<T>>((resolve, reject) => {
       const attempt = (): void => {
         const step = this.#signal?.aborted === true && !this.#finished ? undefined : this.#step()

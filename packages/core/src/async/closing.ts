@@ -1,3 +1,5 @@
+import { withoutContext } from './context.ts'
+
 /**
  * Makes a shutdown idempotent: it runs once, however many callers request it.
  *
@@ -33,7 +35,7 @@ export function createClosing(): Closing {
         const { promise, resolve } = Promise.withResolvers<void>()
         done = promise
         closing.hasBegun = true
-        resolve(end(promise))
+        resolve(withoutContext(end, promise))
       }
       return done
     },

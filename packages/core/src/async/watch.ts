@@ -1,5 +1,6 @@
 import { MosaikError, otherCopyError } from '../check/error.ts'
 import { callUser } from '../log/logger.ts'
+import { withoutContext } from './context.ts'
 
 /** Options of a call that waits. */
 export interface WaitOptions {
@@ -100,6 +101,10 @@ class ValueWatch<T> implements WatchSource<T> {
     if (this.#ended !== undefined || Object.is(this.#value, value)) return
     this.#value = value
     const version = ++this.#version
+    if (this.#subscribers.size > 0) withoutContext(() => this.#notify(value, version))
+  }
+
+  #notify(value: T, version: number): void {
     for (const subscriber of [...this.#subscribers]) {
       // Stop if a subscriber has set a newer value during this loop. That nested `set` has already notified all
       // subscribers.

@@ -1,3 +1,4 @@
+import { withoutContext } from '../async/context.ts'
 import type { WaitOptions } from '../async/watch.ts'
 import { MosaikError } from '../check/error.ts'
 import { check } from '../check/options.ts'
@@ -111,7 +112,7 @@ class StreamLink implements Link {
     )
     if (firstMs > 0) this.#cancelFirst = this.#clock.after(firstMs, () => this.#onFirstMessageTimeout(firstMs))
     stream.attach({
-      onData: (chunk) => this.#onData(chunk),
+      onData: (chunk) => withoutContext(() => this.#onData(chunk)),
       onDrain: () => {
         if (this.#ended === undefined) this.#outbox.drained()
       },

@@ -41,7 +41,7 @@ export function rememberWarnings(logger: Logger, clock: Clock): { readonly logge
     const key = `${level} ${component} ${String(args[0])}`
     const now = clock.now()
     const kind = kinds.get(key) ?? { level, component, text: '', lastAt: now, counts: new Map<number, number>() }
-    kind.text = firstLine(format(...args))
+    kind.text = firstLine(textOf(args))
     kind.lastAt = now
     const period = Math.floor(now / PERIOD_MS)
     kind.counts.set(period, (kind.counts.get(period) ?? 0) + 1)
@@ -84,6 +84,14 @@ export function rememberWarnings(logger: Logger, clock: Clock): { readonly logge
 function forgetOld({ counts }: Kind, now: number): number {
   for (const period of counts.keys()) if (Math.abs(period * PERIOD_MS - now) > HOUR_MS) counts.delete(period)
   return counts.size
+}
+
+function textOf(args: readonly unknown[]): string {
+  try {
+    return format(...args)
+  } catch {
+    return String(args[0]) // A handler may throw a value whose getters throw.
+  }
 }
 
 function firstLine(text: string): string {

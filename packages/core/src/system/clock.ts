@@ -1,15 +1,16 @@
+import { withoutContext } from '../async/context.ts'
 import type { Clock } from '../time/clock.ts'
 
 /** Longest delay that `setTimeout` supports. Node fires longer timers immediately. */
 const LONGEST_TIMER_MS = 2 ** 31 - 1
 
-/** The real clock. Its pending timers keep the process alive. */
+/** The real clock. Its pending timers keep the process alive. Tasks run in no async context. */
 export const systemClock: Clock = {
   now: () => Date.now(),
   monotonic: () => performance.now(),
   after: (ms, task) => {
     if (ms <= 0) {
-      const immediate = setImmediate(task)
+      const immediate = withoutContext(() => setImmediate(task))
       return () => clearImmediate(immediate)
     }
     let timer: NodeJS.Timeout
@@ -17,10 +18,10 @@ export const systemClock: Clock = {
       const step = Math.min(left, LONGEST_TIMER_MS)
       timer = setTimeout(() => (left > step ? arm(left - step) : task()), step)
     }
-    arm(ms)
+    withoutContext(arm, ms)
     return () => clearTimeout(timer)
   },
   turn: (task) => {
-    setImmediate(task)
+    withoutContext(() => setImmediate(task))
   },
 }

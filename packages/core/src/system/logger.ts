@@ -1,11 +1,12 @@
 import { format } from 'node:util'
 import weald from 'weald'
+import { isError, renderError } from '../log/render-error.ts'
 import { singleLine } from '../log/single-line.ts'
 import type { Logger } from '../log/logger.ts'
 
 /**
- * The default logger. It writes each warning and error to stderr as one line. The `DEBUG` environment variable enables
- * more output by namespace, as in libp2p.
+ * The default logger. It writes each warning and error to stderr as one line, followed by the stack of an exception.
+ * The `DEBUG` environment variable enables more output by namespace, as in libp2p.
  *
  * Each component has one namespace per log level. For example, discovery uses `mosaik:discovery` for info. It appends
  * `:trace` to that name for debug messages, `:warn` for warnings and `:error` for errors.
@@ -15,6 +16,8 @@ import type { Logger } from '../log/logger.ts'
  * - `DEBUG='-mosaik:*'` silences everything, even warnings and errors.
  */
 export const systemLogger: Logger = namespaceLogger('mosaik')
+
+const PLACEHOLDER = /%[%cdfijoOs]/g
 
 type Line = (...args: unknown[]) => void
 
@@ -53,17 +56,32 @@ function line(namespace: string): Line {
 
 /**
  * Returns a log function for warnings or errors. It writes even if the `DEBUG` variable does not select `namespace`. In
- * that case it prints a plain line, without time, colour or stack trace. Most warnings describe something that the user
- * can fix, so the message alone is enough.
+ * that case it prints a plain line, without time or colour.
  */
 function warningLine(namespace: string): Line {
   const write = debugLine(namespace)
   return (...args) => {
-    if (write.enabled) return write(args[0], ...args.slice(1))
-    if (weald.skips.some((skipped) => skipped.test(namespace))) return
-    const [text, ...values] = args.map((arg) => (arg instanceof Error ? arg.message : arg))
-    print('%s %s', namespace, singleLine(format(String(text).replaceAll('%o', '%s'), ...values)))
+    if (write.enabled) write('%s', warningText(args))
+    else if (!weald.skips.some((skipped) => skipped.test(namespace))) print('%s %s', namespace, warningText(args))
   }
+}
+
+/**
+ * Formats a warning as one line. A value for `%o` is something that was thrown, and its stack follows. Those lines are
+ * indented, so that no error's text can pass for a log line.
+ */
+function warningText([first, ...values]: readonly unknown[]): string {
+  if (typeof first !== 'string') return warningText(['%o', first, ...values])
+  const kinds = (first.match(PLACEHOLDER) ?? []).filter((kind) => kind !== '%%')
+  const stackLines: string[] = []
+  const shown = values.map((value, i) => {
+    if (kinds[i] !== '%o') return isError(value) ? renderError(value).message : value
+    const { message, stack } = renderError(value)
+    for (const each of stack?.split('\n') ?? []) stackLines.push(`  ${each}`)
+    return message
+  })
+  const template = first.replace(PLACEHOLDER, (kind) => (kind === '%o' ? '%s' : kind))
+  return [format(template, ...shown), ...stackLines].map(singleLine).join('\n')
 }
 
 /**

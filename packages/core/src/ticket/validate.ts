@@ -1,3 +1,4 @@
+import { withoutContext } from '../async/context.ts'
 import { MosaikError } from '../check/error.ts'
 import type { Expiration, Ticket, TicketHolder, TicketValidator } from './ticket.ts'
 
@@ -113,7 +114,7 @@ function validateOne(
 function validateCached(validator: TicketValidator, ticket: Ticket, holder: TicketHolder, cache: TicketCache | undefined): Expiration {
   const known = cache?.get(validator, ticket, holder)
   if (known !== undefined) return known
-  const expiration = validator.validate(ticket.data, holder)
+  const expiration = withoutContext(() => validator.validate(ticket.data, holder))
   if (expiration !== 'never' && !Number.isFinite(expiration)) {
     throw new MosaikError(
       'ERR_INVALID_TICKET',

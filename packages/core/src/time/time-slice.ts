@@ -5,6 +5,8 @@ import type { Clock } from './clock.ts'
 const SLICE_MS = 10
 /** Maximum number of waiting loops that continue in one slice. */
 const MAX_RESUMED = 256
+/** Maximum number of tasks that `start` runs before their microtasks, whose time it cannot see until they have run. */
+const MAX_UNMEASURED = 8
 
 /** The time budget of all loops that start user code. Before each start, a loop does `if (slice.isOver) await slice.next()`. */
 export interface TimeSlice {
@@ -15,6 +17,11 @@ export interface TimeSlice {
    * in the order of their calls.
    */
   next(): Promise<void>
+  /**
+   * Runs `task` now if there is time, and otherwise in a later slice. Tasks run in order. `task` must not throw, and returns
+   * true if the user's code continues in microtasks. The caller limits the number of its waiting tasks.
+   */
+  start(task: () => boolean): void
 }
 
 const slices = new WeakMap<Clock, TimeSlice>()
@@ -26,12 +33,44 @@ export function timeSlice(clock: Clock): TimeSlice {
   return slice
 }
 
+/**
+ * Makes a program's loop over a backlog yield. A reader that falls behind may lose items, so it is held back only after it
+ * has itself run for a slice without catching up, and not because other code has used up the time.
+ */
+export class ReaderPace {
+  readonly #clock: Clock
+  readonly #slice: TimeSlice
+  #graceEndsAt: number | undefined
+  #pause: Promise<void> | undefined
+
+  constructor(clock: Clock) {
+    this.#clock = clock
+    this.#slice = timeSlice(clock)
+  }
+
+  /** Call it before each read. Returns what the read must wait for, if anything. Reads that overlap keep their order. */
+  pause(hasBacklog: boolean): Promise<void> | undefined {
+    if (!hasBacklog) this.#graceEndsAt = undefined
+    else if (this.#pause === undefined && this.#slice.isOver) {
+      const now = this.#clock.monotonic()
+      this.#graceEndsAt ??= now + SLICE_MS
+      if (now >= this.#graceEndsAt) this.#pause = this.#slice.next().then(() => (this.#pause = undefined))
+    }
+    return this.#pause
+  }
+}
+
 class SharedSlice implements TimeSlice {
   readonly #clock: Clock
   readonly #waiting = createFifo<() => void>()
   /** End of the current slice on the monotonic clock, or undefined between slices. */
   #endsAt: number | undefined
   #isResuming = false
+  readonly #tasks = createFifo<() => boolean>()
+  /** Number of waiting calls of `#runTasks`. */
+  #batches = 0
+  /** Number of tasks that `start` has run at once in this slice, and that have returned true. */
+  #unmeasured = 0
 
   constructor(clock: Clock) {
     this.#clock = clock
@@ -39,19 +78,39 @@ class SharedSlice implements TimeSlice {
 
   get isOver(): boolean {
     if (this.#endsAt !== undefined) return this.#clock.monotonic() >= this.#endsAt
-    this.#start()
+    this.#begin()
     return false
   }
 
   next(): Promise<void> {
-    return new Promise((resolve) => {
-      this.#waiting.push(resolve)
-      if (!this.#isResuming) this.#resumeLater()
-    })
+    return new Promise((resolve) => this.#wait(resolve))
   }
 
-  #start(): void {
+  start(task: () => boolean): void {
+    if (this.#tasks.length > 0 || this.isOver || this.#unmeasured >= MAX_UNMEASURED) {
+      this.#tasks.push(task)
+      this.#planTasks()
+    } else if (task()) this.#unmeasured++
+  }
+
+  #planTasks(): void {
+    for (; this.#batches * MAX_UNMEASURED < this.#tasks.length; this.#batches++) this.#wait(this.#runTasks)
+  }
+
+  readonly #runTasks = (): void => {
+    this.#batches--
+    for (let i = 0; i < MAX_UNMEASURED && (i === 0 || !this.isOver); i++) this.#tasks.shift()?.()
+    this.#planTasks()
+  }
+
+  #wait(resume: () => void): void {
+    this.#waiting.push(resume)
+    if (!this.#isResuming) this.#resumeLater()
+  }
+
+  #begin(): void {
     if (this.#endsAt === undefined) this.#clock.after(0, () => (this.#endsAt = undefined))
+    this.#unmeasured = 0
     this.#endsAt = this.#clock.monotonic() + SLICE_MS
   }
 
@@ -64,7 +123,7 @@ class SharedSlice implements TimeSlice {
       const count = Math.min(this.#waiting.length, MAX_RESUMED)
       for (let i = 0; i < count; i++) {
         this.#clock.after(0, () => {
-          if (i === 0) this.#start()
+          if (i === 0) this.#begin()
           if (!this.isOver) this.#waiting.shift()?.()
         })
       }

@@ -5,5 +5,5 @@ for (const logger of [systemLogger, componentLogger(systemLogger, 'mosaik:part')
   logger.debug('a %s', 'debug')
   logger.info('an info')
   logger.warn('a warning')
-  logger.error('an %o', new Error('error'))
+  logger.error('an %s', new Error('error'))
 }

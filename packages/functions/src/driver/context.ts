@@ -1,4 +1,5 @@
 import { type Labels, shortId } from '@mosaik/core'
+import { renderError, type TimeSlice, timeSlice } from '@mosaik/core/internal'
 import { type PeerRequirements, type Discovery, PeerContext, type PeerEntry, type PeerView } from '@mosaik/discovery'
 import type { FunctionParts } from '../define.ts'
 import type { FunctionDescription } from '../types.ts'
@@ -9,22 +10,15 @@ const SYNC_MS = 10_000
 /** Time for which refused tickets stay refused without being validated again, in ms. Validation can be expensive. */
 const REFUSED_MS = 1_000
 
-/** The result of `AsyncLocalStorage.snapshot()`. */
-export type Isolation = <A>(run: (argument: A) => void, argument: A) => void
-
 /** The services that all handlers and callers of one node share. */
 export class FunctionsContext extends PeerContext {
   readonly deadlines: CallDeadlines
   readonly pieces: PieceBudget = new PieceBudget()
-  /**
-   * Runs code in the asynchronous context in which the functions were created. Links and timers serve many calls, and
-   * must not pass the `AsyncLocalStorage` values of one call to another.
-   */
-  readonly isolated: Isolation
+  readonly slice: TimeSlice
 
-  constructor(discovery: Discovery, isolated: Isolation) {
+  constructor(discovery: Discovery) {
     super(discovery, 'mosaik:functions', SYNC_MS)
-    this.isolated = isolated
+    this.slice = timeSlice(this.clock)
     this.deadlines = new CallDeadlines(this.clock)
   }
 
@@ -84,10 +78,16 @@ export function describeFunction(
   return { id, name, version: defaults.version, isStreaming, isIdempotent: defaults.idempotent === true }
 }
 
-/** Returns the message of whatever was thrown. Never throws. */
+/**
+ * Returns the text of a thrown value for a peer. It is never empty. Causes and fields stay in this node's log, because they
+ * may hold what the peer must not see. Never throws.
+ */
 export function textOfThrown(thrown: unknown): string {
   try {
-    return String((thrown as { message?: unknown } | null | undefined)?.message ?? thrown)
+    if (Object(thrown) !== thrown) return renderError(thrown).message
+    const { message, code, name } = thrown as Readonly<Record<string, unknown>>
+    const text = [message, code, name].find((each): each is string => typeof each === 'string' && each !== '')
+    return text ?? 'an object without a message; see the log of the node that threw it'
   } catch {
     return 'a value that cannot be shown as text'
   }

@@ -24,7 +24,7 @@ export async function createPortMapping(host: ServiceHost): Promise<{ close(): P
   try {
     await start(mapper)
   } catch (error) {
-    logger.warn('UPnP port mapping failed, so this node may be unreachable from outside its network: %o', error)
+    logger.warn('UPnP port mapping failed, so this node may be unreachable from outside its network: %s', error)
   }
   return {
     async close() {

@@ -35,7 +35,7 @@ export function createRelayClient(host: ServiceHost, servers: readonly string[])
         if (!closed.signal.aborted) reservations.logger.info('lost the connection to the relay %s, retrying', server)
       } catch (error) {
         if (!closed.signal.aborted)
-          reservations.logger[isReported ? 'debug' : 'warn']('cannot get a reservation at the relay %s, retrying: %o', server, error)
+          reservations.logger[isReported ? 'debug' : 'warn']('cannot get a reservation at the relay %s, retrying: %s', server, error)
         isReported = true
       }
       await sleep(host.clock, delays.next().value, { signal: closed.signal }).catch(() => {})

@@ -63,7 +63,7 @@ export async function createMdnsPeers(host: ServiceHost, open: typeof openMultic
     multicast = await open(onPacket, logger)
     ask()
   } catch (error) {
-    logger.warn('cannot open the mDNS socket, so peers on the local network will not be found: %o', error)
+    logger.warn('cannot open the mDNS socket, so peers on the local network will not be found: %s', error)
   }
 
   return {

@@ -75,13 +75,14 @@ export function receivingStream(source: DatumSource, onCancelled: () => void): R
         controller = given
       },
       pull: async () => {
-        while (!cancelled.signal.aborted) {
-          const received = source.tryReceive()
-          if (received.ok) return controller.enqueue(received.datum)
-          if (received.reason === 'closed') return end()
+        for (;;) {
           // Ignore a rejection. It means that the consumer was closed or the stream was cancelled, and the loop checks
           // for both.
           await source.ready(cancelled.signal).catch(() => {})
+          if (cancelled.signal.aborted) return
+          const received = source.tryReceive()
+          if (received.ok) return controller.enqueue(received.datum)
+          if (received.reason === 'closed') return end()
         }
       },
       cancel: () => {

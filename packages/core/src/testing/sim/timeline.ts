@@ -1,3 +1,4 @@
+import { withoutContext } from '../../async/context.ts'
 import { MosaikError } from '../../check/error.ts'
 import { EventQueue, type EventOwner, type SimEvent } from './event-queue.ts'
 
@@ -138,7 +139,7 @@ export class Timeline {
     this.#waiters.add(waiter)
     while (this.#chains < STEPS_PER_ITERATION) {
       this.#chains += 1
-      nextTurn(this.#pump)
+      withoutContext(nextTurn, this.#pump)
     }
   }
 

@@ -78,7 +78,7 @@ export class CatalogState {
     const rules = { maxTimeDrift: config.maxTimeDrift, checkLimits, names: config.about?.names === true }
     this.own = new OwnEntry({ peerId, networkId }, initial, clock.now(), rules)
     this.rtts = new RttTable(config.rttProbeInterval * RTT_LIFETIMES)
-    this.events = createBroadcast<StoreChange>({ backlog: config.eventsBacklog })
+    this.events = createBroadcast<StoreChange>({ backlog: config.eventsBacklog, clock })
     this.#snapshot = Snapshot.alone(this.own.entry)
     this.#catalog = createWatch<Catalog>(this.#snapshot)
     this.statement()

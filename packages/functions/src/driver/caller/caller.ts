@@ -43,7 +43,8 @@ export class CallerHandle implements CallerBase {
 
   call(input: unknown, options?: FunctionCallOptions): Promise<unknown> | AsyncIterable<unknown> {
     if (!this.#dispatcher.parts.isStreaming) return new Promise((resolve, reject) => this.#begin(input, options, { resolve, reject }))
-    return { [Symbol.asyncIterator]: () => new StreamedResults((sink) => this.#begin(input, options, sink), options?.signal) }
+    const { clock } = this.#dispatcher.context
+    return { [Symbol.asyncIterator]: () => new StreamedResults((sink) => this.#begin(input, options, sink), options?.signal, clock) }
   }
 
   async callAll(input: unknown, options?: FunctionCallOptions): Promise<ReadonlyMap<PeerId, PromiseSettledResult<unknown>>> {

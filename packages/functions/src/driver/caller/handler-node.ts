@@ -1,4 +1,5 @@
 import { backoff, type ByteStream, type CloseReason, CloseReasons, type FunctionId, localPair, type PeerId } from '@mosaik/core'
+import { withoutContext } from '@mosaik/core/internal'
 import { FUNCTIONS_PROTOCOL } from '../../wire/protocol.ts'
 import { type FunctionsContext, textOfThrown } from '../context.ts'
 import { type CallAttempt, OutboundCallLink, type OutboundLinkEvents } from './outbound-link.ts'
@@ -143,7 +144,7 @@ export class HandlerNode implements OutboundLinkEvents {
 
   #open(): void {
     const dial = (this.#dial = new AbortController())
-    this.#host.context.isolated((signal) => void this.#connect(signal), dial.signal)
+    void withoutContext(() => this.#connect(dial.signal))
   }
 
   async #connect(signal: AbortSignal): Promise<void> {

@@ -1,4 +1,5 @@
-import { createFifo, MosaikError } from '@mosaik/core'
+import { type Clock, createFifo, MosaikError } from '@mosaik/core'
+import { ReaderPace } from '@mosaik/core/internal'
 import { STREAMING_WINDOW } from '../../wire/protocol.ts'
 import type { CallSink, OutgoingCall } from './call.ts'
 
@@ -9,6 +10,7 @@ const CREDIT_SHARE = 1 / 4
 export class StreamedResults implements AsyncIterableIterator<unknown> {
   readonly #items = createFifo<{ readonly value: unknown; readonly bytes: number }>()
   readonly #signal: AbortSignal | undefined
+  readonly #pace: ReaderPace
   #begin: ((sink: CallSink) => OutgoingCall | undefined) | undefined
   #call: OutgoingCall | undefined
   /** Number and size of the results for which the handler has not received credit yet. */
@@ -22,7 +24,8 @@ export class StreamedResults implements AsyncIterableIterator<unknown> {
   #arrival: PromiseWithResolvers<void> | undefined
 
   /** `begin` starts the call. It is called when the first result is requested. */
-  constructor(begin: (sink: CallSink) => OutgoingCall | undefined, signal: AbortSignal | undefined) {
+  constructor(begin: (sink: CallSink) => OutgoingCall | undefined, signal: AbortSignal | undefined, clock: Clock) {
+    this.#pace = new ReaderPace(clock)
     this.#begin = begin
     this.#signal = signal
   }
@@ -33,6 +36,8 @@ export class StreamedResults implements AsyncIterableIterator<unknown> {
 
   async next(): Promise<IteratorResult<unknown>> {
     this.#start()
+    const pause = this.#pace.pause(this.#items.length > 0)
+    if (pause !== undefined) await pause
     while (this.#items.length === 0 && this.#end === undefined) await (this.#arrival ??= Promise.withResolvers()).promise
     if (this.#items.length > 0 && this.#signal?.aborted === true) {
       void this.return()

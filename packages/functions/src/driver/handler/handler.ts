@@ -1,9 +1,11 @@
 import { createAllowance, createClosing, metricsScope, MosaikError } from '@mosaik/core'
 import type { CloseReason, Counter, Duration, FunctionId, Gauge, MetricsScope, PeerId } from '@mosaik/core'
+import { bindContext } from '@mosaik/core/internal'
 import { drainTimeout, type HandlerSettings } from '../../config.ts'
 import type { FunctionParts } from '../../define.ts'
 import { CallTally } from '../../logic/tally.ts'
 import type { CallStats, FunctionDescription, FunctionHandler } from '../../types.ts'
+import { runningCall } from '../call-context.ts'
 import { describeFunction, type FunctionsContext, textOfThrown } from '../context.ts'
 import type { Implementation, RunOwner } from './run.ts'
 
@@ -25,6 +27,7 @@ export class ServedFunction implements FunctionHandler, RunOwner {
   readonly context: FunctionsContext
   readonly parts: FunctionParts
   readonly implementation: Implementation
+  readonly inContext: RunOwner['inContext'] = bindContext((call, task) => runningCall.run(call, task))
   readonly settings: HandlerSettings
   readonly tally: CallTally = new CallTally()
   /** Removes the function from this node's entry. Idempotent. */

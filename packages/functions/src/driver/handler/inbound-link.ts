@@ -56,8 +56,7 @@ export class InboundCallLink implements RunLink {
       this.#wants.clear()
       for (const run of [...this.#runs.values()]) run.stop('lost')
     })
-    const receive = (frame: FunctionFrame): void => this.#receive(frame)
-    this.frames.listen((frame) => context.isolated(receive, frame))
+    this.frames.listen((frame) => this.#receive(frame))
   }
 
   get isLocal(): boolean {
@@ -139,7 +138,7 @@ export class InboundCallLink implements RunLink {
     }
     const run = new CallRun(handler, this, view, frame)
     this.#runs.set(frame.call, run)
-    run.start(input)
+    this.#context.slice.start(() => run.start(input))
   }
 
   /** Returns why the handler's rules refuse the caller, or undefined if they admit it. */

@@ -6,7 +6,7 @@ import type { CallContext } from '../../types.ts'
 import type { CallFrame, FunctionFrame, ValueFrame } from '../../wire/frames.ts'
 import { FunctionCloseReasons, STREAMING_WINDOW } from '../../wire/protocol.ts'
 import { decodeMetadata, EMPTY_BYTES, encodeCallValue } from '../../wire/values.ts'
-import { RunContext, runningCall, serveChannel } from '../call-context.ts'
+import { RunContext, serveChannel } from '../call-context.ts'
 import { type FunctionsContext, textOfThrown } from '../context.ts'
 import type { DueCall } from '../deadlines.ts'
 import type { FrameLink, OutgoingValue } from '../frame-link.ts'
@@ -19,6 +19,8 @@ export interface RunOwner {
   readonly parts: FunctionParts
   readonly implementation: Implementation
   readonly tally: CallTally
+  /** Runs `task` in the async context of `serve`, with `call` as the current call. */
+  readonly inContext: (call: CallContext, task: () => unknown) => unknown
   /** Counts an accepted call, and returns its serial number. */
   onStarted(): number
   /** Called once, when the implementation has ended. */
@@ -92,9 +94,16 @@ export class CallRun implements DueCall, OutgoingValue {
     return this.#call === undefined
   }
 
-  start(input: unknown): void {
+  /** Runs the implementation, unless the call was stopped while it waited for its turn. Returns true if it still runs. */
+  start(input: unknown): boolean {
+    if (this.#stopped === undefined) this.#run(input)
+    else this.#end(this.#stopped)
+    return !this.hasEnded
+  }
+
+  #run(input: unknown): void {
     try {
-      const result = runningCall.run(this.#call, CallRun.#invoke, this, input)
+      const result = this.owner.inContext(this.#call as RunContext, () => CallRun.#invoke(this, input))
       if (typeof (result as PromiseLike<unknown> | null | undefined)?.then !== 'function') return this.#returned(result)
       Promise.resolve(result).then(
         (value) => this.#returned(value),
@@ -122,7 +131,7 @@ export class CallRun implements DueCall, OutgoingValue {
       RunContext.abort(call, reason)
       this.#onStop?.()
     }
-    this.owner.context.isolated(() => runningCall.run(call, abort), undefined)
+    this.owner.inContext(call, abort)
     this.#wake?.()
   }
 
@@ -167,6 +176,7 @@ export class CallRun implements DueCall, OutgoingValue {
     this.#onStop = () => {
       finishing ??= (async () => iterator.return?.())().catch((error: unknown) => this.owner.logFailure(this.#peerId, error))
     }
+    const { slice } = this.owner.context
     let isDone = false
     try {
       while (this.#stopped === undefined) {
@@ -181,6 +191,7 @@ export class CallRun implements DueCall, OutgoingValue {
         this.#unreadItems++
         this.#unreadBytes += bytes.length
         this.#send('item', bytes)
+        if (slice.isOver) await slice.next()
       }
     } finally {
       if (!isDone) this.#onStop()

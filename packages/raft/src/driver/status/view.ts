@@ -28,7 +28,7 @@ export class MemberView {
   readonly position: WatchSource<Cursor> = createWatch<Cursor>({ term: 0, index: 0 })
   readonly members: WatchSource<readonly Member[]> = createWatch<readonly Member[]>([])
   readonly bonds: WatchSource<readonly Bond[]> = createWatch<readonly Bond[]>([])
-  readonly events: Broadcast<GroupEvent> = createBroadcast<GroupEvent>({ backlog: EVENTS_BACKLOG })
+  readonly events: Broadcast<GroupEvent>
   lineage: LineageId | undefined
   /** Nodes of the group that this leader cannot reach, as last reported by the `apart` event. */
   apart: readonly PeerId[] = []
@@ -39,6 +39,7 @@ export class MemberView {
 
   constructor(clock: Clock) {
     this.#clock = clock
+    this.events = createBroadcast({ backlog: EVENTS_BACKLOG, clock })
     this.#leaderLostAt = clock.monotonic()
   }
 

@@ -93,7 +93,7 @@ export class StreamConsumer implements Consumer<unknown>, UpstreamHost {
     this.#metrics.active.add(1)
     this.#arrived = new BatchedCounter(context.endpoint, this.#metrics.allItems, this.#metrics.allBytes)
     const taken = new BatchedCounter(context.endpoint, this.#metrics.items, this.#metrics.bytes)
-    this.#queue = new ItemQueue((bytes) => {
+    this.#queue = new ItemQueue(context.clock, (bytes) => {
       this.#datums += 1
       this.#bytes += bytes
       taken.add(bytes)

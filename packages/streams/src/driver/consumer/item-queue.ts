@@ -1,3 +1,5 @@
+import type { Clock } from '@mosaik/core'
+import { ReaderPace } from '@mosaik/core/internal'
 import { RingBuffer } from '../../logic/ring-buffer.ts'
 import type { Upstream } from './upstream.ts'
 
@@ -23,9 +25,13 @@ export class ItemQueue {
   readonly #upstreams = new RingBuffer<Upstream>()
   readonly #waiters = new Set<Waiter>()
   readonly #onTaken: (bytes: number) => void
+  readonly #pace: ReaderPace
+  /** True while reads wait for the next time slice. */
+  #isPaused = false
   #closed: Error | undefined
 
-  constructor(onTaken: (bytes: number) => void) {
+  constructor(clock: Clock, onTaken: (bytes: number) => void) {
+    this.#pace = new ReaderPace(clock)
     this.#onTaken = onTaken
   }
 
@@ -46,7 +52,7 @@ export class ItemQueue {
     if (this.#closed !== undefined) return
     this.#values.push(value, bytes)
     this.#upstreams.push(upstream, 0)
-    if (this.#waiters.size > 0) this.#serve()
+    if (this.#waiters.size > 0 && !this.#isPaused) this.#serve()
   }
 
   /** Removes and returns the oldest item. The queue must not be empty. */
@@ -63,7 +69,7 @@ export class ItemQueue {
   next(signal: AbortSignal | undefined): Promise<unknown> {
     if (signal?.aborted === true) return Promise.reject(signal.reason)
     if (this.#closed !== undefined) return Promise.reject(this.#closed)
-    if (this.isServable) return Promise.resolve(this.take())
+    if (this.#hasTime() && this.isServable) return Promise.resolve(this.take())
     return this.#wait(() => this.take(), signal)
   }
 
@@ -78,7 +84,7 @@ export class ItemQueue {
    */
   step(iteration: object): Promise<IteratorResult<unknown, undefined>> {
     if (this.#closed !== undefined) return Promise.resolve(END)
-    if (this.isServable) return Promise.resolve({ done: false, value: this.take() })
+    if (this.#hasTime() && this.isServable) return Promise.resolve({ done: false, value: this.take() })
     return new Promise((resolve) => {
       this.#waiters.add({ iteration, onItem: () => resolve({ done: false, value: this.take() }), onClose: () => resolve(END) })
     })
@@ -100,7 +106,7 @@ export class ItemQueue {
   ready(signal: AbortSignal | undefined): Promise<void> {
     if (signal?.aborted === true) return Promise.reject(signal.reason)
     if (this.#closed !== undefined) return Promise.reject(this.#closed)
-    if (this.#values.size > 0) return Promise.resolve()
+    if (this.#hasTime() && this.#values.size > 0) return Promise.resolve()
     return this.#wait(() => {}, signal)
   }
 
@@ -111,6 +117,19 @@ export class ItemQueue {
     this.#upstreams.clear()
     for (const waiter of this.#waiters) waiter.onClose(reason)
     this.#waiters.clear()
+  }
+
+  /** Returns false if a read must let timers and the network run first. Waiting reads are served after that. */
+  #hasTime(): boolean {
+    if (this.#isPaused) return false
+    const pause = this.#pace.pause(this.#values.size > 0)
+    if (pause === undefined) return true
+    this.#isPaused = true
+    void pause.then(() => {
+      this.#isPaused = false
+      this.#serve()
+    })
+    return false
   }
 
   #wait<R>(result: () => R, signal: AbortSignal | undefined): Promise<R> {
