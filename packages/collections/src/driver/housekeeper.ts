@@ -1,5 +1,5 @@
+import { Alarm } from '@mosaik/core/internal'
 import { TICK_LIMIT, type Timekeeper } from '../machines/time/timekeeper.ts'
-import { Alarm } from './alarm.ts'
 import { LeaseExpiry } from './lease-expiry.ts'
 import { wallTime } from './lease-keeper.ts'
 import type { CollectionReplica } from './replica.ts'

@@ -1,7 +1,7 @@
 import type { Gauge } from '@mosaik/core'
+import { Alarm } from '@mosaik/core/internal'
 import type { LineageId } from '@mosaik/raft'
 import type { Timekeeper } from '../machines/time/timekeeper.ts'
-import { Alarm } from './alarm.ts'
 import { wallTime } from './lease-keeper.ts'
 import type { CollectionReplica } from './replica.ts'
 

@@ -1,6 +1,6 @@
+import { Alarm } from '@mosaik/core/internal'
 import type { LineageId } from '@mosaik/raft'
 import type { LocksState } from '../machines/locks-state.ts'
-import { Alarm } from './alarm.ts'
 import { wallTime } from './lease-keeper.ts'
 import type { CollectionReplica } from './replica.ts'
 

@@ -1,10 +1,10 @@
 import { closedError, createWatch, type Duration, check, MosaikError, shortId, sleep, uniqueId } from '@mosaik/core'
+import { Alarm } from '@mosaik/core/internal'
 import type { LineageId } from '@mosaik/raft'
 import { keyText } from '../logic/keys/key-text.ts'
 import { MAX_CURSORS, type TopicCursor, type TopicState } from '../machines/topic/state.ts'
 import type { WorkLoop } from '../types/retention.ts'
 import type { TopicEntry } from '../types/topic.ts'
-import { Alarm } from './alarm.ts'
 import type { Lease } from './lease-keeper.ts'
 import type { CollectionReplica } from './replica.ts'
 

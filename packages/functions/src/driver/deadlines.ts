@@ -1,4 +1,5 @@
 import type { Clock } from '@mosaik/core'
+import { Alarm } from '@mosaik/core/internal'
 
 /** Each scan of the calls is followed by a pause of 1 ms for this many calls, up to `MAX_PAUSE_MS`. */
 const CALLS_PER_MS = 100
@@ -17,12 +18,13 @@ export interface DueCall {
 export class CallDeadlines {
   readonly #clock: Clock
   readonly #calls: DueCall[] = []
-  #timerAt = Infinity
+  readonly #closed = new AbortController()
+  readonly #alarm: Alarm
   #pausedUntil = -Infinity
-  #cancel = (): void => {}
 
   constructor(clock: Clock) {
     this.#clock = clock
+    this.#alarm = new Alarm(clock, this.#closed.signal, this.#scan)
   }
 
   /** Schedules `call.onDue` for the time `at`, in place of any earlier schedule. `Infinity` cancels it. */
@@ -30,11 +32,11 @@ export class CallDeadlines {
     call.dueAt = at
     if (at === Infinity) return this.#remove(call)
     if (call.slot < 0) call.slot = this.#calls.push(call) - 1
-    if (at < this.#timerAt) this.#arm(at)
+    this.#arm(at)
   }
 
   close(): void {
-    this.#cancel()
+    this.#closed.abort()
   }
 
   #remove(call: DueCall): void {
@@ -44,17 +46,12 @@ export class CallDeadlines {
     call.slot = -1
   }
 
-  #arm(wanted: number): void {
-    const at = Math.max(wanted, this.#pausedUntil)
-    if (at >= this.#timerAt) return
-    this.#cancel()
-    this.#timerAt = at
-    this.#cancel = this.#clock.after(Math.max(1, Math.ceil(at - this.#clock.monotonic())), this.#scan)
+  #arm(at: number): void {
+    this.#alarm.ringBy(Math.max(at, this.#pausedUntil))
   }
 
   readonly #scan = (): void => {
     const now = this.#clock.monotonic()
-    this.#timerAt = Infinity
     this.#pausedUntil = now + Math.min(this.#calls.length / CALLS_PER_MS, MAX_PAUSE_MS)
     for (const call of this.#calls.filter(({ dueAt }) => dueAt <= now)) {
       if (call.dueAt > now) continue // an earlier callback of this scan has ended or rescheduled the call

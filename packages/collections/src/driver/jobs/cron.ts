@@ -1,4 +1,5 @@
 import { check, type Duration, MosaikError } from '@mosaik/core'
+import { Alarm } from '@mosaik/core/internal'
 import { Cron } from 'croner'
 import { failureMessage } from '../../logic/invalid.ts'
 import { MAX_JOB_NAME, type Schedule } from '../../logic/jobs/job.ts'
@@ -7,7 +8,6 @@ import type { JobQueue } from '../../machines/jobs/queue.ts'
 import type { WorkQueueState } from '../../machines/jobs/state.ts'
 import type { Repeat } from '../../types/work-queue.ts'
 import type { ScheduleTimes } from '../../wire/job-records.ts'
-import { Alarm } from '../alarm.ts'
 import type { CollectionReplica } from '../replica.ts'
 
 type CronRepeat = Extract<Repeat, { cron: string }>

@@ -1,9 +1,9 @@
 import { mapWatch, type PeerId } from '@mosaik/core'
+import { Alarm } from '@mosaik/core/internal'
 import type { MemberStatus } from '@mosaik/raft'
 import { type Clearance, clearanceFor } from '../../logic/jobs/clearance.ts'
 import { isSuspect, type Job } from '../../logic/jobs/job.ts'
 import type { WorkQueueState } from '../../machines/jobs/state.ts'
-import { Alarm } from '../alarm.ts'
 import { wallTime } from '../lease-keeper.ts'
 import type { CollectionReplica } from '../replica.ts'
 

@@ -1,4 +1,4 @@
-import type { Clock } from '@mosaik/core'
+import type { Clock } from './clock.ts'
 
 /** A single timer whose time can be moved forward cheaply. It stops for good when `signal` aborts. */
 export class Alarm {
