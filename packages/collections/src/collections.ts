@@ -94,7 +94,8 @@ export interface Collections extends AsyncDisposable {
   /** Describes every collection that this node has open. */
   describe(): readonly CollectionDescription[]
   /**
-   * The first step of closing: work loops take nothing new, and their handlers get at most `timeout` ms.
+   * The first step of closing: work loops take nothing new, except for jobs whose `result` this node awaits and no other
+   * node can run. `timeout` is the time in ms that is left for handlers.
    *
    * @category Internal
    */

@@ -1,7 +1,7 @@
 import { check, deadline, MosaikError } from '@mosaik/core'
 import { onStopSignal } from '@mosaik/core/system'
 import { MAX_CLOSE_TIMEOUT } from './options.ts'
-import { CLOSE_RESERVE_MS, stopTakingWork } from './shutdown.ts'
+import { CLOSE_RESERVE_MS } from './shutdown.ts'
 import type { CloseOnSignalOptions, Network } from './types.ts'
 
 const DEFAULT_TIMEOUT_MS = 10_000
@@ -33,7 +33,8 @@ export class SignalCloser {
       this.isDraining = true
       this.willExit = willExit
       const beganAt = clock.monotonic()
-      void stopTakingWork(network, timeout)
+      void network.functions.drain?.()
+      network.collections.windDown?.(timeout)
       try {
         await deadline(clock, timeout, () => Promise.try(() => this.#drain?.()), late)
       } catch (error) {

@@ -10,19 +10,7 @@ const ABORT_MS = 2
 
 export type Layers = Pick<Network, 'discovery' | 'streams' | 'functions' | 'groups' | 'collections'> & { readonly inspector: Disposable }
 
-/**
- * Makes a node take no new calls, jobs or topic entries. Everything that running handlers may need stays open. Resolves
- * when the calls that are running now have ended, and returns undefined if there are none.
- */
-export function stopTakingWork(
-  { functions, collections }: Pick<Layers, 'functions' | 'collections'>,
-  timeoutMs: number,
-): Promise<void> | undefined {
-  collections.windDown?.(timeoutMs)
-  return functions.drain?.()
-}
-
-/** Lets the running handlers finish, calls `onDrained`, and closes the layers from the top down. */
+/** Takes no new work, lets the running handlers finish, calls `onDrained`, and closes the layers from the top down. */
 export async function shutDown(layers: Layers, timeoutMs: number, onDrained: () => void, onClosed?: () => Promise<void>): Promise<void> {
   const { discovery, streams, functions, groups, collections, inspector } = layers
   const { endpoint } = discovery
@@ -31,8 +19,11 @@ export async function shutDown(layers: Layers, timeoutMs: number, onDrained: () 
   const left = (): number => Math.max(1, endsAt - endpoint.clock.monotonic())
   const leftForHandlers = (): number => Math.max(0, endsAt - reserveMs - endpoint.clock.monotonic())
 
-  const calls = stopTakingWork(layers, leftForHandlers())
-  if (calls !== undefined) await atMost(endpoint, leftForHandlers(), calls)
+  const calls = functions.drain?.()
+  if (calls !== undefined) {
+    collections.windDown?.(leftForHandlers())
+    await atMost(endpoint, leftForHandlers(), calls)
+  }
   // Work loops end before anything closes. Otherwise a job would fail on what it uses, and lose an attempt.
   const loops = collections.drain?.(leftForHandlers())
   if (loops !== undefined) await atMost(endpoint, leftForHandlers() + Math.max(ABORT_MS, reserveMs / 4), loops)

@@ -107,6 +107,27 @@ describe('a closing node', () => {
     expect(await timed(leaving.node.close({ timeout: '6h' }))).toBeLessThan(state === 'healthy' ? 1_000 : 7_000)
   })
 
+  it.each(['leaving', 'staying'])('has the job that a running call awaits done by the %s node', async (expected) => {
+    const { world, staying, leaving, timed, wait } = await service()
+    leaving.jobs.work(() => 'leaving')
+    if (expected === 'staying') {
+      staying.jobs.work(() => wait(1_000).then(() => 'staying'))
+    }
+    leaving.node.functions.serve(Task, async () => {
+      await wait(2_000)
+      const added = await Promise.all([0, 1].map((n) => leaving.jobs.add(n)))
+      await wait(500)
+      const results = await Promise.all(added.map(({ id }) => leaving.jobs.result(id)))
+      const { id } = await leaving.jobs.add(2)
+      await wait(500)
+      return [...results, leaving.jobs.get(id)?.result]
+    })
+    const call = staying.node.functions.caller(Task).call(0)
+    await world.run('1s')
+    expect(await timed(leaving.node.close({ timeout: '1m' }))).toBeLessThan(6_000)
+    expect(await call).toEqual([expected, expected, undefined])
+  })
+
   it('is not kept open by a program that keeps calling its own functions', async () => {
     const { world, leaving, timed, wait } = await service()
     leaving.node.functions.serve(Task, wait)

@@ -118,7 +118,7 @@ describe('closeOnSignal', () => {
   async function signalled(signal: NodeJS.Signals, setup: string, again?: NodeJS.Signals) {
     const program = `
       import { setTimeout as delay } from 'node:timers/promises'
-      import { createNetwork, defineMap } from '@mosaik/node'
+      import { createNetwork, defineMap, defineWorkQueue } from '@mosaik/node'
       const start = (options) => createNetwork('signals', { listen: ${JSON.stringify(listen)}, ...options })
       setInterval(() => {}, 1_000)
       ${setup}
@@ -163,6 +163,19 @@ describe('closeOnSignal', () => {
     expect(await signalled('SIGTERM', setup)).toEqual({ ended: 0, output: '' })
     const own = `process.on('SIGTERM', () => {}); ${setup}.catch(({ code }) => process.exit(code === 'ERR_CLOSED' ? 7 : 8))`
     expect(await signalled('SIGTERM', own)).toEqual({ ended: 7, output: '' })
+  })
+
+  it('starts no job during the drain, unless the drain awaits its result', async () => {
+    const setup = `
+      const drain = async () => {
+        await mails.add('mail')
+        await quotes.result((await quotes.add('quote')).id)
+      }
+      const network = await start({ closeOnSignal: { drain, timeout: '12h' } })
+      const [mails, quotes] = ['mails', 'quotes'].map((name) => network.collections.writer(defineWorkQueue(name)))
+      for (const queue of [mails, quotes]) queue.work(({ data }) => console.log(data))
+      await network.ready()`
+    expect(await signalled('SIGTERM', setup)).toEqual({ ended: 0, output: 'quote\n' })
   })
 
   it('waits for every network of the process', async () => {

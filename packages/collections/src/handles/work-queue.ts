@@ -249,6 +249,10 @@ export class WorkQueueWriterHandle<T, R> extends WorkQueueReaderHandle<T, R> imp
     return this.#workers.size > 0
   }
 
+  protected override windDown(): void {
+    for (const worker of this.#workers) worker.windDown()
+  }
+
   protected override drain(timeout: number): Promise<void> | undefined {
     if (this.#workers.size === 0) return undefined
     return Promise.all(Array.from(this.#workers, (worker) => worker.close({ timeout }))).then(() => {})

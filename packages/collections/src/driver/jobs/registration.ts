@@ -79,8 +79,14 @@ export class Registration {
 
   /** Asks for no further jobs. */
   pause(): void {
+    if (this.#isStopping) return
     this.#isStopping = true
     void this.#send('pause', [this.id])
+  }
+
+  /** Undoes `pause`, so that `offer` works again. */
+  resume(): void {
+    this.#isStopping = false
   }
 
   /** Sends the remaining reports, and hands the remaining jobs back. Never rejects. */

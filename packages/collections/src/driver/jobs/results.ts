@@ -9,6 +9,22 @@ interface Waiter extends PromiseWithResolvers<unknown>, Linked<Waiter> {
   readonly signal: AbortSignal | undefined
 }
 
+/** The pending `result` calls of all handles of one replica. */
+export interface AwaitedJobs {
+  /** For each handle, its calls by job id. */
+  readonly byHandle: Set<ReadonlyMap<string, unknown>>
+  /** Called when a wait begins. */
+  readonly listeners: Set<() => void>
+}
+
+const awaited = new WeakMap<object, AwaitedJobs>()
+
+export function awaitedJobsOf(replica: CollectionReplica<WorkQueueState<unknown, unknown>>): AwaitedJobs {
+  let jobs = awaited.get(replica)
+  if (jobs === undefined) awaited.set(replica, (jobs = { byHandle: new Set(), listeners: new Set() }))
+  return jobs
+}
+
 /** The pending `result` calls of one handle. */
 export class ResultWaiters {
   readonly #replica: CollectionReplica<WorkQueueState<unknown, unknown>>
@@ -33,6 +49,7 @@ export class ResultWaiters {
       if (job === undefined ? !this.#endings.has(id) : isFinished(job)) this.#endings.set(id, job)
     }
     addListener(listeners, onJob, closed)
+    addListener(awaitedJobsOf(replica).byHandle, this.#waiters, closed)
     replica.listen(() => {
       for (const [id, job] of this.#endings) {
         if (job?.state === 'completed') this.#settle(id, job)
@@ -57,6 +74,7 @@ export class ResultWaiters {
     this.#waiters.set(id, (this.#waiters.get(id) ?? new Set()).add(waiter))
     if (signal !== undefined) this.#aborts.add(signal, waiter)
     this.#look(id)
+    for (const listener of awaitedJobsOf(this.#replica).listeners) listener()
     return waiter.promise
   }
 

@@ -1,13 +1,14 @@
 import { check, type Duration, MosaikError } from '@mosaik/core'
-import { Alarm, timeSlice } from '@mosaik/core/internal'
+import { Alarm, timeSlice, withoutContext } from '@mosaik/core/internal'
 import { WORK_LOOP_CLOSE_MS } from '../../handles/collection.ts'
-import type { Job } from '../../logic/jobs/job.ts'
+import { isFinished, type Job } from '../../logic/jobs/job.ts'
 import type { GivenRetention } from '../../logic/retention.ts'
 import type { JobListener, JobQueue } from '../../machines/jobs/queue.ts'
 import type { WorkLoop } from '../../types/retention.ts'
 import type { LeaseKeeper } from '../lease-keeper.ts'
 import { addListener } from '../replica.ts'
 import { Registration } from './registration.ts'
+import { awaitedJobsOf } from './results.ts'
 import { AttemptRunner, type AttemptRunnerInit } from './runner.ts'
 
 /** How long `close` waits for the queue to confirm that the worker has left, ms. */
@@ -42,6 +43,8 @@ export class JobWorker implements WorkLoop {
   readonly #changed = new Set<string>()
   #isSyncing = false
   #hasLostLease = false
+  /** Undefined until the node begins to stop. After that, whether the worker still takes jobs. */
+  #isNeeded: boolean | undefined
   /** Rings when the handlers have had their time to end. Undefined until `close` is called. */
   #closeAlarm: Alarm | undefined
 
@@ -73,6 +76,33 @@ export class JobWorker implements WorkLoop {
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.close()
+  }
+
+  /**
+   * Stops taking jobs, because the node is stopping. A request that the node is finishing may wait for the `result` of a
+   * job that no other node can run. The worker then continues until this node waits for no result.
+   */
+  windDown(): void {
+    if (this.#isNeeded !== undefined || this.#isClosing) return
+    this.#isNeeded = false
+    addListener(awaitedJobsOf(this.#init.replica).listeners, () => withoutContext(() => this.#planSync()), this.#ending.signal)
+    this.#planSync()
+  }
+
+  #reviewNeed(): void {
+    const { byHandle } = awaitedJobsOf(this.#init.replica)
+    const awaits = (holds: (job: Job) => boolean): boolean =>
+      byHandle.values().some((calls) =>
+        calls
+          .keys()
+          .map((id) => this.#queue.job(id))
+          .some((job) => job !== undefined && holds(job)),
+      )
+    const isAlone = (): boolean =>
+      this.#queue.workers.byId.entries().every(([id, { places }]) => places === 0 || id === this.#registration?.id)
+    this.#isNeeded = this.#isNeeded === true ? awaits((job) => !isFinished(job)) : awaits(({ state }) => state === 'waiting') && isAlone()
+    if (this.#isNeeded) this.#registration?.resume()
+    else this.#registration?.pause()
   }
 
   get #isClosing(): boolean {
@@ -142,6 +172,7 @@ export class JobWorker implements WorkLoop {
   #planSync(): void {
     if (this.#ending.signal.aborted) return
     if (this.#registration === undefined && !this.#isClosing && this.#init.replica.isOnline) this.#register()
+    if (this.#isNeeded !== undefined && !this.#isClosing) this.#reviewNeed()
     // A replica that is online may have lost its lease by falling behind. It has caught up when the next lease is valid.
     if (!this.#hasLostLease || this.#registration?.lease.isValid === true) this.#registration?.offer(this.#init.concurrency)
     if (this.#changed.size > 0 && !this.#isSyncing) void this.#sync()
@@ -179,7 +210,7 @@ export class JobWorker implements WorkLoop {
     if (this.#ending.signal.aborted || !registration.lease.isValid) return
     this.#known.set(id, job)
     // Below level 2 a single job cannot be returned. A closing worker then runs it, so that it does not wait.
-    if (this.#isClosing && this.#queue.hasLevel2) registration.giveBack(job, 'closing')
+    if ((this.#isClosing || this.#isNeeded === false) && this.#queue.hasLevel2) registration.giveBack(job, 'closing')
     else if (job.isOffered) registration.report([id, job.serial, 'confirm'], 0)
     else void this.#runner.run(job, registration)
   }
