@@ -35,7 +35,8 @@ export class VoterGuard {
   readonly #replica: CollectionReplica<WorkQueueState<unknown, unknown>>
   readonly #alarm: Alarm
   readonly #blocked = new Map<PeerId, BlockedVoter>()
-  #bonded = new Set<PeerId>()
+  /** The voters and learners that have a bond with this member. A learner leaves the group's members with its bond. */
+  readonly #bonded = new Set<PeerId>()
   #isSending = false
   #hasWarned = false
 
@@ -43,6 +44,7 @@ export class VoterGuard {
     this.#replica = replica
     this.#alarm = new Alarm(replica.clock, replica.signal, () => this.#decide())
     mapWatch(replica.group.bonds, () => this.#observe())
+    mapWatch(replica.group.members, () => this.#observe())
     const connections = mapWatch(replica.connections, () => this.#observe())
     replica.signal.addEventListener('abort', () => connections.close())
     replica.listen(() => {
@@ -53,22 +55,31 @@ export class VoterGuard {
   }
 
   get #isNeeded(): boolean {
-    return this.#replica.machine.state.queue.index.lost > 0 && this.#replica.isLeading
+    return this.#replica.machine.state.queue.index.lost.size > 0 && this.#replica.isLeading
   }
 
   #observe(): void {
     const { group, clock, connections } = this.#replica
     const now = clock.monotonic()
     const bonded = new Set(group.bonds.value.map(({ peerId }) => peerId))
-    const voters = group.members.value.filter(({ standing }) => standing !== 'observer')
-    for (const { peerId } of voters) {
-      if (this.#bonded.has(peerId) && !bonded.has(peerId)) this.#blocked.set(peerId, { since: now, voters: voters.length })
+    for (const { peerId, standing } of group.members.value) if (standing !== 'observer' && bonded.has(peerId)) this.#bonded.add(peerId)
+    const voters = this.#bonded.size + 1
+    for (const peer of this.#bonded.difference(bonded)) {
+      this.#bonded.delete(peer)
+      if (!this.#hasLeft(peer)) this.#blocked.set(peer, { since: now, voters })
     }
-    this.#bonded = bonded
     for (const [peer, { since }] of this.#blocked) {
       const hasDied = !connections.value.has(peer) && now - since < BLOCKED_AFTER_MS
       if (hasDied || bonded.has(peer) || now - since >= MAX_BLOCKED_MS) this.#blocked.delete(peer)
     }
+  }
+
+  /** A node that closes the queue keeps its connection too, but leaves no seat, worker or lost job behind. */
+  #hasLeft(peer: PeerId): boolean {
+    const { group, machine } = this.#replica
+    const { index, workers } = machine.state.queue
+    const hasSeat = group.members.value.some(({ peerId, standing }) => peerId === peer && standing === 'voter')
+    return !hasSeat && !index.lost.has(peer) && [...workers.byId.values()].every((worker) => worker.peer !== peer)
   }
 
   #decide(): void {
@@ -81,7 +92,7 @@ export class VoterGuard {
     this.#isSending = true
     // If the command fails, the state still differs from the decision at the next check.
     void replica
-      .execute('clearance', [clearance, wallTime(replica.clock)], { timeout: '1s' })
+      .execute('clearance', [clearance, replica.machine.state.queue.lostWorkers, wallTime(replica.clock)], { timeout: '1s' })
       .catch(() => {})
       .then(() => (this.#isSending = false))
   }

@@ -39,8 +39,10 @@ export class JobWorker implements WorkLoop {
    * attempt from starting again while the report of its end is on its way.
    */
   readonly #known = new Map<string, Job>()
-  /** Ids of the jobs that have changed since the worker last looked at them, in the order of their assignment. */
+  /** Ids of the jobs that have changed since the worker last looked at them. */
   readonly #changed = new Set<string>()
+  /** The assigned jobs on which the worker has yet to act, by id, in the order of their assignment. */
+  readonly #due = new Map<string, Job>()
   #isSyncing = false
   #hasLostLease = false
   /** Undefined until the node begins to stop. After that, whether the worker still takes jobs. */
@@ -130,6 +132,7 @@ export class JobWorker implements WorkLoop {
     this.#registration = undefined
     this.#hasLostLease = true
     this.#known.clear()
+    this.#due.clear()
     this.#runner.abortAll('lost', reason)
     if (MosaikError.is(reason, 'ERR_LEASE_LOST')) this.#planSync()
     else this.#stop(reason)
@@ -164,8 +167,7 @@ export class JobWorker implements WorkLoop {
 
   #reviewAll(): void {
     if (this.#registration === undefined) return
-    const held = Array.from(this.#queue.index.heldBy(this.#registration.id), (id) => this.#queue.job(id) as Job)
-    for (const { id } of [...this.#known.values(), ...held.sort((a, b) => a.serial - b.serial)]) this.#changed.add(id)
+    for (const id of [...this.#known.keys(), ...this.#due.keys(), ...this.#queue.index.heldBy(this.#registration.id)]) this.#changed.add(id)
     this.#planSync()
   }
 
@@ -186,28 +188,40 @@ export class JobWorker implements WorkLoop {
     const slice = timeSlice(this.#init.replica.clock)
     this.#isSyncing = true
     await Promise.resolve()
-    for (const id of this.#changed) {
-      if (this.#queue.job(id)?.worker !== undefined) {
-        await Promise.resolve()
-        if (slice.isOver) await slice.next()
-      }
-      this.#changed.delete(id)
-      this.#review(id)
+    this.#review()
+    for (const id of this.#due.keys()) {
+      await Promise.resolve()
+      if (slice.isOver) await slice.next()
+      this.#review()
+      const job = this.#due.get(id)
+      this.#due.delete(id)
+      if (job !== undefined) this.#act(job)
     }
     this.#isSyncing = false
   }
 
-  #review(id: string): void {
+  /** Aborts the attempts that the worker no longer has, which frees their places, and notes the new ones. */
+  #review(): void {
+    if (this.#changed.size === 0) return
+    const assigned: Job[] = []
+    for (const id of this.#changed) {
+      const job = this.#queue.job(id)
+      const known = this.#known.get(id)
+      const isOurs = job?.worker !== undefined && job.worker === this.#registration?.id
+      const isKnown = isOurs && job.serial === known?.serial
+      this.#due.delete(id)
+      if (known !== undefined && !isKnown) this.#forget(known, job)
+      if (isOurs && (!isKnown || (known.isOffered && !job.isOffered))) assigned.push(job)
+    }
+    this.#changed.clear()
+    for (const job of assigned.sort((a, b) => a.serial - b.serial)) this.#due.set(job.id, job)
+  }
+
+  #act(job: Job): void {
+    const { id } = job
     const registration = this.#registration
-    if (registration === undefined) return
-    const job = this.#queue.job(id)
-    const known = this.#known.get(id)
-    const isOurs = job?.worker === registration.id
-    const isKnown = isOurs && job.serial === known?.serial
-    if (known !== undefined && !isKnown) this.#forget(known, job)
-    if (!isOurs || (isKnown && known.isOffered === job.isOffered)) return
     // An earlier handler may have closed the worker, or blocked the event loop until the lease ran out.
-    if (this.#ending.signal.aborted || !registration.lease.isValid) return
+    if (this.#ending.signal.aborted || registration?.lease.isValid !== true) return
     this.#known.set(id, job)
     // Below level 2 a single job cannot be returned. A closing worker then runs it, so that it does not wait.
     if ((this.#isClosing || this.#isNeeded === false) && this.#queue.hasLevel2) registration.giveBack(job, 'closing')

@@ -21,8 +21,8 @@ export class JobIndex {
   readonly controls: Controls = {}
   /** Sums of `Job.bytes`. */
   readonly bytes: Record<'completed' | 'failed', number> = { completed: 0, failed: 0 }
-  /** Number of unfinished jobs that have lost a worker. */
-  lost = 0
+  /** Number of unfinished jobs that have lost a worker, by `Job.lostBy`. */
+  readonly lost: Map<string, number> = new Map()
   /** Ids of the workers that run a suspect job. */
   readonly suspectWorkers: Set<string> = new Set()
   /**
@@ -122,7 +122,7 @@ export class JobIndex {
     if (job.state === 'completed') this.#completions.set(job.serial, job)
     if (job.state === 'failed') this.#failures.set(failureKey(job), job)
     if (job.state === 'completed' || job.state === 'failed') this.bytes[job.state] += job.bytes
-    else if (job.lostBy !== undefined) this.lost++
+    else if (job.lostBy !== undefined) this.#countLost(job.lostBy, 1)
     if (job.worker === undefined) return
     if (isSuspect(job)) this.suspectWorkers.add(job.worker)
     const held = this.#held.get(job.worker)
@@ -135,11 +135,17 @@ export class JobIndex {
     if (job.state === 'completed') this.#completions.delete(job.serial)
     if (job.state === 'failed') this.#failures.delete(failureKey(job))
     if (job.state === 'completed' || job.state === 'failed') this.bytes[job.state] -= job.bytes
-    else if (job.lostBy !== undefined) this.lost--
+    else if (job.lostBy !== undefined) this.#countLost(job.lostBy, -1)
     if (job.worker === undefined) return
     if (isSuspect(job)) this.suspectWorkers.delete(job.worker)
     const held = this.#held.get(job.worker)
     if (held?.delete(job.id) === true && held.size === 0) this.#held.delete(job.worker)
+  }
+
+  #countLost(peer: string, change: number): void {
+    const count = (this.lost.get(peer) ?? 0) + change
+    if (count === 0) this.lost.delete(peer)
+    else this.lost.set(peer, count)
   }
 
   #headOf(line: string): Job | undefined {

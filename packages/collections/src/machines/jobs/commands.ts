@@ -152,9 +152,9 @@ function driverCommands(queue: JobQueue): Record<string, Method> {
     (id, job, serial, reason, _wall) => queue.takeBack(id, job, serial, reason),
   )
   const clear = housekeepingMethod(
-    [checkedArgument<Clearance>('clearance', 'two lists of peers around a count', isClearance), WALL],
-    (clearance, _wall) => {
-      queue.clearance = clearance
+    [checkedArgument<Clearance>('clearance', 'two lists of peers around a count', isClearance), countArgument('lostWorkers'), WALL],
+    (clearance, lostWorkers, _wall) => {
+      if (lostWorkers === queue.lostWorkers) queue.clearance = clearance
     },
   )
   return {

@@ -104,11 +104,14 @@ function sectionsOf(queue: JobQueue): Section[] {
     ),
     valueSection(
       () =>
-        queue.wall === undefined && queue.rate.starts === 0 ? undefined : [queue.wall ?? null, queue.rate.starts, queue.clearance ?? null],
+        queue.wall === undefined && queue.rate.starts === 0
+          ? undefined
+          : [queue.wall ?? null, queue.rate.starts, queue.clearance ?? null, queue.lostWorkers],
       (data) => {
-        const [wall, starts = 0, clearance] = (data ?? []) as [(number | null)?, number?, (Clearance | null)?]
+        const [wall, starts = 0, clearance, lostWorkers = 0] = (data ?? []) as [(number | null)?, number?, (Clearance | null)?, number?]
         queue.wall = wall ?? undefined
         queue.rate.starts = starts
+        queue.lostWorkers = lostWorkers
         queue.clearance = clearance ?? undefined
       },
     ),

@@ -72,6 +72,8 @@ export class JobQueue {
   wall: number | undefined
   /** Undefined after the loss of a worker, until the leader has decided again. */
   clearance: Clearance | undefined
+  /** Number of workers lost at level 2. A clearance names it, so that a decision from before a loss has no effect. */
+  lostWorkers = 0
   readonly workers: WorkerTable = new WorkerTable((id) => this.index.heldBy(id).size)
   readonly stamper: Stamper = new Stamper()
   readonly time: Timekeeper = new Timekeeper({
@@ -384,6 +386,7 @@ export class JobQueue {
     for (const worker of [...this.workers.byId.values()]) {
       if (worker.lease !== lease) continue
       this.clearance = undefined
+      if (this.hasLevel2) this.lostWorkers++
       this.#dismiss(worker.id, (job) => {
         if (job.isOffered) return handedBack(job)
         const lost = afterFailure(job, WORKER_LOST, undefined, 0, this.wall)

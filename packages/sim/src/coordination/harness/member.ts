@@ -111,7 +111,7 @@ export class CoordinationMember<Handle extends Collection<unknown> = Collection<
     const client = { gapMs, wake: () => {} }
     this.#clients.add(client)
     this.spawn(async () => {
-      for (;;) {
+      while (this.#run.isWorking) {
         await new Promise<void>((resolve) => {
           client.wake = resolve
           this.endpoint.clock.after(this.draw.around(gapMs * (voters + observers)), resolve)

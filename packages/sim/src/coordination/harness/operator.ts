@@ -108,12 +108,13 @@ export class CoordinationOperator {
     const harm = (victim: CoordinationMember): void => {
       run.count(`${how}ing handlers`)
       faults.push(how === 'block' ? this.#pause(victim, ms) : this.#restart([victim], 'kill'))
-      const seated = this.#cluster.voters.filter(({ endpoint }) => seats.has(endpoint.id))
-      const blocked = seated.filter(({ awakeSince }) => awakeSince === Infinity).length
-      if (blocked > 1 && 2 * blocked >= this.#cluster.voters.length) run.violate('one-job-one-replica', `one job blocks ${blocked} voters`)
+      const seats = victim.handle.group.members.value.flatMap(({ peerId, standing }) => (standing === 'voter' ? [peerId] : []))
+      const blocked = this.#cluster.voters.filter(({ awakeSince }) => awakeSince === Infinity)
+      const awake = seats.filter((seat) => blocked.every(({ endpoint }) => endpoint.id !== seat)).length
+      if (blocked.length > 1 && 2 * awake <= seats.length)
+        run.violate('one-job-one-replica', `one job leaves ${awake} of ${seats.length} voters`)
     }
     const member = this.#victim()
-    const seats = new Set(member.handle.group.members.value.flatMap(({ peerId, standing }) => (standing === 'voter' ? [peerId] : [])))
     if (this.#workload.sabotage === undefined) harm(member)
     else await this.#workload.sabotage(member, harm)
     await Promise.all(faults)
