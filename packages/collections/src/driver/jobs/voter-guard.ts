@@ -9,8 +9,10 @@ import type { CollectionReplica } from '../replica.ts'
 
 /** Interval at which the leader judges the voters while any job has lost a worker, ms. */
 const CHECK_MS = 100
-/** Silence after which a voter does not count as responding, ms. It is shorter than the shortest lease. */
-const SILENCE_MS = 750
+/** Silence after which a voter that lacks entries does not count as responding, ms. It is well below the shortest lease. */
+const SILENCE_MS = 400
+/** Number of checks in a row that hold a job back before the leader warns. */
+const WARN_AFTER = 10
 /**
  * A connection that outlasts its bond by this time belongs to a blocked process, ms. Transports notice a dead process
  * sooner, and the endpoint closes the connection of a blocked one later.
@@ -38,7 +40,8 @@ export class VoterGuard {
   /** The voters and learners that have a bond with this member. A learner leaves the group's members with its bond. */
   readonly #bonded = new Set<PeerId>()
   #isSending = false
-  #hasWarned = false
+  /** Number of checks in a row that have held a job back. */
+  #holds = 0
 
   constructor(replica: CollectionReplica<WorkQueueState<unknown, unknown>>) {
     this.#replica = replica
@@ -102,7 +105,8 @@ export class VoterGuard {
     this.#observe()
     const voters = group.status().members.filter(({ standing }) => standing !== 'observer')
     // A new leader counts silence from its election, but a member that has not answered yet lags by the whole log.
-    const responds = ({ lag = Infinity, silence = 0 }: MemberStatus): boolean => lag < group.position.value.index && silence <= SILENCE_MS
+    const responds = ({ lag = Infinity, silence = 0 }: MemberStatus): boolean =>
+      lag === 0 || (lag < group.position.value.index && silence <= SILENCE_MS)
     const seated = voters.filter(({ standing }) => standing === 'voter')
     const silent = voters.filter((voter) => voter.isReachable && !responds(voter)).map(({ peerId }) => peerId)
     const responding = seated.filter(responds).length
@@ -118,11 +122,10 @@ export class VoterGuard {
 
   #warnOfWait([, suspects, withheld]: Clearance): void {
     const { machine, logger, publicName } = this.#replica
-    if (suspects > 0) this.#hasWarned = false
-    if (suspects > 0 || this.#hasWarned) return
     const firsts = machine.state.queue.index.restricted.values().map((jobs) => jobs.first() as Job)
-    if (!firsts.some((job) => isSuspect(job) || withheld.includes(job.lostBy as PeerId))) return
-    this.#hasWarned = true
+    const isHolding = suspects === 0 && firsts.some((job) => isSuspect(job) || withheld.includes(job.lostBy as PeerId))
+    this.#holds = isHolding ? this.#holds + 1 : 0
+    if (this.#holds !== WARN_AFTER) return
     logger.warn(
       'collection %s: jobs that may have blocked or crashed their worker wait until the group can spare a voter; restart or replace the missing replica, and run blocking handlers with inThreads()',
       publicName,
