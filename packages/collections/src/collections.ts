@@ -276,6 +276,7 @@ class NodeCollections implements Collections {
       release,
       readAfterClose,
       saveTime,
+      dated: () => shared.housekeeper?.dated(),
       drainTimeout,
     })
     this.#handles.add(handle as Closable)

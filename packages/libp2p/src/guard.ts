@@ -29,6 +29,7 @@ export function guardedClock(clock: Clock, logger: Logger): Clock {
   return {
     now: () => clock.now(),
     monotonic: () => clock.monotonic(),
+    uptime: () => clock.uptime?.(),
     after: (ms, task) => clock.after(ms, guarded(logger, 'a timer callback', task)),
     turn: (task) => clock.turn(guarded(logger, 'a timer callback', task)),
   }

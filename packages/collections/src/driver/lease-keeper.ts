@@ -18,6 +18,8 @@ const REVOKE_MS = 1_000
 const REOPEN_MS = 100
 /** The opening of a lease waits for a leader as long as the lease is needed. */
 const OPEN_TIMEOUT_MS = 2 ** 40
+/** Lead of the wall clock over the monotonic one from which the machine may have slept, ms. */
+const SLEEP_MS = 20
 const ADVICE = 'if the event loop or the network stalls for seconds, raise leaseTimeout'
 
 /** One lease of a handle. Once it has ended, it never becomes valid again. */
@@ -71,6 +73,7 @@ export class LeaseKeeper {
 interface Moment {
   readonly monotonic: number
   readonly wall: number
+  readonly uptime: number | undefined
 }
 
 class KeptLease implements Lease {
@@ -196,13 +199,20 @@ class KeptLease implements Lease {
 
   #now(): Moment {
     const { clock } = this.#replica
-    return { monotonic: clock.monotonic(), wall: clock.now() }
+    return { monotonic: clock.monotonic(), wall: clock.now(), uptime: clock.uptime?.() }
   }
 
-  /** Time since `#since`, ms. The wall clock counts too, because the monotonic one may stop while a machine sleeps. */
+  /**
+   * Time since `#since`, ms. The monotonic clock may stop while a machine sleeps. The wall clock then runs ahead of it,
+   * and the machine's uptime tells such a sleep from a step of the wall clock.
+   */
   #age(): number {
-    const [{ clock }, { monotonic, wall }] = [this.#replica, this.#since as Moment]
-    return Math.max(clock.monotonic() - monotonic, clock.now() - wall)
+    const { clock } = this.#replica
+    const { monotonic, wall, uptime } = this.#since as Moment
+    const age = clock.monotonic() - monotonic
+    const wallAge = clock.now() - wall
+    if (uptime === undefined || wallAge - age < SLEEP_MS) return age
+    return Math.max(age, Math.min(wallAge, (clock.uptime?.() ?? uptime) - uptime))
   }
 }
 

@@ -53,7 +53,7 @@ export type Write<R> = Promise<Committed<R>>
  */
 export type CollectionGroup = Omit<
   Group<unknown, unknown, unknown, unknown>,
-  'execute' | 'executeMany' | 'feed' | 'feedMany' | 'query' | 'close' | typeof Symbol.asyncDispose
+  'execute' | 'executeMany' | 'feed' | 'feedMany' | 'query' | 'office' | 'close' | typeof Symbol.asyncDispose
 >
 
 /**

@@ -83,13 +83,47 @@ describe('a lease', () => {
     expect(endOf(lock)).toBe('ERR_LEASE_LOST')
   })
 
-  it('is lost when only the wall clock shows that the machine has slept', async () => {
+  it('is lost when the wall clock and the uptime show that the machine has slept', async () => {
     await using world = new CollectionWorld('sleep')
     const [{ locks, node }] = await members(world, 1)
+    const { clock } = node.endpoint
+    clock.uptime = () => clock.now()
     const lock = await world.run(locks.acquire('x'))
     world.sim.stepClock(node.endpoint, 6_000)
     expect(endOf(lock)).toBe('ERR_LEASE_LOST')
     await world.run(locks.acquire('x', { timeout: 100 }))
+  })
+
+  it.each([true, false])('outlasts a step of the wall clock (system has an uptime: %s)', async (hasUptime) => {
+    await using world = new CollectionWorld('step')
+    const [{ locks, node }] = await members(world, 3)
+    const { clock } = node.endpoint
+    if (hasUptime) clock.uptime = () => clock.monotonic()
+    const lock = await world.run(locks.acquire('x'))
+    world.sim.stepClock(node.endpoint, 60_000)
+    expect(lock.signal.aborted).toBe(false)
+    await world.pass(10_000)
+    expect(lock.signal.aborted).toBe(false)
+  })
+
+  it('ends on time although each leader has joined after its last renewal', async () => {
+    await using world = new CollectionWorld('relay')
+    let [leader] = await members(world, 1)
+    const dead = await observer(world, { leaseTimeout: '20s' })
+    await world.run(dead.locks.acquire('x'))
+    world.crash(dead.node)
+    const began = world.sim.now
+    for (let i = 0; i < 3; i++) {
+      await world.pass(4_000)
+      const node = await world.node()
+      const locks = node.collections.writer(Locks)
+      await world.together(leader.locks, locks)
+      await world.run(leader.locks.close())
+      leader = { ...leader, node, locks }
+    }
+    await world.run(leader.locks.acquire('x', { timeout: '1m' }))
+    expect(world.sim.now - began).toBeGreaterThan(19_900)
+    expect(world.sim.now - began).toBeLessThan(21_000)
   })
 
   it('is neither reset nor ended by a new leader', async () => {

@@ -1,7 +1,6 @@
 import { canonical, decodeCanonical, silentLogger } from '@mosaik/core'
 import { fileLog } from '@mosaik/raft'
 import { describe, expect, it } from 'vitest'
-import { defineMap } from '../../src/define.ts'
 import { define } from '../../src/definition.ts'
 import { CollectionHandle } from '../../src/handles/collection.ts'
 import type { Change, OpenOptions } from '../../src/index.ts'
@@ -147,43 +146,22 @@ describe('timers', () => {
     expectOnTime((await goneAt(world, items, 0)) - began - 50_000)
   })
 
-  it.each([
-    { how: 'close', lost: 100 },
-    { how: 'crash', lost: 1_000 },
-  ])('continue after a $how and a restart from disk, without the time in between', async ({ how, lost }) => {
+  it.each(['close', 'crash'])('continue after a %s and a restart from disk, with the time in between', async (how) => {
     await using world = new CollectionWorld('restart')
     const open = ({ collections, endpoint, id }: Node): Handle =>
       collections.writer(Timed, { storage: fileLog('/data', { disk: world.sim.disk(id).mount({ clock: endpoint.clock }) }) })
     const node = await world.node()
     const before = open(node)
     await world.run(before.add(0, 40_000))
+    const began = world.sim.now - 10
     await world.pass(20_500)
     if (how === 'close') await world.run(before.close())
     world.crash(node)
     world.sim.disk(node.id).killAll()
-    await world.pass(100_000)
+    await world.pass(10_000)
     const items = open(await world.restart(node))
     await world.run(items.when.online())
-    const restartedAt = world.sim.now
-    expectOnTime((await goneAt(world, items, 0)) - restartedAt - 19_490, lost)
-  })
-
-  it('lose less than 1 s in a crash, however far away they are', async () => {
-    await using world = new CollectionWorld('long timer')
-    const open = ({ collections, endpoint, id }: Node) =>
-      collections.writer(defineMap<string, number>('long'), {
-        storage: fileLog('/data', { disk: world.sim.disk(id).mount({ clock: endpoint.clock }) }),
-      })
-    const node = await world.node()
-    await world.run(open(node).insert('key', 1, { ttl: 400_000 }))
-    await world.pass(23_500)
-    world.crash(node)
-    world.sim.disk(node.id).killAll()
-    const map = open(await world.restart(node))
-    await world.run(map.when.online())
-    const restartedAt = world.sim.now
-    while (map.has('key')) await world.run(map.when.updated())
-    expectOnTime(world.sim.now - restartedAt - 376_490)
+    expectOnTime((await goneAt(world, items, 0)) - began - 40_000, 100)
   })
 
   it('fire in several ticks when there are many', async () => {

@@ -1,3 +1,4 @@
+import { uptime } from 'node:os'
 import { withoutContext } from '../async/context.ts'
 import type { Clock } from '../time/clock.ts'
 
@@ -8,6 +9,13 @@ const LONGEST_TIMER_MS = 2 ** 31 - 1
 export const systemClock: Clock = {
   now: () => Date.now(),
   monotonic: () => performance.now(),
+  uptime: () => {
+    try {
+      return uptime() * 1_000
+    } catch {
+      return undefined // some sandboxes deny it
+    }
+  },
   after: (ms, task) => {
     if (ms <= 0) {
       const immediate = withoutContext(() => setImmediate(task))

@@ -11,6 +11,11 @@ export interface Clock {
   /** Returns a time in milliseconds that never decreases. Use it for durations and deadlines. */
   monotonic(): number
   /**
+   * Returns a time in milliseconds that also advances while the machine sleeps, and that ignores steps of the wall
+   * clock. It may be coarse and slow to read. Returns undefined, or is absent, if the system has no such clock.
+   */
+  uptime?(): number | undefined
+  /**
    * Runs `task` once after `ms` milliseconds, and returns a function that cancels it. With 0, the task runs as soon as
    * possible, but after the current event-loop iteration.
    */

@@ -18,7 +18,7 @@ import { isInTransition, reviewMembership } from './membership/reconfiguration.t
 import type { CoreOptions } from './options.ts'
 import { EffectCollector } from './effect-collector.ts'
 import { onBondDown, onBondUp, onPeerGone, prefer } from './peer-events.ts'
-import { propose } from './proposals.ts'
+import { onOffice, propose } from './proposals.ts'
 import { cancelRead, advanceReads, onRead } from './read-index.ts'
 import { receive } from './receive.ts'
 import { broadcastAppend } from './replication.ts'
@@ -111,6 +111,8 @@ function dispatch(s: State, event: Event): void {
       return
     case 'upgrade':
       return requestUpgrade(s, event)
+    case 'office':
+      return onOffice(s, event)
     case 'recover':
       return recoverNow(s)
     case 'read':

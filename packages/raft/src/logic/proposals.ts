@@ -3,6 +3,7 @@ import { SessionOpenings } from './client-sessions.ts'
 import { advanceCommit } from './commit.ts'
 import type { RefusalReason } from './effects.ts'
 import { commandAt, entryCountOf, type RunData, sizeOf } from './entry.ts'
+import type { Event } from './events.ts'
 import { everyVoterHasStamps } from './lineage/stamps.ts'
 import { isShuttingDown } from './membership/successors.ts'
 import type { ForwardResponse, Proposal } from './messages.ts'
@@ -15,7 +16,7 @@ function rejectionReason(s: State): RefusalReason | undefined {
   if (s.leading === undefined) return 'no-leader'
   if (s.log.yieldIndex !== undefined) return 'yielded'
   if (s.leading.transfer !== undefined || (s.closing !== undefined && isShuttingDown(s))) return 'leaving'
-  return hasRoom(s, 0, 0) ? undefined : 'busy'
+  return s.leading.isClosed !== true && hasRoom(s, 0, 0) ? undefined : 'busy'
 }
 
 /** Whether the uncommitted part of the log would stay below its limits if it grew by `entries` and `bytes`. */
@@ -108,6 +109,14 @@ export function propose(s: State, proposals: readonly Proposal[]): void {
     if (typeof fate === 'number') s.out.emit({ type: 'accepted', id, index: fate, term: s.term })
     else s.out.emit({ type: 'refused', id, reason: fate })
   })
+  advanceCommit(s)
+}
+
+export function onOffice(s: State, { term, isClosed, entries }: Event & { type: 'office' }): void {
+  if (s.leading === undefined || s.term !== term) return
+  s.leading.isClosed = isClosed
+  if (s.leading.transfer !== undefined || s.log.yieldIndex !== undefined) return
+  for (const data of entries) appendOwn(s, data)
   advanceCommit(s)
 }
 

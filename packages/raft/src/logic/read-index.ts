@@ -75,6 +75,7 @@ function beginRound(s: State): void {
   const { reads } = s
   if (s.leading === undefined || reads.round !== undefined || reads.waiting.length + reads.waitingRemote.length === 0) return
   if (s.commit < s.leading.start) return
+  if (s.leading.isClosed === true) return
   unquiesce(s)
   reads.rounds++
   reads.round = { number: reads.rounds, index: s.commit, local: reads.waiting, remote: reads.waitingRemote }

@@ -52,6 +52,8 @@ export interface Leadership {
   level?: number
   /** Whether an older member has kept this leader from appending an `upgrade` entry. */
   hasMetOlder?: boolean
+  /** Whether proposals and reads wait until this leader has brought the state up to date. */
+  isClosed?: boolean
 }
 
 /** A write that the store has not completed yet. `last` is the last log index that it covers. */

@@ -146,7 +146,7 @@ export class CoordinationCluster {
     if (reigns.size > 1 || reign === 'offline' || leaders.length !== 1 || reign !== this.#reign) interruptions.fault(CHECK_MS)
     else interruptions.led(joined.length === this.members.length)
     this.#reign = reign
-    if (leaders[0]?.hasBeenOnline === true) interruptions.leaderJoinedAt = leaders[0].joinedAt
+    if (joined.length === 0) interruptions.allDownAt = run.now
     if (interruptions.isSteady) this.#keepers = this.voters.filter((voter) => joined.includes(voter))
     const led = new Set(leaders.filter((leader) => !leader.hasStoodStill).map(({ lineage }) => lineage))
     if (led.size > 1 && !this.#isForked) run.count('forks')

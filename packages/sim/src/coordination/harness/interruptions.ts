@@ -25,8 +25,8 @@ interface Interruption {
 export class Interruptions {
   /** Time for a few messages to travel and for the next check to see their effect. */
   readonly slackMs: number
-  /** Time at which the latest leader's process first had the state. It knows of no earlier renewal. */
-  leaderJoinedAt = 0
+  /** Latest time at which no running member had the state. No leader can know when a lease was renewed before it. */
+  allDownAt = 0
   readonly #run: { readonly now: number; readonly plan: CoordinationPlan; log(line: string): void }
   readonly #all: Interruption[] = [{ from: 0, to: Infinity, isLeaderless: true, hasForked: false, hasLostMemory: false }]
   #faultsEndAt = 0
@@ -83,7 +83,7 @@ export class Interruptions {
   /** Whether a lease without a renewal since `time` must have ended. A new leader leaves one round for renewals. */
   isLeaseOverdue(time: number): boolean {
     const { leaseMs } = this.#run.plan
-    const since = Math.max(time, this.leaderJoinedAt)
+    const since = Math.max(time, this.allDownAt)
     return this.isOverdue(since, leaseMs) && (!this.#last.isLeaderless || this.isSteadyFor(this.#allowance(leaseMs / 2)))
   }
 

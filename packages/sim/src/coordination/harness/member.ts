@@ -28,8 +28,6 @@ export class CoordinationMember<Handle extends Collection<unknown> = Collection<
   stoppedAt = Infinity
   /** Virtual time at which the process was killed or finished closing. */
   endedAt = Infinity
-  /** Virtual time at which the wall clock last jumped forward. */
-  clockSteppedAt = -Infinity
   /** Virtual time at which the member last moved to a lineage that is not a child of its previous one. */
   mergedAt = -Infinity
   /** Virtual time at which a check first found the handle online. */
@@ -72,8 +70,7 @@ export class CoordinationMember<Handle extends Collection<unknown> = Collection<
 
   /** Whether a fault explains that this process loses its lease now. */
   get mayLoseLease(): boolean {
-    const { interruptions } = this.#run
-    return interruptions.mayCostLease() || (this.clockSteppedAt >= 0 && !interruptions.isLeaseOverdue(this.clockSteppedAt + CHECK_MS))
+    return this.#run.interruptions.mayCostLease()
   }
 
   /** Whether the process has ended, and its lease must have ended too. */

@@ -188,11 +188,7 @@ export class CoordinationOperator {
     const [place, ms] = [members.indexOf(member), this.#draw.int(2_000, 8_000)]
     const newest = (): CoordinationMember => members[place] as CoordinationMember
     const byMs = this.#draw.pick(CLOCK_STEPS_MS)
-    this.#faults.stepClock(member, byMs, ms, () => {
-      if (byMs < 0) run.clockSteppedAt = newest().clockSteppedAt = run.now
-      return newest()
-    })
-    if (byMs > 0) run.clockSteppedAt = member.clockSteppedAt = run.now
+    this.#faults.stepClock(member, byMs, ms, newest)
     await run.pass(ms)
   }
 

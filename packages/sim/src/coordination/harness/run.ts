@@ -60,8 +60,6 @@ export class CoordinationRun<Rule extends string = never, Count extends string =
   isWorking = true
   /** The largest error that any wall clock has had, in ms. */
   clockErrorMs = 0
-  /** Virtual time at which a wall clock last jumped forward. Its process may then give up its lease. */
-  clockSteppedAt = -Infinity
 
   constructor({ rules, counts }: KindRulebook<Rule, Count>, draw: Draw, options: RunOptions) {
     super({ rules: { ...SHARED_RULES, ...rules }, counts: [...SHARED_COUNTS, ...counts] }, STORY_LINES, options)

@@ -154,7 +154,7 @@ export class StateOracle {
     this.#deadLetters.add(id)
     if (runs.some(({ outcome }) => outcome === 'fatal')) return
     // A claim counts even if its worker is lost before the handler starts. That cannot happen in a steady group.
-    const isCalm = run.interruptions.isSteadySince(calledAt - run.plan.leaseMs - 2_000) && run.clockSteppedAt < 0
+    const isCalm = run.interruptions.isSteadySince(calledAt - run.plan.leaseMs - 2_000)
     const failures = runs.filter(
       ({ outcome, signal }) => outcome === 'threw' || (outcome === 'aborted' && signal.reason?.code !== 'ERR_CLOSED'),
     )
@@ -199,7 +199,7 @@ export class StateOracle {
       const ms = attempt === 0 ? Math.max(options.delay, POSTPONE_MS) : backoffOf(retries > 0 ? options.attempts : attempt)
       if (interruptions.isOverdue(at, ms)) run.violate('at-most-1s-late', `${text()}, instead of ${ms} ms`)
     } else if (state === 'waiting') {
-      const isCalm = interruptions.hasOnlyLiveLeases && interruptions.isLeaseOverdue(run.clockSteppedAt)
+      const isCalm = interruptions.hasOnlyLiveLeases && interruptions.isLeaseOverdue(0)
       if (
         options.key === undefined &&
         isCalm &&

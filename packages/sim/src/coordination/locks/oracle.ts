@@ -150,10 +150,10 @@ export class LockOracle {
 
   /** Whether neither a lost holder's lease nor the wait of a `quorum` can have delayed a grant since `time`. */
   #isGrantingSince(time: number): boolean {
-    const { interruptions, plan, clockSteppedAt } = this.#run
+    const { interruptions, plan } = this.#run
     const calmSince = time - 1.02 * plan.leaseMs - 1_000 - interruptions.slackMs
     const waitSince = time - 1.02 * QUORUM_WAIT_MS - 1_000 - interruptions.slackMs
-    if (!interruptions.isSteadySince(calmSince) || clockSteppedAt > calmSince) return false
+    if (!interruptions.isSteadySince(calmSince)) return false
     return plan.quorum === undefined || interruptions.isSteadySince(waitSince)
   }
 
@@ -179,7 +179,7 @@ export class LockOracle {
     for (const other of this.#open) {
       const { member, requestedAt } = other
       if (other.grant !== undefined || !conflict(request, other) || !member.isServed || member.mayLoseLease) continue
-      const isQueued = other.lineage !== undefined && requestedAt + 1_000 < request.requestedAt && member.clockSteppedAt < 0
+      const isQueued = other.lineage !== undefined && requestedAt + 1_000 < request.requestedAt
       if (isQueued && interruptions.isSteadySince(requestedAt))
         this.#run.violate('grants-keep-order', `${textOf(request)} is granted before ${textOf(other)}`)
     }

@@ -51,7 +51,7 @@ export class PresenceFeature implements MapFeature {
       const shown = reader.handle.get(key)
       if (shown !== undefined && owner.isLeaseOverdue) this.#run.violate('leases-end', `${key} is there, although its owner has ended`)
       if (!owner.isServed || value === 'open' || shown === value || !interruptions.isOverdue(changedAt, 0)) continue
-      if (interruptions.hasOnlyLiveLeases && interruptions.isLeaseOverdue(owner.clockSteppedAt))
+      if (interruptions.hasOnlyLiveLeases && interruptions.isLeaseOverdue(0))
         this.#run.violate('owners-keep-entries', `${key} is ${shown}, but its owner has set it to ${value}`)
     }
   }

@@ -115,7 +115,7 @@ export class CursorOracle {
 
   /** Whether nothing since `time` can have cost a consumer its lease. */
   #isUndisturbedSince(time: number): boolean {
-    return this.#run.interruptions.isSteadySince(time) && this.#run.clockSteppedAt < time - this.#run.plan.leaseMs
+    return this.#run.interruptions.isSteadySince(time)
   }
 
   /** Checks a delivery against the one before it in the same lineage. */

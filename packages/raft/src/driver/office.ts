@@ -1,0 +1,67 @@
+import type { PeerId } from '@mosaik/core'
+import type { EntryData } from '../logic/entry.ts'
+import type { GroupOffice } from '../office.ts'
+import { FieldWriter } from '../wire/bytes.ts'
+import type { PendingProposals } from './calls/pending-proposals.ts'
+import type { DriverContext } from './context.ts'
+
+/** Kind of the frame that carries a note. */
+export const NOTE_FRAME = 16
+
+interface OfficeContext extends DriverContext {
+  readonly calls: PendingProposals
+}
+
+export class MemberOffice implements GroupOffice<unknown> {
+  onElected: (() => boolean) | undefined
+  onNote: ((peer: PeerId, note: Uint8Array) => void) | undefined
+  readonly #context: OfficeContext
+  /** While calls wait: the term, and the client session of the appended commands, with their number. */
+  #closed: { readonly term: number; readonly session: string; count: number } | undefined
+
+  constructor(context: OfficeContext) {
+    this.#context = context
+  }
+
+  get isClosed(): boolean {
+    return this.#closed !== undefined
+  }
+
+  /** Must be called before the pending calls and reads learn of the change. */
+  leaderChanged(leader: PeerId | undefined): void {
+    const { env, state } = this.#context
+    this.#closed = undefined
+    if (leader !== env.me || state?.leading === undefined || state.leading.start === 1 || this.onElected?.() !== true) return
+    this.#closed = { term: state.term, session: this.#context.newId(), count: 0 }
+    this.#submit(state.term, [])
+  }
+
+  append(command: unknown): void {
+    if (this.#closed === undefined) return
+    const { term, session } = this.#closed
+    const number = ++this.#closed.count
+    const { env, gate } = this.#context
+    const encoded = env.host.encodeCommands([command]).map((payload) => Uint8Array.from(payload))
+    const { payloads } = env.host.fallbackOf(encoded, gate.level)
+    this.#submit(term, [
+      { kind: 'session-open', session },
+      { kind: 'commands', session, number, lowWater: number, payloads },
+    ])
+  }
+
+  open(): void {
+    if (this.#closed === undefined) return
+    const { term, session, count } = this.#closed
+    this.#closed = undefined
+    this.#submit(term, count === 0 ? [] : [{ kind: 'session-expire', session }])
+    this.#context.calls.tick()
+  }
+
+  send(peer: PeerId, note: Uint8Array): void {
+    this.#context.incarnation?.sendFrame(peer, new FieldWriter(NOTE_FRAME, 1 + note.length).bytes(note).done())
+  }
+
+  #submit(term: number, entries: readonly EntryData[]): void {
+    this.#context.incarnation?.runner.submit({ type: 'office', term, isClosed: this.isClosed, entries })
+  }
+}

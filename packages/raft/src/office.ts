@@ -1,0 +1,29 @@
+import type { PeerId } from '@mosaik/core'
+
+/**
+ * The part of a group with which a collection keeps time. A new leader may need to bring the state up to date before it
+ * serves calls, using what the other members know outside the log.
+ *
+ * Internal: shared by Mosaik's packages; programs should not need it.
+ *
+ * @category Internal
+ */
+export interface GroupOffice<Command> {
+  /**
+   * Called when this member becomes the leader of a log that has earlier terms. If it returns true, the calls and
+   * strong reads of all members wait until `open`, or until the term ends.
+   */
+  onElected: (() => boolean) | undefined
+  /** Whether this member leads, and calls wait for `open`. */
+  readonly isClosed: boolean
+  /**
+   * Appends a command ahead of the waiting calls. The command or its fallback must fit the group's level. Only the state
+   * shows whether it has been applied.
+   */
+  append(command: Command): void
+  open(): void
+  /** Sends a note outside the log. It may be lost, and releases up to 0.5 ignore it. */
+  send(peer: PeerId, note: Uint8Array): void
+  /** Called with each note, whose bytes are valid only during the call. Throws `ERR_PROTOCOL` if it is malformed. */
+  onNote: ((peer: PeerId, note: Uint8Array) => void) | undefined
+}
