@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { nextTime } from '../../src/driver/jobs/cron.ts'
+import { nextTime, scheduleTimes } from '../../src/driver/jobs/cron.ts'
 import { errorOf } from '../group/world.ts'
 import { fail, idsOf, Manual, type Queue, QueueWorld } from './kit.ts'
 
@@ -127,10 +127,45 @@ describe('a cron schedule', () => {
   })
 })
 
+it.each([
+  ['30 23 * * *', '2027-03-27T12:00Z', '2027-03-28T01:00Z'],
+  ['0 23 27 3 *', '2026-07-01T00:00Z', '2027-03-28T01:00Z'],
+  ['30 23 * * *', '2027-03-28T01:00Z', '2027-03-29T00:30Z'],
+  ['30 22 * * *', '2027-03-27T12:00Z', '2027-03-28T00:30Z'],
+  ['30 0 * * *', '2027-03-27T12:00Z', '2027-03-28T01:30Z'],
+  ['30 * * * *', '2027-03-28T00:40Z', '2027-03-28T01:30Z'],
+])('%s in Nuuk, whose gap ends at midnight, is due after %s at %s', (cron, after, due) => {
+  expect(nextTime({ cron, timeZone: 'America/Nuuk' }, Date.parse(after))).toBe(Date.parse(due))
+})
+
+it.each([
+  [' @Daily', '0 0 * * *'],
+  ['@weekly', '0 0 * * 0'],
+  ['0/15 1,6/6 2/10 FEB/3 1/2', '0-59/15 1,6-23/6 2-31/10 FEB-12/3 1-6/2'],
+  [' */5  10-20/2 * * *', ' */5  10-20/2 * * *'],
+])('stores the cron schedule %j as %j', (cron, stored) => {
+  expect(scheduleTimes({ cron }, 0).repeat).toEqual({ cron: stored })
+})
+
+it('refuses an unknown field of repeat, with a hint', () => {
+  expect(() => scheduleTimes({ cron: '@daily', tz: 'Asia/Tokyo' } as never, 0)).toThrow('no field "tz"; write timeZone')
+  expect(() => scheduleTimes({ every: '1m', limit: 3 } as never, 0)).toThrow('no field "limit"; its fields are')
+})
+
 it('refuses any other repeat', async () => {
   await using world = new QueueWorld('invalid')
   const queue = await world.queue()
-  const crons = ['* * * * * *', '* * * *', '@daily', '2031-01-01T00:00:00', 'Jan 1 2031 10:00 GMT', '61 * * * *', '0 0 30 2 *', '']
+  const crons = [
+    '* * * * * *',
+    '* * * *',
+    '@reboot',
+    '61/5 * * * *',
+    '2031-01-01T00:00:00',
+    'Jan 1 2031 10:00 GMT',
+    '61 * * * *',
+    '0 0 30 2 *',
+    '',
+  ]
   const others = [{ every: 999 }, { every: '1s', cron: '* * * * *' }, {}, undefined, { cron: '* * * * *', timeZone: 'Europe/Atlantis' }]
   for (const repeat of [...crons.map((cron) => ({ cron })), ...others])
     expect(await errorOf(queue.schedule('tick', repeat as never, 1)), JSON.stringify(repeat)).toMatchObject({ code: 'ERR_INVALID_OPTION' })

@@ -21,22 +21,45 @@ const SCHEDULES_PER_TURN = 64
  * present, ms. After a smaller step back, it waits for the clock, so that it does not repeat a time.
  */
 const MAX_STEP_BACK_MS = 3_600_000
-/** croner would also accept a nickname such as `@daily`, and would read anything with a colon as a single date. */
+/** croner would read anything with a colon as a single date. */
 const FIVE_FIELDS = /^\s*[^\s:]+(?:\s+[^\s:]+){4}\s*$/
+const NICKNAMES = new Map([
+  ['@hourly', '0 * * * *'],
+  ['@daily', '0 0 * * *'],
+  ['@midnight', '0 0 * * *'],
+  ['@weekly', '0 0 * * 0'],
+  ['@monthly', '0 0 1 * *'],
+  ['@yearly', '0 0 1 1 *'],
+  ['@annually', '0 0 1 1 *'],
+])
+/** The greatest value of each of the five fields. */
+const FIELD_ENDS = [59, 23, 31, 12, 6]
+/** For the lower-case names that other libraries use, the field of `repeat` that is meant. */
+const MEANT_FIELDS = new Map(Object.entries({ tz: 'timeZone', timezone: 'timeZone', pattern: 'cron', interval: 'every' }))
+const DAY_MS = 86_400_000
 
 /** Checks the `repeat` of a schedule. `now` is the wall-clock time. Throws `ERR_INVALID_OPTION`. */
 export function scheduleTimes(given: Repeat, now: number): ScheduleTimes {
-  const { every, cron, timeZone } = check.options('repeat', given) as { every?: Duration; cron?: string; timeZone?: string }
+  const { every, cron, timeZone, ...others } = check.options('repeat', given) as { every?: Duration; cron?: string; timeZone?: string }
   const invalid = (message: string, cause?: unknown): MosaikError => new MosaikError('ERR_INVALID_OPTION', message, { value: given, cause })
+  for (const [name, value] of Object.entries(others)) {
+    if (value === undefined) continue
+    const meant = MEANT_FIELDS.get(name.toLowerCase())
+    throw invalid(
+      `repeat has no field ${JSON.stringify(name)}; ${meant === undefined ? 'its fields are every, cron and timeZone' : `write ${meant}`}`,
+    )
+  }
   if (every !== undefined && cron === undefined && timeZone === undefined)
     return { repeat: { every }, interval: Math.ceil(check.duration('repeat.every', every, { min: '1s', max: MAX_WAIT_MS })) }
   if (every !== undefined || cron === undefined) throw invalid("repeat must be either { every: '5m' } or { cron: '0 7 * * *', timeZone }")
   const repeat = {
-    cron: check.text<string>('repeat.cron', cron, { max: MAX_JOB_NAME }),
+    cron: check.text<string>('repeat.cron', typeof cron === 'string' ? spelledOut(cron) : cron, { max: MAX_JOB_NAME }),
     ...(timeZone !== undefined && { timeZone: check.text<string>('repeat.timeZone', timeZone, { max: MAX_JOB_NAME }) }),
   }
-  if (!FIVE_FIELDS.test(cron))
-    throw invalid(`repeat.cron is ${JSON.stringify(cron)}; it must have five fields: minute, hour, day of month, month and day of week`)
+  if (!FIVE_FIELDS.test(repeat.cron))
+    throw invalid(
+      `repeat.cron is ${JSON.stringify(cron)}; it must have five fields (minute, hour, day of month, month and day of week), or be one of ${[...NICKNAMES.keys()].join(', ')}`,
+    )
   let next: number
   try {
     next = nextTime(repeat, now)
@@ -47,11 +70,47 @@ export function scheduleTimes(given: Repeat, now: number): ScheduleTimes {
   return { repeat, interval: 0 }
 }
 
+/** Rewrites a nickname, and steps such as `5/15`, in the form that a leader of any release can read. */
+function spelledOut(cron: string): string {
+  let field = 0
+  const withRanges = (text: string): string => {
+    const end = FIELD_ENDS[field++]
+    return text.replaceAll(/(?<=^|,)\w+(?=\/)/g, (start) => `${start}-${end}`)
+  }
+  return NICKNAMES.get(cron.trim().toLowerCase()) ?? cron.replaceAll(/\S+/g, withRanges)
+}
+
 /**
  * Returns the first time of a cron schedule after `after`, or `Infinity`. Daylight saving is handled as in Vixie cron:
  * a fixed time of day that is skipped runs when the gap ends, and one that occurs twice runs once.
  */
 export function nextTime({ cron, timeZone = 'UTC' }: CronRepeat, after: number): number {
+  const next = nextMatch(cron, timeZone, after)
+  const isFixed = !cron.trim().split(/\s+/, 2).join().includes('*')
+  return isFixed && timeZone !== 'UTC' ? Math.min(next, endOfGap(cron, timeZone, after)) : next
+}
+
+/**
+ * Returns the end of the daylight-saving gap into which the next local time of a schedule falls, or else `Infinity`.
+ * croner misses such a time if the gap ends at midnight.
+ */
+function endOfGap(cron: string, timeZone: string, after: number): number {
+  const format = new Intl.DateTimeFormat('en-US', { timeZone, timeZoneName: 'longOffset' })
+  const offsetAt = (time: number): number => {
+    const [, sign, hours = 0, minutes = 0] = /GMT([+-])(\d+):(\d+)/.exec(format.format(time)) ?? []
+    return (sign === '-' ? -60_000 : 60_000) * (Number(hours) * 60 + Number(minutes))
+  }
+  const local = nextMatch(cron, 'UTC', after + offsetAt(after))
+  if (local === Infinity) return local
+  const before = offsetAt(local - DAY_MS)
+  const latest = local - before
+  let end = local - offsetAt(local + DAY_MS)
+  if (end >= latest || offsetAt(end) !== before || offsetAt(latest) === before) return Infinity
+  while (offsetAt(end) === before) end += 60_000
+  return end
+}
+
+function nextMatch(cron: string, timeZone: string, after: number): number {
   const pattern = new Cron(cron.trim(), { mode: '5-part', timezone: timeZone, fixedTimeRule: 'no-wildcard' })
   // oxlint-disable-next-line no-restricted-globals -- converting a time does not read the clock
   return pattern.nextRun(new Date(after))?.getTime() ?? Infinity
