@@ -1,5 +1,6 @@
 import { callSite, check, type Duration, MosaikError, type OptionNames, type WaitOptions, warnUnknownOptions } from '@mosaik/core'
 import type { CallOptions } from '@mosaik/raft'
+import type { Execution } from '../driver/held-writes.ts'
 import { LeasedEntries } from '../driver/map/leased-entries.ts'
 import { transactionsOf } from '../driver/map/driver.ts'
 import type { TransactionCall } from '../driver/map/transactions.ts'
@@ -8,6 +9,7 @@ import { findKeyText, keyOfText } from '../logic/keys/key-text.ts'
 import { MapAttempt, type Body, type CheckedLifetime, isPromise } from '../machines/map/attempt.ts'
 import { type EntryEnding, type MapEntries, NEVER } from '../machines/map/entries.ts'
 import { within } from '../machines/map/tree-map.ts'
+import type { CollectionCommand } from '../machines/types.ts'
 import type { KeyRange, Lifetime, MapChange, MapEvent, MapReader, MapTransaction, MapWriter, Version, Write } from '../types/index.ts'
 import { attachInput, checkVersion, CollectionHandle, ofWrite } from './collection.ts'
 import {
@@ -99,6 +101,7 @@ export class MapReaderHandle<K, V>
 export class MapWriterHandle<K, V> extends MapReaderHandle<K, V> implements MapWriter<K, V> {
   /** Undefined until the handle first writes a leased entry. */
   #leased: LeasedEntries<K, V> | undefined
+  readonly #transactions = transactionsOf(this.replica)
 
   insert(key: K, value: V, options?: WriteOptions): Write<V | undefined> {
     const entry = [key, value]
@@ -177,6 +180,14 @@ export class MapWriterHandle<K, V> extends MapReaderHandle<K, V> implements MapW
     })
   }
 
+  protected override submit(command: CollectionCommand, options: CallOptions | undefined): Execution {
+    return this.#transactions.execute(command, options)
+  }
+
+  protected override drain(): undefined {
+    this.#transactions.rightOfWay.release()
+  }
+
   protected override needsLease(id: string): boolean {
     return this.#leased?.needs(id) === true
   }
@@ -227,7 +238,7 @@ export class MapWriterHandle<K, V> extends MapReaderHandle<K, V> implements MapW
           },
         ),
     }
-    return ofWrite(transactionsOf(replica).run(call))
+    return ofWrite(this.#transactions.run(call))
   }
 
   #matcher(keys: readonly K[]): (text: string) => boolean {

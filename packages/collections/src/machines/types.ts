@@ -11,7 +11,7 @@ import type { Timekeeper } from './time/timekeeper.ts'
 export interface CollectionCommand {
   readonly method: string
   readonly args: readonly unknown[]
-  /** The name and the arguments as they were sent. Set for a decoded command that has an older form. */
+  /** The name and the arguments as they were sent. Set for a decoded command that has an older form, and for a held write. */
   readonly sent?: readonly unknown[] | undefined
 }
 

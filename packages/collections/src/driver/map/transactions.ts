@@ -1,11 +1,14 @@
 import { abortable, type CallSite, type Counter, located, MosaikError } from '@mosaik/core'
 import type { CallOptions } from '@mosaik/raft'
 import { KeyQueues, type Place } from './key-queues.ts'
+import { RightOfWay } from './right-of-way.ts'
 import { type Delay, Turns } from './turns.ts'
 import { valueDigestOf, type KeyRead } from '../../machines/map/arguments.ts'
 import type { MapAttempt } from '../../machines/map/attempt.ts'
-import type { MapEntries } from '../../machines/map/entries.ts'
+import type { Contender, MapEntries } from '../../machines/map/entries.ts'
+import type { CollectionCommand } from '../../machines/types.ts'
 import type { Committed } from '../../types/index.ts'
+import type { Execution } from '../held-writes.ts'
 import type { CollectionReplica } from '../replica.ts'
 
 /** Maximum number of unfinished transactions on one replica. Further ones are refused. */
@@ -34,19 +37,37 @@ export interface TransactionCall<K, V, R> {
 
 /** Runs the transactions of all handles of one replica, and keeps them from conflicting where that can be foreseen. */
 export class MapTransactions<K, V> {
+  readonly rightOfWay: RightOfWay<K, V>
   readonly #replica: CollectionReplica<MapEntries<K, V>>
   readonly #conflicts: Counter
   readonly #node: string
   readonly #queues = new KeyQueues()
   readonly #turns = new Turns()
+  /** The options of the commits that follow a conflict. */
+  readonly #retries = new WeakSet<CallOptions>()
   #patience = MIN_PATIENCE_MS
   #pending = 0
+  #isInBody = false
 
   constructor(replica: CollectionReplica<MapEntries<K, V>>) {
     this.#replica = replica
     this.#conflicts = replica.metrics.counter('map.conflicts')
     this.#node = replica.peer.slice(-NODE_CHARACTERS)
-    replica.machine.state.onTransaction = (contender, isCommitted, index) => this.#turns.applied(contender, isCommitted, index, this.#now())
+    this.rightOfWay = new RightOfWay(replica)
+  }
+
+  /** Records a transaction of any node that was applied at the log index `index`. */
+  applied(contender: Contender, isCommitted: boolean, index: number): void {
+    const now = this.#now()
+    this.#turns.applied(contender, isCommitted, index, now)
+    this.rightOfWay.applied(contender, isCommitted, now)
+  }
+
+  /** Sends any write of a handle. A repeated transaction passes the writes that are held back, since they were called after it. */
+  execute(command: CollectionCommand, options: CallOptions | undefined): Execution {
+    const isRetry = options !== undefined && this.#retries.has(options)
+    if (this.#isInBody) this.rightOfWay.release() // a write that a body makes precedes that body's commit
+    return isRetry || this.#isInBody ? this.#replica.group.execute(command, options) : this.rightOfWay.execute(command, options)
   }
 
   async run<R>(call: TransactionCall<K, V, R>): Promise<Committed<R>> {
@@ -55,7 +76,7 @@ export class MapTransactions<K, V> {
     const progress: Progress = { deadline: this.#now() + call.timeout, conflicts: 0, isConfirmed: false, hasWaited: false, arrival: 0 }
     this.#pending++
     try {
-      for (let attempt = call.attempt(); ;) {
+      for (let attempt = this.#attempt(call); ;) {
         if (attempt.writes.size > 0) {
           const next = await this.#write(call, attempt, progress)
           if ('version' in next) return next
@@ -64,7 +85,7 @@ export class MapTransactions<K, V> {
         if (!progress.isConfirmed) {
           await this.#replica.group.query(null, this.#limits(call, progress))
           progress.isConfirmed = true
-          if (!attempt.isValid) attempt = call.attempt()
+          if (!attempt.isValid) attempt = this.#attempt(call)
         }
         if (attempt.writes.size === 0) return { version: this.#replica.version, result: attempt.result() }
       }
@@ -72,6 +93,15 @@ export class MapTransactions<K, V> {
       throw located(error, call.site)
     } finally {
       this.#pending--
+    }
+  }
+
+  #attempt<R>(call: TransactionCall<K, V, R>): MapAttempt<K, V, R> {
+    this.#isInBody = true
+    try {
+      return call.attempt()
+    } finally {
+      this.#isInBody = false
     }
   }
 
@@ -87,7 +117,7 @@ export class MapTransactions<K, V> {
       if (place.ready !== undefined) await this.#wait({ ms: Infinity, event: place.ready }, call, progress)
       progress.arrival = this.#replica.group.position.value.index
       for (;;) {
-        if (!attempt.isValid) attempt = call.attempt()
+        if (!attempt.isValid) attempt = this.#attempt(call)
         if (attempt.writes.size === 0) return attempt
         const delay = this.#turns.delay(this.#node, progress.arrival, attempt.reads.keys(), attempt.writes.keys(), this.#now())
         if (delay !== undefined) {
@@ -99,7 +129,7 @@ export class MapTransactions<K, V> {
         this.#conflicts.add()
         // The replica has applied an entry that was appended during this call, so its state is as good as a strong read.
         Object.assign(progress, { conflicts: progress.conflicts + 1, isConfirmed: true, hasWaited: true, arrival: version.index })
-        attempt = call.attempt()
+        attempt = this.#attempt(call)
         if (attempt.writes.size === 0) return attempt
         this.#assertTimeLeft(call, progress)
         if (progress.conflicts > FREE_RETRIES)
@@ -118,7 +148,11 @@ export class MapTransactions<K, V> {
       isWanted: this.#queues.isWanted(text),
     }))
     const began = this.#now()
-    const outcome = await call.commit(attempt, reads, [this.#node, this.#patience], this.#limits(call, progress))
+    const limits = this.#limits(call, progress)
+    if (progress.conflicts > 0) this.#retries.add(limits)
+    // Further conflicts show that the others have not waited long enough, for example because the body is slow.
+    const patience = Math.min(MAX_PATIENCE_MS, this.#patience * 2 ** Math.max(0, progress.conflicts - FREE_RETRIES))
+    const outcome = await call.commit(attempt, reads, [this.#node, patience], limits)
     this.#patience = Math.min(MAX_PATIENCE_MS, Math.max(MIN_PATIENCE_MS, Math.ceil(PATIENCE_FACTOR * (this.#now() - began))))
     return outcome
   }

@@ -3,6 +3,7 @@ import { invalidDatum } from '../../logic/invalid.ts'
 import { bytesOfKeyText, keyOfText } from '../../logic/keys/key-text.ts'
 import { type Cause, EntryChange, MapHistory } from '../../logic/map/history.ts'
 import { LeasedKeys } from '../../logic/map/leased-keys.ts'
+import { Renewals } from '../../logic/map/renewals.ts'
 import { REFUSALS } from '../../logic/refusals.ts'
 import { type MapCounter, MAX_SHARES, stampsOf } from '../../logic/stamps/counter.ts'
 import { CONTENT_SESSION, NO_STAMP } from '../../logic/stamps/stamp-table.ts'
@@ -47,6 +48,7 @@ export class MapEntries<K, V> extends TreeMap<K, V> {
   /** Size in bytes of the largest value that this replica has ever stored. */
   largest = 0
   readonly history: MapHistory<V> = new MapHistory()
+  readonly renewals: Renewals = new Renewals()
   readonly stamper: Stamper = new Stamper()
   readonly scope: CommandScope = new CommandScope()
   /** An entry's `ttl` is the timer with the entry's key. */
@@ -65,6 +67,8 @@ export class MapEntries<K, V> extends TreeMap<K, V> {
   onExpired: (() => void) | undefined
   /** Called on this member for each transaction in the log. */
   onTransaction: ((contender: Contender, isCommitted: boolean, index: number) => void) | undefined
+  /** Called on this member with the keys that a merge has kept, although this member has applied their removal. */
+  onRemovalsUndone: ((texts: readonly string[]) => void) | undefined
   /** The cause that was passed to the running `perKey` call. */
   #cause: Cause | undefined
   /** A lease that the current command has used, although it has already ended. */
@@ -102,6 +106,7 @@ export class MapEntries<K, V> extends TreeMap<K, V> {
 
   /** Removes an entry, and returns its value. */
   remove(text: string): V | undefined {
+    if ((this.#cause ?? 'write') === 'write') this.renewals.removed(text, this.stamper.write)
     const previous = this.stamper.delete(this.tree, text)
     if (previous === undefined) return undefined
     this.#dropCounter(text)
@@ -113,6 +118,7 @@ export class MapEntries<K, V> extends TreeMap<K, V> {
   /** Removes all entries, and returns their number. */
   clear(): number {
     const { tree, stamper, history } = this
+    this.renewals.removed(undefined, stamper.write)
     stamper.dropAll(tree.columns())
     for (const counter of this.counters.values()) for (const stamp of stampsOf(counter)) stamper.dropWrite(stamp)
     this.tree = createKeyTree()
@@ -148,6 +154,8 @@ export class MapEntries<K, V> extends TreeMap<K, V> {
     // has that effect and still lets a merge add the other lineage's increments.
     if (this.numberOf(value) === undefined) this.stamper.set(this.tree, text, value, false)
     else this.#count(text, value, 0)
+    const { write, table } = this.stamper
+    if (write !== undefined) this.renewals.renewed(text, table.unpack(this.tree.droppedStamp), write, this.tree)
     this.#setEnding(text, [ttl, this.leased.leaseOf(text) ?? null])
     for (const listener of this.history.listeners) listener.retimed?.(text)
     this.#publish(text, value, value)
@@ -162,6 +170,11 @@ export class MapEntries<K, V> extends TreeMap<K, V> {
     const id = this.#endedLease
     this.#endedLease = undefined
     if (id !== undefined) this.#endLease(id)
+  }
+
+  /** Whether this member knows that the entry has outlasted a merge only because of `expire`. */
+  isRevived(text: string): boolean {
+    return this.renewals.isRevived(text, this.stamper.table.unpack(this.tree.stampOf(text)))
   }
 
   /** Returns a stored value as a finite number, if it is one on every member, whatever types the members have. */

@@ -1,5 +1,6 @@
 import { keyOfText } from '../../logic/keys/key-text.ts'
 import type { LeasedKeys } from '../../logic/map/leased-keys.ts'
+import type { RenewalReview } from '../../logic/map/renewals.ts'
 import { type MapCounter, stampsOf, unite } from '../../logic/stamps/counter.ts'
 import { type EntryStamp, isSameWrite, NO_STAMP, type PackedStamp, type WriteId } from '../../logic/stamps/stamp-table.ts'
 import { createKeyTree, type KeyTree } from '../../logic/structures/key-tree.ts'
@@ -98,6 +99,7 @@ class MapDraft<K, V> implements Draft<V> {
   readonly #noted: Noted
   /** The keys whose values differ from those of the current state. */
   readonly #changed: string[] = []
+  #review: RenewalReview | undefined
 
   constructor(entries: MapEntries<K, V>) {
     this.#entries = entries
@@ -116,6 +118,7 @@ class MapDraft<K, V> implements Draft<V> {
   }
 
   resolve(text: string, incoming: RecordEntry | undefined, merge: MergeContext): boolean | undefined {
+    this.#reviewLone(text, incoming, merge)
     const own = noteOf(this.#noted, text)
     if (own === NO_NOTE && incoming?.note === undefined) return undefined
     const note = merge.decode(() => decodeNote(incoming?.note))?.value
@@ -139,6 +142,19 @@ class MapDraft<K, V> implements Draft<V> {
     Object.assign(this.#entries, { tree: this.tree, counters, leased })
     this.#entries.time.timers = timers
     if (this.#changed.length > 0) this.#entries.history.replace(this.#changed)
+    const undone = this.#review?.commit() ?? []
+    if (undone.length > 0) this.#entries.onRemovalsUndone?.(undone)
+  }
+
+  /** Passes an entry to the review if only one side holds it, and its last write may be an `expire`. */
+  #reviewLone(text: string, incoming: RecordEntry | undefined, merge: MergeContext): void {
+    const stamp = incoming?.stamp ?? merge.table.unpack(this.tree.stampOf(text))
+    if (stamp.isPlain || (incoming !== undefined && this.tree.has(text))) return
+    const isNewToUs = (write: WriteId): boolean => merge.isNewToUs(write)
+    const isNewToThem = (write: WriteId): boolean => merge.isNewToThem(write)
+    this.#review ??= this.#entries.renewals.review()
+    if (incoming === undefined) this.#review.lone(text, stamp, isNewToUs, isNewToThem)
+    else this.#review.lone(text, stamp, isNewToThem, isNewToUs)
   }
 
   #onlyOurs(text: string, ours: Side, merge: MergeContext): boolean {

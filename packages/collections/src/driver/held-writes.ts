@@ -1,0 +1,66 @@
+import { abortable, check, type Codec, decodeCanonical } from '@mosaik/core'
+import type { CallOptions } from '@mosaik/raft'
+import type { CollectionCommand } from '../machines/types.ts'
+import { Alarm } from './alarm.ts'
+import type { CollectionReplica } from './replica.ts'
+
+/** Number and size of held writes at which all of them are sent. */
+const MAX_WRITES = 32_768
+const MAX_BYTES = 64 * 2 ** 20
+const TIMEOUT = { default: '15s' } as const
+
+export type Execution = ReturnType<CollectionReplica<unknown>['group']['execute']>
+
+/** Writes of one replica that wait before they are sent. They keep their order, and wait for at most half of their timeout. */
+export class HeldWrites {
+  readonly #replica: CollectionReplica<unknown>
+  readonly #alarm: Alarm
+  readonly #until: () => number
+  #sends: (() => void)[] = []
+  #bytes = 0
+  #deadline = Infinity
+
+  /** `until` returns the monotonic time up to which the writes should wait. It is called again whenever the replica changes. */
+  constructor(replica: CollectionReplica<unknown>, until: () => number) {
+    this.#replica = replica
+    this.#until = until
+    this.#alarm = new Alarm(replica.clock, replica.signal, () => this.#review())
+    replica.listen(() => this.#review())
+    replica.signal.addEventListener('abort', () => this.release(), { once: true })
+  }
+
+  get isEmpty(): boolean {
+    return this.#sends.length === 0
+  }
+
+  /** Like `Group.execute`, but sends the command later. */
+  add(command: CollectionCommand, options: CallOptions | undefined): Execution {
+    const { clock, group, machine } = this.#replica
+    const timeout = check.duration('timeout', options?.timeout, TIMEOUT)
+    const codec = machine.codecs?.command as Codec<CollectionCommand>
+    const encoded = codec.encode(command) // the caller may change its objects after the call
+    const end = clock.monotonic() + timeout
+    const execution: Execution = new Promise((resolve) => {
+      this.#sends.push(() => resolve(group.execute({ ...command, sent: decodeCanonical(encoded) as unknown[] }, { ...options, timeout: Math.max(1, end - clock.monotonic()) })))
+    })
+    this.#bytes += encoded.length
+    this.#deadline = Math.min(this.#deadline, end - timeout / 2)
+    this.#review()
+    return abortable(execution, options?.signal)
+  }
+
+  release(): void {
+    const sends = this.#sends
+    this.#sends = []
+    this.#bytes = 0
+    this.#deadline = Infinity
+    for (const send of sends) send()
+  }
+
+  #review(): void {
+    if (this.isEmpty) return
+    const until = Math.min(this.#deadline, this.#until())
+    if (until <= this.#replica.clock.monotonic() || this.#sends.length >= MAX_WRITES || this.#bytes >= MAX_BYTES) this.release()
+    else this.#alarm.ringBy(until)
+  }
+}

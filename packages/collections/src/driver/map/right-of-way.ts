@@ -1,0 +1,79 @@
+import type { CallOptions } from '@mosaik/raft'
+import { findKeyText } from '../../logic/keys/key-text.ts'
+import type { Contender, MapEntries } from '../../machines/map/entries.ts'
+import type { CollectionCommand } from '../../machines/types.ts'
+import { type Execution, HeldWrites } from '../held-writes.ts'
+import type { CollectionReplica } from '../replica.ts'
+
+/** Maximum time for which a write waits for a transaction, ms. */
+const MAX_HOLD_MS = 2_000
+/** Maximum number of claims. Beyond it the oldest is forgotten, which can only cause a conflict. */
+const MAX_CLAIMS = 256
+const SINGLE_KEY_METHODS = new Set(['insert', 'insertWith', 'remove', 'compareExchange', 'compareExchangeWith', 'increment'])
+
+/** A transaction that has had a conflict, and will probably be sent again. */
+interface Claim {
+  keys: ReadonlySet<string>
+  conflicts: number
+  /** Monotonic time at which the claim ends. */
+  until: number
+}
+
+/**
+ * Holds this node's writes back for a transaction, of any node, that has had two conflicts in a row. Plain writes never
+ * fail, so a stream of them would otherwise starve it. Like `Turns`, this is only advice, which is read from the log.
+ */
+export class RightOfWay<K, V> {
+  readonly #replica: CollectionReplica<MapEntries<K, V>>
+  readonly #held: HeldWrites
+  /** The claims, by the node and the first key of their transactions. */
+  readonly #claims = new Map<string, Claim>()
+  /** The claims for which the held writes wait, and the monotonic time at which they began to. */
+  #awaited: readonly Claim[] = []
+  #since = 0
+
+  constructor(replica: CollectionReplica<MapEntries<K, V>>) {
+    this.#replica = replica
+    this.#held = new HeldWrites(replica, () => Math.min(this.#since + MAX_HOLD_MS, Math.max(...this.#awaited.map(({ until }) => until))))
+  }
+
+  applied({ node, patience, reads }: Contender, isCommitted: boolean, now: number): void {
+    const claims = this.#claims
+    if (isCommitted && claims.size === 0) return
+    const name = `${node} ${reads[0]?.text}`
+    const known = claims.get(name)
+    claims.delete(name)
+    if (isCommitted) {
+      if (known !== undefined) known.until = now
+      return
+    }
+    const keys = new Set(reads.map(({ text }) => text))
+    const claim = known !== undefined && known.until > now ? known : { keys, conflicts: 0, until: now }
+    claims.set(name, Object.assign(claim, { keys, conflicts: claim.conflicts + 1, until: now + patience }))
+    if (claims.size > MAX_CLAIMS) claims.delete(claims.keys().next().value as string)
+  }
+
+  /** Sends a write, at once unless it must wait for a transaction or for an earlier write that does. */
+  execute(command: CollectionCommand, options: CallOptions | undefined): Execution {
+    const isHeld = !this.#held.isEmpty || (this.#claims.size > 0 && this.#beginsToWait(command))
+    return isHeld ? this.#held.add(command, options) : this.#replica.group.execute(command, options)
+  }
+
+  release(): void {
+    this.#held.release()
+  }
+
+  #beginsToWait({ method, args }: CollectionCommand): boolean {
+    if (method === 'transaction' || method === 'expire') return false // the first take turns, and the second changes no value
+    const { key, tree } = this.#replica.machine.state
+    const text = SINGLE_KEY_METHODS.has(method) ? findKeyText(key, args[0] as K, tree) : undefined
+    const awaited: Claim[] = []
+    this.#since = this.#replica.clock.monotonic()
+    for (const [name, claim] of this.#claims) {
+      if (claim.until <= this.#since) this.#claims.delete(name)
+      else if (claim.conflicts > 1 && (text === undefined || claim.keys.has(text))) awaited.push(claim)
+    }
+    this.#awaited = awaited
+    return awaited.length > 0
+  }
+}
