@@ -9,9 +9,9 @@ import { LocksReaderHandle, LocksWriterHandle } from './handles/locks.ts'
 import { MapReaderHandle, MapWriterHandle } from './handles/map.ts'
 import { PriorityQueueReaderHandle, PriorityQueueWriterHandle } from './handles/priority-queue.ts'
 import { SetReaderHandle, SetWriterHandle } from './handles/set.ts'
-import { reportLags, TopicReaderHandle, TopicWriterHandle } from './handles/topic.ts'
+import { driveTopic, TopicReaderHandle, TopicWriterHandle } from './handles/topic.ts'
 import { VecReaderHandle, VecWriterHandle } from './handles/vec.ts'
-import { retentionLimits } from './logic/retention.ts'
+import { givenRetention } from './logic/retention.ts'
 import { WorkQueueReaderHandle, WorkQueueWriterHandle } from './handles/work-queue.ts'
 import { queueSettings } from './logic/jobs/settings.ts'
 import { workQueueMachine } from './machines/jobs/machine.ts'
@@ -192,12 +192,12 @@ export function defineTopic<T, Input = never>(
   type?: DatumWithInput<T, Input>,
   options?: TopicOptions,
 ): Definition<TopicReader<T>, TopicWriter<T, ExtraInput<T, Input>>> {
-  const retention = retentionLimits(options?.retention, [Infinity, 64 * 2 ** 20, Infinity])
+  const retention = givenRetention(options?.retention)
   return define(name, options, {
     types: [type],
     optionNames: ['retention'],
     machine: (machine) => topicMachine<T>(machine, type),
-    driver: reportLags,
+    driver: driveTopic,
     details: topicDetails,
     reader: (context): TopicReader<T> => new TopicReaderHandle(context),
     writer: (context) => new TopicWriterHandle(context, retention) as TopicWriter<T, ExtraInput<T, Input>>,

@@ -35,7 +35,7 @@ export type {
   PriorityQueueReader, PriorityQueueWriter, PriorityRange, Reset, SetChange, SetLike, SetReader, SetWriter, VecChange, VecReader,
   VecWriter, Version, Write,
 } from './types/index.ts' // prettier-ignore
-export type { Retention, TopicEntry, TopicOptions, TopicReader, TopicWriter, WorkLoop } from './types/index.ts'
+export type { Retention, TopicConsumeOptions, TopicEntry, TopicOptions, TopicReader, TopicWriter, WorkLoop } from './types/index.ts'
 export type {
   ActiveJob, AddOptions, JobChange, JobInfo, JobOptions, JobState, Repeat, RetryOptions, WorkQueueOptions, WorkQueueReader, WorkQueueWriter,
 } from './types/index.ts' // prettier-ignore

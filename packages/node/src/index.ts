@@ -68,6 +68,7 @@ export type {
   RetryOptions,
   SetReader,
   SetWriter,
+  TopicConsumeOptions,
   TopicEntry,
   TopicOptions,
   TopicReader,

@@ -1,7 +1,7 @@
 import { abortable, check, type Codec, decodeCanonical } from '@mosaik/core'
+import { Alarm } from '@mosaik/core/internal'
 import type { CallOptions } from '@mosaik/raft'
 import type { CollectionCommand } from '../machines/types.ts'
-import { Alarm } from './alarm.ts'
 import type { CollectionReplica } from './replica.ts'
 
 /** Number and size of held writes at which all of them are sent. */

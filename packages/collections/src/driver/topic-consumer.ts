@@ -1,17 +1,15 @@
-import { closedError, createWatch, type Duration, check, MosaikError, shortId, sleep, uniqueId } from '@mosaik/core'
-import { Alarm } from '@mosaik/core/internal'
+import { closedError, createWatch, type Duration, check, MosaikError, shortId, uniqueId } from '@mosaik/core'
+import { Alarm, timeSlice } from '@mosaik/core/internal'
 import type { LineageId } from '@mosaik/raft'
 import { keyText } from '../logic/keys/key-text.ts'
 import { MAX_CURSORS, type TopicCursor, type TopicState } from '../machines/topic/state.ts'
 import type { WorkLoop } from '../types/retention.ts'
-import type { TopicEntry } from '../types/topic.ts'
+import type { TopicConsumeOptions, TopicEntry } from '../types/topic.ts'
 import type { Lease } from './lease-keeper.ts'
 import type { CollectionReplica } from './replica.ts'
 
 /** Time after an entry was handled at which the cursor is stored, ms. */
 const STORE_AFTER_MS = 250
-/** Time after which handlers that never wait are interrupted, so that timers and the network get their turn, ms. */
-const SLICE_MS = 5
 const FIRST_RETRY_MS = 1_000
 const MAX_RETRY_MS = 60_000
 /** Pause after a claim that was refused, ms. */
@@ -30,6 +28,8 @@ export interface ConsumerInit<T> {
   readonly cursor: string
   readonly from: number | undefined
   readonly handler: EntryHandler<T>
+  readonly attempts: number
+  readonly onFailure: TopicConsumeOptions<T>['onFailure']
   /** Number of the consumer among those of its handle. */
   readonly number: number
   takeLease(): Lease
@@ -49,6 +49,8 @@ interface Turn {
   seeks: number
   /** Position after the last entry that was handled. */
   position: number
+  /** Number of failed attempts at the next entry. */
+  failures: number
 }
 
 /** The argument of a handler. */
@@ -56,12 +58,14 @@ class DeliveredEntry<T> implements TopicEntry<T> {
   readonly position: number
   readonly value: T
   readonly missed: number
+  readonly appendedAt: number | undefined
   readonly #turn: Turn
 
-  constructor(turn: Turn, position: number, value: T) {
+  constructor(turn: Turn, position: number, value: T, appendedAt: number | undefined) {
     this.position = position
     this.value = value
     this.missed = position - turn.position
+    this.appendedAt = appendedAt
     this.#turn = turn
   }
 
@@ -74,6 +78,20 @@ class DeliveredEntry<T> implements TopicEntry<T> {
 /** Returns the name of a cursor for logs and metrics. A topic with a secret shows only a hash of it. */
 export function publicCursorName({ name, publicName }: CollectionReplica<unknown>, cursor: string): string {
   return name === publicName ? cursor : shortId(uniqueId(`${name} ${cursor}`))
+}
+
+/** Warns if a cursor, or else a `read` loop, is at a position beyond the end. The replica must be current. */
+export function warnBeyondEnd<T>(replica: CollectionReplica<TopicState<T>>, position: number, cursor?: string): void {
+  const { end } = replica.machine.state.log
+  if (position <= end) return
+  replica.logger.warn(
+    'collection %s: position %d is beyond the end of the topic (%d), so the next %d entries are skipped; unless that is intended, use a position up to the end\nby %s',
+    replica.publicName,
+    position,
+    end,
+    position - end,
+    cursor === undefined ? 'a read loop' : `the cursor ${JSON.stringify(publicCursorName(replica, cursor))}`,
+  )
 }
 
 /** One call of `consume`. It waits until the cursor is free, claims it, and then passes entries to the handler. */
@@ -182,46 +200,51 @@ export class TopicConsumer<T> implements WorkLoop {
 
   /** Passes entries to the handler until the consumer closes, loses its lease, or its node enters another lineage. */
   async #deliver(lease: Lease, lineage: LineageId | undefined): Promise<void> {
-    const { replica, handler } = this.#init
+    const { replica, handler, cursor } = this.#init
+    const slice = timeSlice(replica.clock)
     const signal = AbortSignal.any([lease.signal, this.#abandoned.signal])
-    const turn: Turn = { lease, lineage, signal, commands: new AbortController(), seeks: -1, position: 0 }
+    const turn: Turn = { lease, lineage, signal, commands: new AbortController(), seeks: -1, position: 0, failures: 0 }
     const isOver = (): boolean => this.#isClosing || replica.group.lineage !== lineage || !this.#isOwner()
     const isMoved = (): boolean => this.#cursor?.seeks !== turn.seeks
     const onLost = (): void => (turn.commands.abort(), this.#wake())
     this.#turn = turn
     lease.signal.addEventListener('abort', onLost, { signal: turn.commands.signal })
     // `next` is ahead of `turn.position` by the entries that retention has removed before they were handled.
-    for (let [next, failures, sliceEnd] = [0, 0, 0]; !isOver();) {
+    for (let next = 0; ;) {
+      if (slice.isOver) await slice.next()
+      if (isOver()) break
       if (isMoved()) {
         const { seeks, position } = this.#cursor as TopicCursor
-        Object.assign(turn, { seeks, position })
-        ;[next, failures] = [position, 0]
+        Object.assign(turn, { seeks, position, failures: 0 })
+        next = position
+        warnBeyondEnd(replica, position, cursor)
       }
       const { start, end } = this.#state.log
       if (next < start) {
         replica.metrics.counter('topic.missed').add(start - next)
         next = start
+        turn.failures = 0
       }
       if (next >= end) {
         await this.#until(() => next < this.#state.log.end || isMoved() || isOver())
         continue
       }
       this.#isHandling = this.#hasSeenEntries = true
+      let entry: DeliveredEntry<T> | undefined
+      let isDone = true
       try {
-        const handling = handler(new DeliveredEntry(turn, next, this.#state.valueAt(next)))
+        entry = new DeliveredEntry(turn, next, this.#state.valueAt(next), this.#state.log.timeAt(next))
+        const handling = handler(entry)
         if (handling !== undefined) await Promise.resolve(handling)
-        turn.position = ++next
-        failures = 0
       } catch (error) {
-        if (!signal.aborted) this.#warn(next, error, ++failures)
+        isDone = await this.#onFailure(turn, next, entry, error)
       }
       this.#isHandling = false
-      const now = this.#now()
-      if (failures > 0) await this.#pause(retryDelay(failures), () => isMoved() || isOver())
-      else this.#storeAlarm.ringBy(now + STORE_AFTER_MS)
-      if (now < sliceEnd) continue
-      await sleep(replica.clock, 0)
-      sliceEnd = this.#now() + SLICE_MS
+      if (isDone) {
+        turn.position = ++next
+        turn.failures = 0
+        this.#storeAlarm.ringBy(this.#now() + STORE_AFTER_MS)
+      } else await this.#pause(retryDelay(turn.failures), () => isMoved() || isOver())
     }
     if (this.#isClosing) return this.#wake()
     this.#turn = undefined
@@ -290,17 +313,44 @@ export class TopicConsumer<T> implements WorkLoop {
     void this.close({ timeout: 0 })
   }
 
-  #warn(position: number, error: unknown, failures: number): void {
+  /** Reports a failed attempt, and returns whether the entry is skipped. `entry` is undefined if its codec has thrown. */
+  async #onFailure(turn: Turn, position: number, entry: DeliveredEntry<T> | undefined, error: unknown): Promise<boolean> {
+    const { replica, attempts, onFailure } = this.#init
+    const isAborted = (): boolean => turn.lease.signal.aborted || turn.signal.aborted
+    if (isAborted()) return false
+    if (this.#isClosing) {
+      this.#warn(
+        'a handler failed at position %d while its consumer was closing; the next consumer gets that entry again',
+        [position],
+        error,
+      )
+      return false
+    }
+    const isFinal = ++turn.failures >= attempts
+    const seconds = retryDelay(turn.failures) / 1_000
+    if (isFinal)
+      this.#warn('a handler failed at position %d in the last of %d attempts, so that entry is skipped', [position, attempts], error)
+    else
+      this.#warn(
+        'a handler failed at position %d, and gets that entry again in %d s; to skip the entry, seek past it',
+        [position, seconds],
+        error,
+      )
+    try {
+      if (entry !== undefined) await onFailure?.(entry, error, { isFinal })
+    } catch (thrown) {
+      this.#warn('onFailure has thrown for the entry at position %d', [position], thrown)
+      if (this.#isClosing) return false
+    }
+    if (!isFinal || isAborted()) return false
+    replica.metrics.counter('topic.skipped').add()
+    return true
+  }
+
+  #warn(text: string, numbers: readonly number[], error: unknown): void {
     const { replica, cursor } = this.#init
-    replica.logger.warn(
-      // Other nodes can read the first line of a warning, and the error may quote the entry.
-      'collection %s: a handler failed at position %d, and gets that entry again in %d s; to skip the entry, seek past it\ncursor %j: %o',
-      replica.publicName,
-      position,
-      retryDelay(failures) / 1_000,
-      publicCursorName(replica, cursor),
-      error,
-    )
+    // Other nodes can read the first line of a warning, and the error may quote the entry.
+    replica.logger.warn(`collection %s: ${text}\ncursor %j: %o`, replica.publicName, ...numbers, publicCursorName(replica, cursor), error)
   }
 
   #pause(ms: number, isCutShort: () => boolean): Promise<unknown> {

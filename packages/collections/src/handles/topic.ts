@@ -1,17 +1,25 @@
 import { check, MosaikError, optionNames, type WaitOptions, warnUnknownOptions } from '@mosaik/core'
+import { bindContext, timeSlice } from '@mosaik/core/internal'
 import type { CallOptions, SnapshotItem } from '@mosaik/raft'
+import { type Execution, HeldWrites } from '../driver/held-writes.ts'
 import type { CollectionReplica } from '../driver/replica.ts'
-import { type EntryHandler, publicCursorName, TopicConsumer } from '../driver/topic-consumer.ts'
-import type { RetentionLimits } from '../logic/retention.ts'
-import { MAX_CURSORS, MAX_TOPIC_TEXT, type TopicState } from '../machines/topic/state.ts'
+import { type EntryHandler, publicCursorName, TopicConsumer, warnBeyondEnd } from '../driver/topic-consumer.ts'
+import type { GivenRetention } from '../logic/retention.ts'
+import { isTimedEntry } from '../machines/topic/snapshot.ts'
+import { MAX_CURSORS, MAX_TOPIC_TEXT, NO_LIMITS, type TopicState } from '../machines/topic/state.ts'
+import type { CollectionCommand } from '../machines/types.ts'
 import type { Change, TopicEntry, TopicReader, TopicWriter, WorkLoop, Write } from '../types/index.ts'
+import type { TopicConsumeOptions } from '../types/topic.ts'
 import { CollectionHandle, type HandleContext } from './collection.ts'
 
 type ReadOptions = { from?: number; to?: number } & WaitOptions
 
 const READ = optionNames<ReadOptions>('read', { from: true, to: true, signal: true })
-const CONSUME = optionNames<{ from?: number }>('consume', { from: true })
+const CONSUME = optionNames<TopicConsumeOptions<unknown>>('consume', { from: true, attempts: true, onFailure: true })
 const POSITION = { min: 0, default: undefined }
+
+/** For each replica, the writes that wait until it has caught up. */
+const earlyWrites = new WeakMap<object, HeldWrites>()
 
 export class TopicReaderHandle<T> extends CollectionHandle<TopicState<T>, readonly T[], Change> implements TopicReader<T> {
   get start(): number {
@@ -35,15 +43,29 @@ export class TopicReaderHandle<T> extends CollectionHandle<TopicState<T>, readon
     const { replica } = this
     const { state } = replica.machine
     const signal = given === undefined ? this.closed : AbortSignal.any([given, this.closed])
+    const slice = timeSlice(replica.clock)
+    // The position may come from a node that is ahead of this one. If the wait fails, the loop ends for the same reason.
+    if (from !== undefined && from > state.log.end)
+      replica.confirmCurrent(signal).then(
+        () => warnBeyondEnd(replica, from),
+        () => {},
+      )
     try {
       // A replica that has not caught up does not know which entry is the oldest.
       if (from === undefined) await replica.until(() => replica.isOnline || state.log.end > 0 || to === 0, { signal })
       // `version` includes all entries below `known`. If the replica no longer includes it, the positions have changed.
       let [version, known] = [replica.version, state.log.end]
       const hasLeftLineage = (): boolean => version.index > 0 && version.lineage !== replica.group.lineage
+      // A restore that the replica applies while it catches up, before the first entry, may be older than this call.
+      let restore: number | undefined
+      const isRestored = (): boolean => state.lastRestore !== (restore ?? state.lastRestore)
+      const hasCaughtUp = (): boolean => restore === undefined && replica.isOnline
       for (let [position, missed] = [from ?? state.log.start, 0]; position < to;) {
+        if (slice.isOver) await slice.next()
         signal.throwIfAborted()
         if (hasLeftLineage()) await replica.reaches(version, { signal })
+        if (isRestored()) throw restoredError(replica.name, position)
+        if (hasCaughtUp() || position < state.log.end) restore = state.lastRestore
         if (position >= Math.min(known, state.log.end) || hasLeftLineage()) [version, known] = [replica.version, state.log.end]
         const gap = Math.min(state.log.start, to) - position
         if (gap > 0) {
@@ -51,9 +73,10 @@ export class TopicReaderHandle<T> extends CollectionHandle<TopicState<T>, readon
           missed += gap
           position += gap
         } else if (position < state.log.end) {
-          yield { position, value: state.valueAt(position++), missed }
+          yield { position, value: state.valueAt(position), missed, appendedAt: state.log.timeAt(position) }
+          position++
           missed = 0
-        } else await replica.until(() => state.log.end !== known || hasLeftLineage(), { signal })
+        } else await replica.until(() => state.log.end !== known || hasLeftLineage() || isRestored() || hasCaughtUp(), { signal })
       }
     } catch (error) {
       if (given?.aborted === true || !MosaikError.is(error, 'ERR_CLOSED')) throw error
@@ -62,34 +85,43 @@ export class TopicReaderHandle<T> extends CollectionHandle<TopicState<T>, readon
 }
 
 export class TopicWriterHandle<T> extends TopicReaderHandle<T> implements TopicWriter<T> {
-  readonly #retention: RetentionLimits
+  readonly #retention: GivenRetention
   readonly #consumers = new Set<TopicConsumer<T>>()
+  readonly #early = earlyWrites.get(this.replica) as HeldWrites
   #started = 0
 
-  constructor(context: HandleContext<TopicState<T>>, retention: RetentionLimits) {
+  constructor(context: HandleContext<TopicState<T>>, retention: GivenRetention) {
     super(context)
     this.#retention = retention
   }
 
   append(value: T, options?: CallOptions & { id?: string }): Write<number> {
-    if (options === undefined) return this.send('append', [value, null, this.#retention], value, options)
+    if (options === undefined) return this.send('append', this.#appendArguments(value, null), value, options)
     try {
       const { id, ...call } = check.options('options', options)
-      return this.send('append', [value, id === undefined ? null : checkName('id', id), this.#retention], value, call)
+      return this.send('append', this.#appendArguments(value, id === undefined ? null : checkName('id', id)), value, call)
     } catch (error) {
       return Promise.reject(error as Error)
     }
   }
 
-  consume(cursor: string, handler: EntryHandler<T>, options?: { from?: number }): WorkLoop {
+  #appendArguments(value: T, id: string | null): readonly unknown[] {
+    return [value, id, NO_LIMITS, this.#retention, Math.max(0, Math.floor(this.replica.clock.now()))]
+  }
+
+  consume(cursor: string, handler: EntryHandler<T>, options?: TopicConsumeOptions<T>): WorkLoop {
     this.assertActive()
     check.callback('handler', handler ?? null)
     warnUnknownOptions(this.replica.logger, CONSUME, options)
+    const { from, attempts = Infinity, onFailure } = check.options('options', options)
+    check.callback('onFailure', onFailure)
     const consumer: TopicConsumer<T> = new TopicConsumer({
       replica: this.replica,
       cursor: checkName('cursor', cursor),
-      from: check.integer('from', check.options('options', options).from, POSITION),
-      handler,
+      from: check.integer('from', from, POSITION),
+      attempts: attempts === Infinity ? attempts : check.integer('attempts', attempts, { min: 1 }),
+      handler: bindContext(handler),
+      onFailure: onFailure && bindContext(onFailure),
       number: this.#started++,
       takeLease: () => this.leases.take(),
       ended: () => void this.#consumers.delete(consumer),
@@ -101,6 +133,7 @@ export class TopicWriterHandle<T> extends TopicReaderHandle<T> implements TopicW
   async seek(cursor: string, position: number | undefined, options?: CallOptions): Write<number | undefined> {
     const args = [checkName('cursor', cursor), check.integer('position', position, POSITION) ?? null]
     const { version, result } = await this.send<number | undefined | false>('seek', args, [cursor, position], options)
+    if (result !== false && position !== undefined) warnBeyondEnd(this.replica, position, cursor)
     if (result !== false) return { version, result }
     throw new MosaikError(
       'ERR_FULL',
@@ -110,7 +143,13 @@ export class TopicWriterHandle<T> extends TopicReaderHandle<T> implements TopicW
 
   /** Adds a batch of the items of a backup. With `isFirst`, it empties the topic first. Only `mosaik restore` calls it. */
   restoreItems(items: readonly SnapshotItem[], isFirst: boolean): Promise<unknown> {
-    return this.send('restore', [items, isFirst], undefined)
+    return this.send(this.replica.group.level >= 2 || items.some(isTimedEntry) ? 'restoreWith' : 'restore', [items, isFirst], undefined)
+  }
+
+  /** Below level 2, an `append` must repeat the limits that it omits, so it waits until this node knows them. */
+  protected override submit(command: CollectionCommand, options: CallOptions | undefined): Execution {
+    const isEarly = !this.#early.isEmpty || (!this.replica.machine.state.hasCaughtUp && command.method === 'append')
+    return isEarly ? this.#early.add(command, options) : super.submit(command, options)
   }
 
   protected override needsLease(id: string): boolean {
@@ -118,9 +157,17 @@ export class TopicWriterHandle<T> extends TopicReaderHandle<T> implements TopicW
   }
 
   protected override drain(timeout: number): Promise<void> | undefined {
+    this.#early.release()
     if (this.#consumers.size === 0) return undefined
     return Promise.all([...this.#consumers].map((consumer) => consumer.close({ timeout }))).then(() => {})
   }
+}
+
+function restoredError(name: string, position: number): MosaikError {
+  return new MosaikError(
+    'ERR_SUPERSEDED',
+    `a backup has replaced the entries of the topic ${name} while this loop was at position ${position}, so the positions may hold other entries; read again from the start`,
+  )
 }
 
 function checkName(option: string, value: string): string {
@@ -128,8 +175,16 @@ function checkName(option: string, value: string): string {
   throw new MosaikError('ERR_INVALID_OPTION', `${option} has a lone surrogate; it must be well-formed text`, { value })
 }
 
+/** Starts what every replica of a Topic does, whichever handles it has. */
+export function driveTopic<T>(replica: CollectionReplica<TopicState<T>>): void {
+  const { state } = replica.machine
+  replica.listen(() => void (state.hasCaughtUp ||= replica.isOnline))
+  earlyWrites.set(replica, new HeldWrites(replica, () => (state.hasCaughtUp ? -Infinity : Infinity)))
+  reportLags(replica)
+}
+
 /** Keeps the gauge `topic.lag` of each cursor current, for as long as the replica runs. */
-export function reportLags<T>(replica: CollectionReplica<TopicState<T>>): void {
+function reportLags<T>(replica: CollectionReplica<TopicState<T>>): void {
   const { metrics, machine } = replica
   let gauges = new Map<string, ReturnType<typeof metrics.closableGauge>>()
   const update = metrics.lazily(() => {
@@ -143,5 +198,6 @@ export function reportLags<T>(replica: CollectionReplica<TopicState<T>>): void {
     for (const [name, series] of before) if (!gauges.has(name)) series.close()
   })
   metrics.counter('topic.missed')
+  metrics.counter('topic.skipped')
   replica.listen(update)
 }

@@ -10,7 +10,7 @@ export type {
 } from './priority-queue.ts' // prettier-ignore
 export type { Retention, WorkLoop } from './retention.ts'
 export type { SetChange, SetLike, SetReader, SetWriter } from './set.ts'
-export type { TopicEntry, TopicOptions, TopicReader, TopicWriter } from './topic.ts'
+export type { TopicConsumeOptions, TopicEntry, TopicOptions, TopicReader, TopicWriter } from './topic.ts'
 export type { VecChange, VecReader, VecWriter } from './vec.ts'
 export type {
   ActiveJob, AddOptions, JobChange, JobInfo, JobOptions, JobState, Repeat, RetryOptions, WorkQueueOptions, WorkQueueReader, WorkQueueWriter,

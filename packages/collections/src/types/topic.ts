@@ -5,7 +5,7 @@ import type { Retention, WorkLoop } from './retention.ts'
 
 /** The options of `defineTopic`. */
 export interface TopicOptions extends CollectionOptions {
-  /** How much of the topic to keep. Each `append` sets these limits. Default `{ bytes: 64 MiB }`. */
+  /** How much of the topic to keep. Each `append` sets the limits that are named. A new topic has `{ bytes: 64 MiB }`. */
   retention?: Retention
 }
 
@@ -16,6 +16,24 @@ export interface TopicEntry<T> {
   readonly value: T
   /** Number of requested entries directly before this one that retention has already removed. Normally 0. */
   readonly missed: number
+  /** Time of the `append` call by its node's clock, in ms since the epoch. Missing on entries from before the topic's upgrade. */
+  readonly appendedAt?: number | undefined
+}
+
+/** The options of `consume`. */
+export interface TopicConsumeOptions<T> {
+  /** Position at which a missing cursor is created. Default: the oldest entry. */
+  from?: number
+  /**
+   * Number of failures after which an entry is skipped, from 1. Default `Infinity`. Each consumer counts for itself.
+   * A failure while the consumer closes, or after it has lost its lease, does not count.
+   */
+  attempts?: number
+  /**
+   * Called with the thrown value after each failure that counts. With `isFinal`, the entry is skipped once the hook has
+   * finished. If the hook throws, the error is logged.
+   */
+  onFailure?: (entry: TopicEntry<T> & { readonly signal: AbortSignal }, error: unknown, info: { readonly isFinal: boolean }) => unknown
 }
 
 /**
@@ -33,8 +51,8 @@ export interface TopicReader<T> extends Collection<readonly T[], Change> {
    * Yields the entries from position `from` (default: the oldest entry) up to, but not including, position `to`. It
    * waits for entries that have not been appended yet, so without `to` it continues until the collection is closed.
    *
-   * Rejects with `signal.reason`, and with `ERR_SUPERSEDED` if this node's lineage is merged into another one, where the
-   * same positions may hold other entries.
+   * Rejects with `signal.reason`, and with `ERR_SUPERSEDED` if this node's lineage is merged into another one or a backup
+   * replaces the entries, since the same positions may then hold other entries. A `from` beyond the end logs a warning.
    */
   read(options?: { from?: number; to?: number } & WaitOptions): AsyncIterable<TopicEntry<T>>
 }
@@ -52,19 +70,21 @@ export interface TopicWriter<T, Input = never> extends TopicReader<T> {
    * - Of all consumers of one cursor, one is active, under its handle's lease. The others wait to take over.
    * - The cursor is stored within 1 s after an entry was handled, and on `close`. If the lease is lost, the entries
    *   after the stored position are delivered again.
-   * - If `handler` throws, the error is logged and the entry is delivered again. The wait doubles from 1 s up to 60 s.
+   * - If `handler` throws, the error is logged and the entry is delivered again, up to `attempts` times in all. The
+   *   wait doubles from 1 s up to 60 s.
    * - `signal` aborts with `ERR_LEASE_LOST`, or with `ERR_CLOSED` when `close` stops waiting for the handler.
    * - A topic has at most 10 000 cursors. A consumer that needs another one logs a warning and waits for room.
    */
   consume(
     cursor: string,
     handler: (entry: TopicEntry<T> & { readonly signal: AbortSignal }) => unknown,
-    options?: { from?: number },
+    options?: TopicConsumeOptions<T>,
   ): WorkLoop
   /**
    * Moves or creates a cursor, and returns its previous position. An active consumer finishes its current entry and
    * continues at the new position. `undefined` removes the cursor; a consumer that is still running then creates it
-   * again. Rejects with `ERR_FULL` if the cursor is new and the topic has 10 000 cursors.
+   * again. Rejects with `ERR_FULL` if the cursor is new and the topic has 10 000 cursors. A position beyond the end
+   * logs a warning.
    */
   seek(cursor: string, position: number | undefined, options?: CallOptions): Write<number | undefined>
 }

@@ -20,8 +20,8 @@ export interface EntryView<V> {
   columns(): Iterable<Columns<V>, undefined>
   /** Returns the note that a snapshot keeps with the stamp of the entry with this key. */
   stampNote?(key: string): Uint8Array | undefined
-  /** Returns the note that a merge record carries with the entry with this key. */
-  mergeNote?(key: string): Uint8Array | undefined
+  /** Returns the note that a merge record carries with the entry with this key and index. */
+  mergeNote?(key: string, index: number): Uint8Array | undefined
 }
 
 export function stampSource(view: EntryView<unknown>, table: StampTable): SnapshotSource {
@@ -41,6 +41,7 @@ export function stampSource(view: EntryView<unknown>, table: StampTable): Snapsh
 
 export function* recordsOf<V>(view: EntryView<V>, table: StampTable, encode: (value: V) => Uint8Array): Generator<Uint8Array, void> {
   let writer = new RecordWriter()
+  let index = 0
   for (const cursor = new LeafCursor(view.columns()); !cursor.isDone; cursor.next()) {
     const key: string | undefined = cursor.key
     const value = encode(cursor.value)
@@ -48,7 +49,7 @@ export function* recordsOf<V>(view: EntryView<V>, table: StampTable, encode: (va
       yield writer.finish()
       writer = new RecordWriter()
     }
-    writer.add(entryAt(cursor, table, view.mergeNote?.(key), key, value))
+    writer.add(entryAt(cursor, table, view.mergeNote?.(key, index++), key, value))
   }
   if (writer.count > 0) yield writer.finish()
 }

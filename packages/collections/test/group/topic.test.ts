@@ -85,9 +85,9 @@ describe('retention', () => {
     expect([usual!.start, usual!.end]).toEqual([1, 10])
   })
 
-  it('is not part of the id: the limits of the node that appended last apply', async () => {
+  it('is not part of the id: the limits that were named last apply', async () => {
     await using world = new CollectionWorld('last')
-    const [{ topic }] = await members(world, 1)
+    const [{ topic }] = await members(world, 1, { retention: { entries: Infinity, age: Infinity } })
     const other = (await world.node()).collections.writer(ordersOf({ retention: { entries: 1, age: '1s' } }))
     await append(world, topic, 'ab')
     await append(world, other, 'c')

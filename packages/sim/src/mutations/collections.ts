@@ -205,7 +205,7 @@ export const COLLECTIONS_FAULTS: readonly Fault[] = [
   {
     name: 'write-resolves-on-append',
     file: 'collections/src/handles/collection.ts',
-    find: 'await replica.group.execute({ method, args }, options)',
+    find: 'await this.submit({ method, args }, options)',
     replacement: '{ index: await replica.group.feed({ method, args }, options), reply: { result: undefined } }',
     invariant: 'own-writes-are-readable',
     seed: 2,
@@ -221,18 +221,18 @@ export const COLLECTIONS_FAULTS: readonly Fault[] = [
   {
     name: 'write-returns-lineage-of-call',
     file: 'collections/src/handles/collection.ts',
-    find: 'const { index, reply } = await replica.group.execute({ method, args }, options)',
+    find: 'const { index, reply } = await this.submit({ method, args }, options)',
     replacement:
-      'const { lineage } = this.version\n      const { index, reply } = await replica.group.execute({ method, args }, options)\n      return { ...replica.committed<R>(method, index, reply), version: { lineage, index } }',
+      'const { lineage } = this.version\n      const { index, reply } = await this.submit({ method, args }, options)\n      return { ...replica.committed<R>(method, index, reply), version: { lineage, index } }',
     invariant: 'own-writes-are-readable',
     seed: 2,
   },
   {
     name: 'result-read-before-sending',
     file: 'collections/src/handles/collection.ts',
-    find: 'const { index, reply } = await replica.group.execute({ method, args }, options)',
+    find: 'const { index, reply } = await this.submit({ method, args }, options)',
     replacement:
-      "const before = this.state.value\n      const { index, reply } = await replica.group.execute({ method, args }, options)\n      const done = replica.committed<R>(method, index, reply)\n      if (method === 'write' && typeof done.result !== 'boolean') return { ...done, result: before }",
+      "const before = this.state.value\n      const { index, reply } = await this.submit({ method, args }, options)\n      const done = replica.committed<R>(method, index, reply)\n      if (method === 'write' && typeof done.result !== 'boolean') return { ...done, result: before }",
     invariant: 'exactly-once',
     seed: 1,
   },

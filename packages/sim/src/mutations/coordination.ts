@@ -161,7 +161,7 @@ export const TOPIC_FAULTS: readonly Fault[] = [
   {
     name: 'merge-appends-nothing',
     file: 'collections/src/machines/merge/topic.ts',
-    find: 'commit: () => void (state.log = log)',
+    find: 'commit: () => void Object.assign(state, { log, retention })',
     replacement: 'commit: () => {}',
     invariant: 'appends-stay',
     seed: 9,
@@ -185,8 +185,8 @@ export const TOPIC_FAULTS: readonly Fault[] = [
   {
     name: 'failed-entry-is-skipped',
     file: 'collections/src/driver/topic-consumer.ts',
-    find: 'if (!signal.aborted) this.#warn(next, error, ++failures)',
-    replacement: 'turn.position = ++next',
+    find: 'const isFinal = ++turn.failures >= attempts',
+    replacement: 'const isFinal = true',
     invariant: 'consumers-skip-nothing',
     seed: 1,
   },

@@ -19,6 +19,8 @@ class Chunk {
   readonly stamps: PackedStamp[] = []
   /** The ids of the entries that have one, by index, as results of `keyText`. */
   readonly ids: (string | undefined)[] = []
+  /** The times of the entries that have one, by index, in ms since the epoch. */
+  readonly times: number[] = []
 
   constructor(first: number, bytes: number) {
     this.first = first
@@ -107,7 +109,7 @@ export class EntryLog {
   }
 
   /** Appends an entry. `id` must be a result of `keyText` that no entry of the log has. */
-  push(value: CanonicalValue, id: string | undefined, stamp: PackedStamp): void {
+  push(value: CanonicalValue, id: string | undefined, stamp: PackedStamp, time?: number): void {
     let tail = this.#tail !== undefined && this.#tail.stamps.length < CHUNK_ENTRIES ? this.#tail : this.#addChunk(0)
     const { used } = tail
     const length = canonicalInto(value, tail.data, used) - used
@@ -120,6 +122,7 @@ export class EntryLog {
       tail.ids[tail.stamps.length] = id
       this.#positions.set(id, this.#end)
     }
+    if (time !== undefined) tail.times[tail.stamps.length] = time
     tail.stamps.push(stamp)
     this.#bytes += length
     this.#end++
@@ -145,6 +148,11 @@ export class EntryLog {
   idAt(position: number): string | undefined {
     const { first, ids } = this.#chunkOf(position)
     return ids[position - first]
+  }
+
+  timeAt(position: number): number | undefined {
+    const { first, times } = this.#chunkOf(position)
+    return times[position - first]
   }
 
   positionOf(id: string): number | undefined {

@@ -1,12 +1,15 @@
-import { decodeCanonical } from '@mosaik/core'
+import { canonical, decodeCanonical } from '@mosaik/core'
 import type { PreparedMerge, Steps } from '@mosaik/raft'
+import { retentionArgument, type RetentionLimits } from '../../logic/retention.ts'
 import { packContent } from '../../logic/stamps/stamp-table.ts'
 import { LeafCursor } from '../../logic/structures/cursor.ts'
 import { EntryLog } from '../../logic/structures/entry-log.ts'
+import { asArray, countArgument } from '../../logic/values/argument.ts'
 import { receiveElement } from '../../logic/values/element.ts'
 import { contentNumber } from '../../wire/merge-records.ts'
+import type { EntryView } from '../../wire/stamped-state.ts'
 import { checkedName, entryKey } from '../topic/snapshot.ts'
-import { shiftExcess, type TopicState } from '../topic/state.ts'
+import { DEFAULT_LIMITS, shiftExcess, type TopicState } from '../topic/state.ts'
 import { type MergeContext, type Mergeable, StepBudget } from './context.ts'
 import { elementKey, Finder, NumberMap } from './vec.ts'
 
@@ -16,7 +19,7 @@ import { elementKey, Finder, NumberMap } from './vec.ts'
 export function mergeableTopic<T>(state: TopicState<T>): Mergeable<Uint8Array> {
   const finder = new Finder()
   return {
-    view: () => state.log.clone(),
+    view: () => viewOf(state.log.clone(), state.retention),
     encode: (bytes) => bytes,
     restamp: () => restamp(state),
     holds: (entries, table) => {
@@ -29,11 +32,43 @@ export function mergeableTopic<T>(state: TopicState<T>): Mergeable<Uint8Array> {
   }
 }
 
+/** An entry with a time has that time as its note. The note of the last entry also has the limits. */
+function viewOf(log: EntryLog, limits: RetentionLimits): EntryView<Uint8Array> {
+  return {
+    size: log.size,
+    columns: () => log.columns(),
+    mergeNote: (_, index) => {
+      const time = log.timeAt(log.start + index)
+      return time === undefined ? undefined : canonical(index === log.size - 1 ? [time, limits] : [time])
+    },
+  }
+}
+
+function readNote(note: Uint8Array | undefined): { readonly time?: number; readonly limits?: RetentionLimits } {
+  if (note === undefined) return {}
+  const [time = null, limits] = asArray(decodeCanonical(note), 'note', 1, 2)
+  return { time: countArgument('time').receive(time), ...(limits !== undefined && { limits: retentionArgument().receive(limits) }) }
+}
+
+/**
+ * Returns the limits after a merge. An unused topic takes the incoming ones. The default size, which a program that
+ * names none has set, must not cut what the incoming side has kept.
+ */
+function unitedLimits<T>({ isUnused, retention }: TopicState<T>, theirs: RetentionLimits): RetentionLimits {
+  if (isUnused) return theirs
+  return retention.every((limit, i) => limit === DEFAULT_LIMITS[i]) && theirs[1] > retention[1] ? theirs : retention
+}
+
 function* restamp<T>(state: TopicState<T>): Steps<void> {
   const [before, log, budget] = [state.log.clone(), new EntryLog(state.log.start), new StepBudget()]
   for (let position = before.start; position < before.end; position++) {
     const bytes = before.valueAt(position)
-    log.push(decodeCanonical(bytes), before.idAt(position), packContent(contentNumber(entryKey(before, position), bytes)))
+    log.push(
+      decodeCanonical(bytes),
+      before.idAt(position),
+      packContent(contentNumber(entryKey(before, position), bytes)),
+      before.timeAt(position),
+    )
     if (budget.isDue(bytes.length)) yield
   }
   state.log = log
@@ -44,12 +79,13 @@ function* appendNew<T>(state: TopicState<T>, records: Iterable<Uint8Array>, merg
   const { budget, table } = merge
   const [log, held] = [state.log.clone(), new NumberMap()]
   const { end } = log
+  let { retention } = state
   for (const ours = new LeafCursor(log.columns()); !ours.isDone; ours.next()) {
     held.set(ours.stamp, 0)
     if (budget.isDue()) yield
   }
   for (const record of records) {
-    for (const { stamp, key: id, value } of merge.read(record)) {
+    for (const { stamp, key: id, value, note } of merge.read(record)) {
       if (budget.isDue(value?.length)) yield
       const packed = elementKey(stamp, table)
       if (held.get(packed) !== undefined) continue
@@ -61,16 +97,17 @@ function* appendNew<T>(state: TopicState<T>, records: Iterable<Uint8Array>, merg
             if (id !== undefined) checkedName(id)
             const data = decodeCanonical(value)
             receiveElement(state.element, data, misfit)
-            return data
+            return { data, ...readNote(note) }
           })
       if (decoded === undefined) merge.drop(stamp)
-      else log.push(decoded.value, id, packed)
+      else log.push(decoded.value.data, id, packed, decoded.value.time)
+      if (decoded?.value.limits !== undefined) retention = unitedLimits(state, decoded.value.limits)
     }
   }
   const isChanged = log.end > end
-  for (let stamp = shiftExcess(log, state.retention); stamp !== undefined; stamp = shiftExcess(log, state.retention)) {
+  for (let stamp = shiftExcess(log, retention); stamp !== undefined; stamp = shiftExcess(log, retention)) {
     merge.drop(table.unpack(stamp))
     if (budget.isDue()) yield
   }
-  return { isChanged, commit: () => void (state.log = log) }
+  return { isChanged, commit: () => void Object.assign(state, { log, retention }) }
 }

@@ -2,7 +2,13 @@ import { type CanonicalValue, type Datum, isBytes } from '@mosaik/core'
 import type { SnapshotItem } from '@mosaik/raft'
 import { invalidDatum } from '../../logic/invalid.ts'
 import { keyText } from '../../logic/keys/key-text.ts'
-import { retentionArgument } from '../../logic/retention.ts'
+import {
+  type GivenRetention,
+  givenRetentionArgument,
+  mergedRetention,
+  retentionArgument,
+  type RetentionLimits,
+} from '../../logic/retention.ts'
 import { Stamper } from '../../logic/stamps/stamper.ts'
 import { EntryLog } from '../../logic/structures/entry-log.ts'
 import { type Argument, checkedArgument, countArgument, one, textArgument } from '../../logic/values/argument.ts'
@@ -10,9 +16,9 @@ import { elementOf } from '../../logic/values/element.ts'
 import { CommandScope } from '../command-scope.ts'
 import { createMachine } from '../machine.ts'
 import { mergeableTopic } from '../merge/topic.ts'
-import { customMethod, housekeepingMethod, type Method } from '../method.ts'
+import { atLevel, customMethod, extended, housekeepingMethod, type Method } from '../method.ts'
 import { leaseArgument } from '../time/timekeeper.ts'
-import type { CollectionMachine, MachineOptions } from '../types.ts'
+import type { CollectionCommand, CollectionMachine, MachineOptions } from '../types.ts'
 import { entryReceiver, entrySource, readSaved, topicSections } from './snapshot.ts'
 import { MAX_TOPIC_TEXT, NO_LIMITS, shiftExcess, TopicState } from './state.ts'
 
@@ -23,10 +29,16 @@ export function topicMachine<T>(options: MachineOptions, type?: Datum<T>): Colle
     while (state.log.start < position) stamper.drop(state.log.shift())
     scope.touch()
   })
-  return createMachine(options, {
+  const machine = createMachine(options, {
     kind: 'topic',
     state,
-    methods: { append: appendMethod(state, stamper, scope), ...cursorMethods(state, scope), restore: restoreMethod(state, stamper, scope) },
+    methods: {
+      append: appendMethod(state, stamper, scope),
+      ...cursorMethods(state, scope),
+      restore: restoreMethod(state, stamper, scope, false),
+      restoreWith: atLevel(2, restoreMethod(state, stamper, scope, true)),
+    },
+    preferredLevel: 2,
     result: state.element,
     schemaResults: [],
     stamper,
@@ -38,21 +50,37 @@ export function topicMachine<T>(options: MachineOptions, type?: Datum<T>): Colle
     scope,
     sections: topicSections(state),
   })
+  // Below level 2, an `append` sets all three limits. The sender repeats those that it omits, and cuts nothing by guessing.
+  const fallback = ({ method, args: [value, id, , given], sent }: CollectionCommand): CollectionCommand | undefined => {
+    if (method !== 'append') return undefined
+    const limits = mergedRetention(given as GivenRetention, state.hasCaughtUp ? state.limits : NO_LIMITS)
+    return { method, args: [value, id, limits], sent: sent && [...sent.slice(0, 3), limits] }
+  }
+  return Object.assign(machine, { fallback })
 }
 
 function appendMethod<T>(state: TopicState<T>, stamper: Stamper, scope: CommandScope): Method {
   const { element } = state
-  return customMethod([one('value', element), orNull(textArgument('id', MAX_TOPIC_TEXT)), retentionArgument()], (value, id, retention) => {
+  const append = (value: T, id: string | null, limits: RetentionLimits, given?: GivenRetention, time?: number): number => {
+    const retention = given === undefined ? limits : mergedRetention(given, state.limits)
     const { log } = state
     const key = id === null ? undefined : keyText(id)
     const existing = key === undefined ? undefined : log.positionOf(key)
     const result = existing ?? log.end
-    if (existing === undefined) log.push(element.dataOf(value), key, stamper.stamp(false))
+    if (existing === undefined) log.push(element.dataOf(value), key, stamper.stamp(false), time)
     state.retention = retention
     for (let stamp = shiftExcess(log, retention); stamp !== undefined; stamp = shiftExcess(log, retention)) stamper.drop(stamp)
     if (scope.hasReaders) scope.publish(() => ({ method: 'append', value: element.copy(value), id: id ?? undefined, result }))
     return result
-  })
+  }
+  const older = [one('value', element), orNull(textArgument('id', MAX_TOPIC_TEXT)), retentionArgument()] as const
+  return extended(
+    customMethod<[T, string | null, RetentionLimits, GivenRetention, number]>(
+      [...older, givenRetentionArgument(), countArgument('time')],
+      append,
+    ),
+    older.length,
+  )
 }
 
 function cursorMethods<T>(state: TopicState<T>, scope: CommandScope): Record<string, Method> {
@@ -108,18 +136,22 @@ function seek<T>(state: TopicState<T>, key: string, position: number | null): vo
 }
 
 /** The command of `mosaik restore`. It adds a batch of a snapshot's items, and with `isFirst` empties the topic first. */
-function restoreMethod<T>(state: TopicState<T>, stamper: Stamper, scope: CommandScope): Method {
+function restoreMethod<T>(state: TopicState<T>, stamper: Stamper, scope: CommandScope, isLevel2: boolean): Method {
   const isItem = (item: unknown): boolean => Array.isArray(item) && item.length === 2 && item.every(isBytes)
   const items = checkedArgument<readonly SnapshotItem[]>('items', 'a list of items', (data) => Array.isArray(data) && data.every(isItem))
   return customMethod([items, flagArgument('isFirst')], (batch, isFirst) => {
-    const { entries, cursors, head } = readSaved(batch, state.element)
+    const { entries, cursors, head } = readSaved(batch, state.element, isLevel2)
     const isEmpty = isFirst || state.log.size === 0
     const log = isEmpty ? new EntryLog(entries[0]?.position ?? head?.end ?? (isFirst ? 0 : state.log.end)) : state.log.clone()
-    entries.forEach(({ position, id, data }, offset) => {
+    entries.forEach(({ position, id, time, data }, offset) => {
       if (position !== log.end || (id !== undefined && log.positionOf(id) !== undefined))
         throw invalidDatum(`the saved entry ${position} does not continue the topic; stop its writers, and restore again`, position)
-      log.push(data, id, stamper.stamp(false, offset))
+      log.push(data, id, stamper.stamp(false, offset), time)
     })
+    if (isFirst && state.log.end > 0) {
+      state.lastRestore = scope.context.index
+      if (isLevel2) forgetPositions(state)
+    }
     if (isFirst) stamper.dropAll(state.log.columns())
     if (isEmpty) state.time.ages?.clear()
     state.log = log
@@ -128,6 +160,14 @@ function restoreMethod<T>(state: TopicState<T>, stamper: Stamper, scope: Command
     for (const [key, position] of cursors) if (state.hasRoomFor(key)) seek(state, key, position)
     scope.publish(() => ({ method: 'restore', result: undefined }))
   })
+}
+
+/** Records that the positions get other entries. A consumer's `from` could lie behind entries that it has never seen. */
+function forgetPositions<T>(state: TopicState<T>): void {
+  state.restoredAt = state.lastRestore
+  for (const [key, cursor] of state.cursors.clone().entries()) {
+    if (cursor.owner !== undefined) state.cursors.set(key, { ...cursor, owner: { ...cursor.owner, from: null } })
+  }
 }
 
 /** Makes an argument optional. It is sent as null if it is absent. */

@@ -15,13 +15,16 @@ import { MAX_TOPIC_TEXT, NO_LIMITS, type TopicCursor, type TopicState } from './
 // docs/protocol/topic.md describes the items of a topic's snapshot.
 
 const POSITION_BYTES = 8
-/** First byte of the keys of the two sections that `topicSections` returns. */
+/** In an entry's key, the byte between its position and its time. No id begins with it. */
+const TIME_MARK = Uint8Array.of(0)
+/** First byte of the keys of the cursors and of the head. */
 const CURSORS = 0x84
 const HEAD = 0x85
 
 export interface SavedEntry {
   readonly position: number
   readonly id: string | undefined
+  readonly time: number | undefined
   readonly data: CanonicalValue
 }
 
@@ -38,10 +41,19 @@ export interface SavedTopic {
   head: TopicHead | undefined
 }
 
-/** Returns the key of an entry's item: its position, followed by its id if it has one. */
+/** Returns the key of an entry's item: its position, followed by its time and its id if it has them. */
 export function entryKey(log: EntryLog, position: number): Uint8Array {
   const id = log.idAt(position)
-  return id === undefined ? indexKey(position) : Buffer.concat([indexKey(position), bytesOfKeyText(id)])
+  const time = log.timeAt(position)
+  const parts = [indexKey(position)]
+  if (time !== undefined) parts.push(TIME_MARK, indexKey(time))
+  if (id !== undefined) parts.push(bytesOfKeyText(id))
+  return Buffer.concat(parts)
+}
+
+/** Whether an item is an entry with a time, which members know from level 2 on. */
+export function isTimedEntry([key]: SnapshotItem): boolean {
+  return key[0] === 0 && key[POSITION_BYTES] === TIME_MARK[0]
 }
 
 export function entrySource(current: EntryLog): SnapshotSource {
@@ -72,9 +84,9 @@ export function entryReceiver<T>(
         count++
         const stamp = stamps.next(item)
         try {
-          const { position, id, data } = entryOf(item, state.element, misfit)
+          const { position, id, time, data } = entryOf(item, state.element, misfit, true)
           if (position !== log.end) log = new EntryLog(position)
-          if (id === undefined || log.positionOf(id) === undefined) log.push(data, id, stamp)
+          if (id === undefined || log.positionOf(id) === undefined) log.push(data, id, stamp, time)
         } catch {
           // The item is counted below, as one that the log lacks.
         }
@@ -87,7 +99,7 @@ export function entryReceiver<T>(
   }
 }
 
-/** Returns the sections for the cursors and the head. Committing the head leaves the log empty, at its final end. */
+/** Returns the sections for the cursors, the head and the last restore. Committing the head leaves the log empty, at its final end. */
 export function topicSections<T>(state: TopicState<T>): Section[] {
   return [
     treeSection(
@@ -97,22 +109,30 @@ export function topicSections<T>(state: TopicState<T>): Section[] {
       () => ({ add: cursorOf, commit: (tree) => void (state.cursors = tree) }),
     ),
     valueSection(
-      () => (state.log.end === 0 && state.retention === NO_LIMITS ? undefined : [state.log.end, state.retention]),
+      () => (state.isUnused ? undefined : [state.log.end, state.retention]),
       (data) => {
         const { end, retention } = data === undefined ? { end: 0, retention: NO_LIMITS } : headOf(data)
         state.log = new EntryLog(end)
         state.retention = retention
       },
     ),
+    valueSection(
+      () => (state.restoredAt === 0 ? undefined : state.restoredAt),
+      (data) => {
+        const index = countOf(data ?? 0)
+        if (index !== state.restoredAt) state.lastRestore = index
+        state.restoredAt = index
+      },
+    ),
   ]
 }
 
 /** Decodes the items of a backup. Throws if one is malformed. */
-export function readSaved<T>(items: readonly SnapshotItem[], element: Element<T>): SavedTopic {
+export function readSaved<T>(items: readonly SnapshotItem[], element: Element<T>, knowsTimes: boolean): SavedTopic {
   const saved: SavedTopic = { entries: [], cursors: [], head: undefined }
   for (const item of items) {
     const [key, value] = item
-    if (key[0] === 0) saved.entries.push(entryOf(item, element, () => {}))
+    if (key[0] === 0) saved.entries.push(entryOf(item, element, () => {}, knowsTimes))
     else if (key[0] === HEAD) saved.head = headOf(decodeCanonical(value))
     else if (key[0] === CURSORS) {
       const name = keyTextOfBytes(key.subarray(1))
@@ -128,13 +148,17 @@ export function checkedName(key: string): string {
   return key
 }
 
-function entryOf<T>([key, value]: SnapshotItem, element: Element<T>, misfit: ReportMisfit): SavedEntry {
+function entryOf<T>(item: SnapshotItem, element: Element<T>, misfit: ReportMisfit, knowsTimes: boolean): SavedEntry {
+  const [key, value] = item
   const position = firstIndex(key.subarray(0, POSITION_BYTES))
   if (key.length < POSITION_BYTES || !Number.isSafeInteger(position)) throw invalidDatum('the key of a topic entry is malformed', key)
-  const id = key.length === POSITION_BYTES ? undefined : checkedName(keyTextOfBytes(key.subarray(POSITION_BYTES)))
+  const isTimed = knowsTimes && isTimedEntry(item)
+  const idStart = isTimed ? 2 * POSITION_BYTES + 1 : POSITION_BYTES
+  const time = isTimed ? countOf(firstIndex(key.subarray(POSITION_BYTES + 1, idStart))) : undefined
+  const id = key.length === idStart ? undefined : checkedName(keyTextOfBytes(key.subarray(idStart)))
   const data = decodeCanonical(value)
   receiveElement(element, data, misfit)
-  return { position, id, data }
+  return { position, id, time, data }
 }
 
 function cursorOf(key: string, data: CanonicalValue): TopicCursor {

@@ -13,6 +13,8 @@ export const MAX_CURSORS = 10_000
 export const MAX_TOPIC_TEXT = 1_024
 /** The limits before the first append. A merge into such a topic must not remove what the other side has kept. */
 export const NO_LIMITS: RetentionLimits = [Infinity, Infinity, Infinity]
+/** The limits that apply until a program names others. */
+export const DEFAULT_LIMITS: RetentionLimits = [Infinity, 64 * 2 ** 20, Infinity]
 
 /** The consumer that claimed a cursor last. It is active only while its lease exists. */
 export interface CursorOwner {
@@ -36,6 +38,12 @@ export class TopicState<T> {
   /** The cursors, by the `keyText` of their names. */
   cursors: KeyTree<TopicCursor> = createKeyTree()
   retention: RetentionLimits = NO_LIMITS
+  /** Log index of the last `restoreWith` that replaced entries, or 0. */
+  restoredAt = 0
+  /** Like `restoredAt`, but it also counts each `restore` that this member has applied. It is not replicated. */
+  lastRestore = 0
+  /** Whether this member has caught up once, and thus knows the limits. It is not replicated. */
+  hasCaughtUp = false
   readonly time: Timekeeper
   readonly element: Element<T>
 
@@ -44,6 +52,16 @@ export class TopicState<T> {
     this.element = element
     const aging = { start: () => this.log.start, end: () => this.log.end, maxAge: () => this.retention[2], dropBefore }
     this.time = new Timekeeper({ aging })
+  }
+
+  /** Whether the topic has never had an entry or limits. */
+  get isUnused(): boolean {
+    return this.log.end === 0 && this.retention === NO_LIMITS
+  }
+
+  /** The limits that an `append` leaves in force where it names none. */
+  get limits(): RetentionLimits {
+    return this.isUnused ? DEFAULT_LIMITS : this.retention
   }
 
   /** Returns the active consumer of a cursor, if it has one. */
