@@ -27,6 +27,15 @@ groups:
       - record: mosaik:group:events
         expr: mosaik_collections_displaced_total or mosaik_collections_displaced
         labels: { event: displaced }
+      - record: mosaik:group:events
+        expr: mosaik_collections_jobs_failures_total or mosaik_collections_jobs_failures
+        labels: { event: job_failed }
+      - record: mosaik:group:events
+        expr: mosaik_collections_leases_lost_total or mosaik_collections_leases_lost
+        labels: { event: lease_lost }
+      - record: mosaik:group:events
+        expr: mosaik_collections_topic_skipped_total or mosaik_collections_topic_skipped
+        labels: { event: entry_skipped }
       # Events of the last 15 minutes, with names. The second term covers an event before the first scrape of a process.
       - record: mosaik:group:recent_events
         expr: |
@@ -119,6 +128,56 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} keeps receiving values of {{ $labels.name }} that do not fit its schema.'
           description: Complete or roll back the release, so that all nodes have the same definition. The log of the node gives the reason.
+
+      # Every replica reports the same jobs and cursors, so the next three rules fire once for all of them.
+      - alert: MosaikJobsFailed
+        expr: |
+          (
+            max by (network, group) (mosaik_collections_jobs{state="failed"}) > 0
+            or max by (network, group) (mosaik:group:recent_events{event="job_failed"})
+          ) * on (network, group) group_left (name, kind) mosaik:group:name
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: Jobs of {{ $labels.name }} have failed for good.
+          description: Run `mosaik jobs NAME ls failed` to see the errors. Correct the cause, then use `retry-all` or `remove-all failed`.
+
+      - alert: MosaikJobsWaiting
+        expr: |
+          (
+            max by (network, group) (mosaik_collections_jobs_oldest_waiting_seconds) > 900
+            unless on (network, group) mosaik_collections_jobs_paused == 1
+          ) * on (network, group) group_left (name, kind) mosaik:group:name
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: A job of {{ $labels.name }} has waited for {{ $value | humanizeDuration }}.
+          description: Start more workers, and check that their schema accepts the job. `mosaik jobs NAME status` shows the queue's limits.
+
+      - alert: MosaikCursorLagging
+        expr: |
+          (
+            max by (network, group, cursor) (mosaik_collections_topic_lag) > 1000
+          ) * on (network, group) group_left (name, kind) mosaik:group:name
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: The cursor {{ $labels.cursor }} of {{ $labels.name }} is {{ $value }} entries behind, and retention does not wait for it.
+          description: Run `mosaik topic NAME cursors` to find its consumer, and read that node's log. Delete the cursor if it is unused.
+
+      - alert: MosaikEntriesSkipped
+        expr: mosaik:group:recent_events{event="entry_skipped"}
+        labels: { severity: warning }
+        annotations:
+          summary: A consumer of {{ $labels.name }} on {{ $labels.instance }} has skipped entries after their last attempt.
+          description: The log of the node gives their positions and errors. Correct the cause, then seek back or append them again.
+
+      - alert: MosaikLeaseLost
+        expr: mosaik:group:recent_events{event="lease_lost"}
+        labels: { severity: warning }
+        annotations:
+          summary: A lease of {{ $labels.name }} was lost on {{ $labels.instance }}, so its locks, jobs or cursors passed to other nodes.
+          description: Look for a blocked event loop or a network outage on the node. Move blocking work into threads, or raise `leaseTimeout`.
 
       - alert: MosaikStreamDropsItems
         expr: |

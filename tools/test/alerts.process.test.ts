@@ -50,6 +50,11 @@ const CASES: Readonly<Record<string, Case>> = {
   MosaikLeaderUnstable: ofGroup('mosaik_groups_raft_leader_changes*', '0+1x120', '1x20 2+1x9 11x90'),
   MosaikCommitsSlow: { ...ofGroup('', '0+90x120', '0+100x120'), series: `mosaik_groups_raft_commit_seconds_bucket{${GROUP},le="0.5"}` },
   MosaikSchemaMismatch: steady(`mosaik_collections_misfits*{${GROUP},store="c"}`, 'invoices'),
+  MosaikJobsFailed: { ...ofGroup('', '0x50 1x70', '0x20 1 1 0x90'), series: `mosaik_collections_jobs{${GROUP},state="failed"}` },
+  MosaikJobsWaiting: ofGroup('mosaik_collections_jobs_oldest_waiting_seconds', '0+60x120', '0+60x14 0x100'),
+  MosaikCursorLagging: { ...ofGroup('', '0+100x120', '5x20 90000x5 5x90'), series: `mosaik_collections_topic_lag{${GROUP},cursor="c"}` },
+  MosaikEntriesSkipped: once('mosaik_collections_topic_skipped*'),
+  MosaikLeaseLost: once('mosaik_collections_leases_lost*'),
   MosaikStreamDropsItems: steady(`mosaik_streams_producer_items_dropped*{${NETWORK},stream="s"}`, 'orders'),
   MosaikStreamSkipsItems: steady(`mosaik_streams_consumer_items_invalid*{${NETWORK},stream="s"}`, 'orders'),
   MosaikConnectionsRefused: steady(`mosaik_network_connections_refused*{${NETWORK},reason="secret"}`, 'shop'),
@@ -112,6 +117,16 @@ describe.runIf(canRun('alert rules', missingPromtool))('alert rules', () => {
     const samples = { ...BACKGROUND, [`mosaik_groups_raft_term{${GROUP}}`]: term, [`mosaik_groups_raft_diverged*{${GROUP}}`]: diverged }
     const checks = [fired('50m', '30m'), fired('60m', '30s', ['MosaikMemberDiverged', 'invoices']), fired('90m', '15m')]
     expect(problemsOf(inBothTexts(samples, ...checks))).toBeUndefined()
+  })
+
+  it('a failed job fires although retention has removed it, and the waiting jobs of a paused queue do not', () => {
+    const samples = {
+      ...BACKGROUND,
+      [`mosaik_collections_jobs_failures*{${GROUP}}`]: '0x50 1x70',
+      [`mosaik_collections_jobs_oldest_waiting_seconds{${GROUP}}`]: '0+60x120',
+      [`mosaik_collections_jobs_paused{${GROUP}}`]: '1x120',
+    }
+    expect(problemsOf(inBothTexts(samples, fired('60m', '1h', ['MosaikJobsFailed', 'invoices'])))).toBeUndefined()
   })
 
   it('an old event does not fire again after scrapes have failed', () => {

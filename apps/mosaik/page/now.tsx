@@ -36,7 +36,7 @@ export function Notices({ notices }: Pick<PageState, 'notices'>): VNode {
     <section class="card notices" aria-live="polite">
       <h2>Needs attention</h2>
       {notices.length === 0 && (
-        <p class="well">Nothing. Every group may lose a member, no stream loses items, and no function is failing.</p>
+        <p class="well">Nothing. Every group may lose a member, no stream loses items, no function is failing, and no job has failed.</p>
       )}
       <ul>
         {notices.map(({ severity, about, title, text }) => (

@@ -1,9 +1,9 @@
 import type { VNode } from 'preact'
 import { useState } from 'preact/hooks'
-import { activityOf, displacedLines } from '../../src/monitor/collections.ts'
+import { activityOf, displacedLines, queueFacts } from '../../src/monitor/collections.ts'
 import type { CollectionState } from '../../src/monitor/index.ts'
 import type { PageState } from '../../src/ui/types.ts'
-import { formatCount, plural } from '../../src/terminal/units.ts'
+import { formatCount, formatDate, plural } from '../../src/terminal/units.ts'
 import { DetailsLink, displayName, HEALTH, StatusLabel } from '../parts.tsx'
 import { FactList, Sheet } from './sheet.tsx'
 import { CursorTable, LockTable } from './coordination.tsx'
@@ -30,6 +30,8 @@ export function CollectionDetails({ collection, page }: CollectionProps): VNode 
           Entries: formatCount(size),
           Positions: topic && topic.end > topic.start ? `${topic.start} to ${topic.end - 1}` : undefined,
           Activity: activityOf(collection) || undefined,
+          'Last append': formatDate(topic?.appendedAt),
+          ...queueFacts(collection.details),
           Copies: (
             <DetailsLink kind="group" id={group}>
               {replicas.length === 1 ? 'on one node' : `on ${replicas.length} nodes`}

@@ -1,8 +1,8 @@
 import type { VNode } from 'preact'
 import { useState } from 'preact/hooks'
 import { JOB_STATE_ORDER } from '../../src/monitor/collections.ts'
-import { formatCount } from '../../src/terminal/units.ts'
-import type { JobEdit, JobRow, JobRows, PageState } from '../../src/ui/types.ts'
+import { formatCount, formatDate, plural } from '../../src/terminal/units.ts'
+import type { JobEdit, JobRow, JobRows, PageState, QueueEdit } from '../../src/ui/types.ts'
 import { inlineText, pretty } from '../json.ts'
 import { post, useDebounced, useLive } from '../live.ts'
 import { NodeLink } from './coordination.tsx'
@@ -52,6 +52,15 @@ export function Jobs({ group, page, first }: JobsProps): VNode {
           onInput={(event) => setFind(event.currentTarget.value)}
         />
       </div>
+      {page.canWrite && value !== undefined && (
+        <QueueActions
+          key={state}
+          group={group}
+          state={state}
+          count={jobs.some(({ id }) => id === opened) ? 0 : total}
+          isPaused={value.isPaused}
+        />
+      )}
       {contact === 'refused' && (
         <p class="empty bad" role="alert">
           {message}
@@ -100,6 +109,60 @@ export function Jobs({ group, page, first }: JobsProps): VNode {
   )
 }
 
+interface QueueActionsProps extends Omit<QueueEdit, 'action'> {
+  /** Number of jobs in the displayed state. It is 0 while one job is open, so that its buttons cannot be mistaken. */
+  readonly count: number
+  readonly isPaused: boolean
+}
+
+/** The actions on a whole queue. Removing cannot be undone, so it takes a second click. */
+function QueueActions({ group, state, count, isPaused }: QueueActionsProps): VNode {
+  const [problem, setProblem] = useState('')
+  const [step, setStep] = useState<'idle' | 'asking' | 'sending'>('idle')
+  const change = (action: QueueEdit['action']): void => {
+    setProblem('')
+    setStep('sending')
+    void post('api/queue', { group, action, state } satisfies QueueEdit)
+      .catch((cause: Error) => setProblem(cause.message))
+      .then(() => setStep('idle'))
+  }
+  if (step === 'asking' && count > 0)
+    return (
+      <div class="tools" key="asking">
+        <span>Remove {plural(count, `${state} job`)} for good?</span>
+        <button onClick={() => setStep('idle')}>Keep</button>
+        <button class="bad" onClick={() => change('removeAll')}>
+          Yes, remove
+        </button>
+      </div>
+    )
+  const isBusy = step === 'sending'
+  return (
+    <>
+      <div class="tools">
+        <button disabled={isBusy} onClick={() => change(isPaused ? 'resume' : 'pause')}>
+          {isPaused ? 'Resume' : 'Pause'}
+        </button>
+        {count > 0 && state === 'failed' && (
+          <button disabled={isBusy} onClick={() => change('retryAll')}>
+            Retry all
+          </button>
+        )}
+        {count > 0 && state !== 'active' && (
+          <button class="bad" disabled={isBusy} onClick={() => setStep('asking')}>
+            Remove all
+          </button>
+        )}
+      </div>
+      {problem !== '' && (
+        <p class="empty bad" role="alert">
+          {problem}
+        </p>
+      )}
+    </>
+  )
+}
+
 function Job({ group, page, job }: Omit<JobsProps, 'first'> & { readonly job: JobRow }): VNode {
   const { id, state, attempt, worker, progress, error, data, result } = job
   const [problem, setProblem] = useState('')
@@ -116,11 +179,15 @@ function Job({ group, page, job }: Omit<JobsProps, 'first'> & { readonly job: Jo
           Attempt: attempt === 0 ? undefined : attempt,
           Worker: worker && <NodeLink page={page} peer={worker} />,
           Progress: progress,
+          Added: formatDate(job.addedAt),
+          Started: formatDate(job.startedAt),
+          Finished: formatDate(job.finishedAt),
           Error: error,
           Result: result && inlineText(result),
         }}
       />
       <pre>{pretty(data)}</pre>
+      {job.stack !== undefined && <pre class="stack">{job.stack}</pre>}
       {problem !== '' && (
         <p class="bad" role="alert">
           {problem}

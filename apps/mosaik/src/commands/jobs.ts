@@ -1,16 +1,19 @@
 import { InvalidArgumentError, Option, type ProgramCommand, wholeNumber } from '@mosaik/cli'
 import { type JobInfo, type JobState, MosaikError, type WorkQueueWriter } from '@mosaik/node'
-import { nodeName } from '../data/collections/details.ts'
+import { allDetailsOf, nodeName } from '../data/collections/details.ts'
 import { displayText, toJson, valueOf } from '../data/values.ts'
-import { JOB_STATE_ORDER } from '../monitor/collections.ts'
+import { JOB_STATE_ORDER, queueFacts } from '../monitor/collections.ts'
 import { sanitize } from '../terminal/text.ts'
-import { formatCount, plural } from '../terminal/units.ts'
+import { formatCount, formatDate, plural } from '../terminal/units.ts'
 import { actionCommand, type ActionFlags, type ActionRun, durationFlag, quoted } from './actions.ts'
 
 interface Flags {
   readonly id?: string
   readonly priority?: number
   readonly delay?: number
+  readonly at?: Date
+  /** A date, or an age in ms. */
+  readonly finishedBefore?: Date | number
   readonly key?: string
   readonly attempts?: number
   readonly limit?: number
@@ -26,42 +29,83 @@ export const jobs: ProgramCommand<ActionFlags & Flags> = actionCommand<Queue, Fl
     new Option('--id <text>', 'id of the new job; nothing is added while the queue has a job with this id'),
     new Option('--priority <number>', 'priority of the new job; higher ones start first').argParser(priorityFlag),
     new Option('--delay <time>', 'time before the new job may start, like 10s or 2h').argParser(durationFlag),
+    new Option('--at <date>', 'date before which the new job does not start, like 2031-05-04T07:00Z').argParser(dateFlag),
     new Option('--key <text>', 'key of the new job; jobs with the same key run one at a time'),
     new Option('--attempts <number>', "how often the new job may start; default: as in the queue's definition").argParser(wholeNumber(1)),
     new Option('--limit <number>', 'maximum number of jobs to list').argParser(wholeNumber(1)),
+    new Option('--finished-before <time>', 'only jobs that finished before this date, or longer ago than a time like 7d').argParser(
+      (text) => (/^\d{4}-/.test(text) ? dateFlag(text) : durationFlag(text)),
+    ),
   ],
   actions: {
     counts: { usage: '', run: showCounts },
+    status: { usage: '', run: showStatus },
     ls: { usage: '[STATE]', flags: ['limit'], run: listJobs },
     get: { usage: 'ID', run: showJob },
-    add: { usage: 'DATA', flags: ['id', 'priority', 'delay', 'key', 'attempts'], run: addJob },
+    add: { usage: 'DATA', flags: ['id', 'priority', 'delay', 'at', 'key', 'attempts'], run: addJob },
     retry: { usage: 'ID…', run: (run) => changeJobs(run, 'retry') },
     remove: { usage: 'ID…', run: (run) => changeJobs(run, 'remove') },
+    'retry-all': { usage: '', flags: ['finishedBefore'], run: retryAll },
+    'remove-all': { usage: 'STATE', flags: ['finishedBefore'], run: removeAll },
+    pause: { usage: '', run: (run) => setPaused(run, true) },
+    resume: { usage: '', run: (run) => setPaused(run, false) },
     schedules: { usage: '', run: listSchedules },
   },
 })
 
-function showCounts({ handle: { counts }, output, screen }: JobsRun): void {
+function showCounts({ handle: { counts, isPaused }, output, screen }: JobsRun): void {
   output.value(counts)
   screen.table(
     [{ title: 'STATE' }, { title: 'JOBS', align: 'right' }],
     JOB_STATE_ORDER.map((state) => [state, formatCount(counts[state])]),
   )
+  if (isPaused) screen.note('the queue is paused; the action resume lets jobs start again')
+}
+
+function showStatus({ handle, client, output, screen }: JobsRun): void {
+  const details = allDetailsOf(client, handle)
+  output.value({ ...details.queue })
+  for (const [name, text = 'none'] of Object.entries<string | undefined>({
+    Paused: handle.isPaused ? 'yes' : 'no',
+    ...queueFacts(details),
+  }))
+    screen.line(`${screen.paint('gray', name.toLowerCase().padEnd(15))}${text}`)
+}
+
+function stateOf(word: string): JobState {
+  const state = JOB_STATE_ORDER.find((each) => each === word)
+  if (state !== undefined) return state
+  throw new MosaikError('ERR_INVALID_OPTION', `${quoted(word)} is not a state of a job; give one of ${JOB_STATE_ORDER.join(', ')}`)
 }
 
 function listJobs({ handle, client, options, output, screen }: JobsRun): void {
-  const [state] = options.words as readonly JobState[]
-  if (state !== undefined && !JOB_STATE_ORDER.includes(state))
-    throw new MosaikError('ERR_INVALID_OPTION', `${quoted(state)} is not a state of a job; give one of ${JOB_STATE_ORDER.join(', ')}`)
+  const [state] = options.words.map(stateOf)
   const rows: string[][] = []
   for (const job of Iterator.from(handle.jobs(state)).take(options.limit ?? Infinity)) {
     const { id, attempt, worker, data, error = '' } = job
     if (output.isJson) output.value(plain(job))
-    else rows.push([id, job.state, String(attempt), nodeName(client, worker), displayText(data), error].map(sanitize))
+    else
+      rows.push(
+        [
+          id,
+          job.state,
+          String(attempt),
+          formatDate(job.finishedAt ?? job.startedAt ?? job.addedAt) ?? '',
+          nodeName(client, worker),
+          displayText(data),
+          error,
+        ].map(sanitize),
+      )
   }
   const flexible = (title: string) => ({ title, min: 12 })
   screen.table(
-    [{ title: 'ID' }, { title: 'STATE' }, { title: 'ATTEMPT', align: 'right' }, ...['WORKER', 'DATA', 'ERROR'].map(flexible)],
+    [
+      { title: 'ID' },
+      { title: 'STATE' },
+      { title: 'ATTEMPT', align: 'right' },
+      { title: 'TIME' },
+      ...['WORKER', 'DATA', 'ERROR'].map(flexible),
+    ],
     rows,
   )
 }
@@ -72,13 +116,16 @@ function showJob({ handle, options, output, screen }: JobsRun): void {
   if (job === undefined)
     throw new MosaikError('ERR_NOT_FOUND', `there is no job ${quoted(id)} in ${quoted(options.name)}; the action ls lists its jobs`)
   output.value(plain(job))
-  for (const [field, value] of Object.entries(job))
-    if (value !== undefined) screen.line(`${screen.paint('gray', field.padEnd(9))}${sanitize(displayText(value))}`)
+  const { stack, addedAt, startedAt, finishedAt, ...fields } = job
+  const times = { addedAt: formatDate(addedAt), startedAt: formatDate(startedAt), finishedAt: formatDate(finishedAt) }
+  const show = (field: string, text: string): void => screen.line(`${screen.paint('gray', field.padEnd(11))}${sanitize(text)}`)
+  for (const [field, value] of Object.entries({ ...fields, ...times })) if (value !== undefined) show(field, displayText(value))
+  stack?.split('\n').forEach((line, i) => show(i === 0 ? 'stack' : '', line))
 }
 
 async function addJob({ handle, options, output, screen, signal }: JobsRun): Promise<void> {
-  const { id, priority, delay, key, attempts, words } = options
-  const given = Object.fromEntries(Object.entries({ id, priority, delay, key, attempts }).filter(([, value]) => value !== undefined))
+  const { id, priority, delay, at, key, attempts, words } = options
+  const given = Object.fromEntries(Object.entries({ id, priority, delay, at, key, attempts }).filter(([, value]) => value !== undefined))
   const samples = Iterator.from(handle.jobs()).map(({ data }) => data)
   const added = await handle.add(valueOf(words[0] ?? '', samples), { ...given, signal })
   output.value({ id: added.id, isAdded: added.result })
@@ -96,6 +143,34 @@ async function changeJobs({ handle, options, output, screen, signal }: JobsRun, 
   if (unchanged.length === 0) return
   const what = action === 'retry' ? 'failed job' : 'job'
   throw new MosaikError('ERR_NOT_FOUND', `there is no ${what} ${unchanged.map(quoted).join(', ')} in ${quoted(options.name)}`)
+}
+
+async function retryAll(run: JobsRun): Promise<void> {
+  const { result: retried } = await run.handle.retryAll(bulkOptions(run))
+  run.output.value({ retried })
+  run.screen.line(`retried ${plural(retried, 'job')}`)
+}
+
+async function removeAll(run: JobsRun): Promise<void> {
+  const { result: removed } = await run.handle.removeAll({ state: stateOf(run.options.words[0] ?? ''), ...bulkOptions(run) })
+  run.output.value({ removed })
+  run.screen.line(`removed ${plural(removed, 'job')}`)
+}
+
+function bulkOptions({ client, options: { finishedBefore: given }, signal }: JobsRun): {
+  finishedBefore?: Date | number
+  signal: AbortSignal
+} {
+  if (given === undefined) return { signal }
+  const now = client.network.discovery.endpoint.clock.now()
+  return { finishedBefore: typeof given === 'number' ? Math.max(0, Math.floor(now - given)) : given, signal }
+}
+
+async function setPaused({ handle, output, screen, signal }: JobsRun, isPaused: boolean): Promise<void> {
+  const { result: isChanged } = await handle[isPaused ? 'pause' : 'resume']({ signal })
+  output.value({ isPaused, isChanged })
+  if (isPaused) screen.line(isChanged ? 'paused; active jobs finish, and no others start' : 'the queue was already paused')
+  else screen.line(isChanged ? 'resumed' : 'the queue was not paused')
 }
 
 function listSchedules({ handle, output, screen }: JobsRun): void {
@@ -119,4 +194,11 @@ function plain({ data, result, ...job }: JobInfo<unknown, unknown>): object {
 function priorityFlag(text: string): number {
   if (text.trim() === '' || !Number.isFinite(Number(text))) throw new InvalidArgumentError('give a number')
   return Number(text)
+}
+
+/** Parses ISO 8601. `Date` alone would also accept "7", and turn 30 February into a day in March. */
+function dateFlag(text: string): Date {
+  const day = /^\d{4}-\d\d-\d\d(?=T|$)/.exec(text)?.[0] ?? ''
+  if (formatDate(Date.parse(day))?.startsWith(day) === true && !Number.isNaN(Date.parse(text))) return new Date(text)
+  throw new InvalidArgumentError('give a date in ISO 8601, like 2031-05-04 or 2031-05-04T07:00+02:00')
 }

@@ -5,7 +5,7 @@ import { allDetailsOf, nodeName } from '../data/collections/details.ts'
 import { displayText, toJson, valueOf } from '../data/values.ts'
 import { suggestNames } from '../terminal/suggestions.ts'
 import { sanitize } from '../terminal/text.ts'
-import { formatCount, plural } from '../terminal/units.ts'
+import { formatCount, formatDate, plural } from '../terminal/units.ts'
 import { actionCommand, type ActionFlags, type ActionRun, quoted } from './actions.ts'
 import { inputValues } from './pub.ts'
 
@@ -55,10 +55,15 @@ async function read({ handle, options, output, screen, signal, logger }: TopicRu
   const from = positionOf(options.from ?? 'start', handle)
   if (options.follow !== true && from >= handle.end) return
   let left = options.limit ?? Infinity
-  for await (const { position, value, missed } of handle.read({ from, signal, ...(options.follow !== true && { to: handle.end }) })) {
+  for await (const { position, value, missed, appendedAt } of handle.read({
+    from,
+    signal,
+    ...(options.follow !== true && { to: handle.end }),
+  })) {
     if (missed > 0) logger.warn('the topic no longer keeps %s before position %d', plural(missed, 'entry', 'entries'), position)
-    output.value({ position, value: toJson(value), missed })
-    screen.line(`${screen.paint('gray', String(position))}  ${sanitize(displayText(value))}`)
+    output.value({ position, value: toJson(value), missed, appendedAt })
+    const label = `${position}  ${formatDate(appendedAt) ?? ''}`.trim()
+    screen.line(`${screen.paint('gray', label)}  ${sanitize(displayText(value))}`)
     if (--left === 0) return
     if (process.stdout.writableNeedDrain) await once(process.stdout, 'drain', { signal })
   }

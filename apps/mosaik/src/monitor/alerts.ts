@@ -3,7 +3,7 @@ import { formatBytes, formatCount, formatDuration, formatList, plural } from '..
 import { groupAdvice } from './advice.ts'
 import { functionTitle, isInTrouble } from './functions.ts'
 import { isDropping } from './streams.ts'
-import type { FunctionState, GroupState, MemberState, NodeState, Overview, StreamEdge, StreamState } from './types.ts'
+import type { CollectionState, FunctionState, GroupState, MemberState, NodeState, Overview, StreamEdge, StreamState } from './types.ts'
 
 /**
  * A problem that an operator should know about. `title` and `text` may contain names that users chose, so treat them as
@@ -14,7 +14,7 @@ export interface Alert {
    * `critical` means that something does not work. `warning` means that it works, but the next failure will stop it.
    */
   readonly severity: 'critical' | 'warning'
-  readonly about: { readonly kind: 'node' | 'group' | 'stream' | 'function'; readonly id: string }
+  readonly about: { readonly kind: 'node' | 'group' | 'stream' | 'function' | 'collection'; readonly id: string }
   readonly title: string
   /** The cause and the remedy. */
   readonly text: string
@@ -31,6 +31,8 @@ const ADVICE = 2
 const FULL = 0.5
 /** Maximum number of functions that get an alert. The list of functions shows all that need attention first. */
 const FUNCTIONS_NAMED = 10
+/** Maximum number of queues that get an alert, those with the most failed jobs first. */
+const QUEUES_NAMED = 10
 
 /** Returns the alerts at `now` (ms since the epoch), the most severe first. */
 export function listAlerts(overview: Overview, now: number): readonly Alert[] {
@@ -42,6 +44,7 @@ export function listAlerts(overview: Overview, now: number): readonly Alert[] {
     ...overview.streams.filter(isDropping).map((stream) => streamAlert(stream)),
     ...overview.functions.filter(isInTrouble).slice(0, FUNCTIONS_NAMED).map(functionAlert),
     ...nodeAlerts(gone, overview.groups, now),
+    ...failedJobAlerts(overview.collections),
   ]
   return alerts.toSorted((a, b) => Number(b.severity === 'critical') - Number(a.severity === 'critical'))
 }
@@ -117,6 +120,17 @@ function functionAlert(state: FunctionState): Alert {
   return { severity, about, title, text: `Most of them end with ${code}. ${CALL_ADVICE[code] ?? ''}`.trim() }
 }
 
+function failedJobAlerts(collections: readonly CollectionState[]): readonly Alert[] {
+  const failedIn = ({ details }: CollectionState): number => details?.jobs?.failed ?? 0
+  const queues = collections.filter((each) => failedIn(each) > 0).toSorted((a, b) => failedIn(b) - failedIn(a))
+  return queues.slice(0, QUEUES_NAMED).map((queue) => ({
+    severity: 'warning',
+    about: { kind: 'collection', id: queue.group },
+    title: `${titleOf(queue)} has ${plural(failedIn(queue), 'failed job')}`,
+    text: "Failed jobs do not run again, and count towards the queue's capacity. Read their errors, then retry or remove them.",
+  }))
+}
+
 function nodeAlerts(gone: readonly NodeState[], groups: readonly GroupState[], now: number): readonly Alert[] {
   const [first, ...others] = gone.toSorted((a, b) => (a.unreachableSince ?? now) - (b.unreachableSince ?? now))
   if (first === undefined) return []
@@ -134,6 +148,6 @@ function nodeAlerts(gone: readonly NodeState[], groups: readonly GroupState[], n
   })
 }
 
-function titleOf({ name, id }: Pick<GroupState | StreamState, 'name' | 'id'>): string {
+function titleOf({ name, id }: Pick<GroupState | StreamState | CollectionState, 'name' | 'id'>): string {
   return name ?? shortId(id)
 }

@@ -1,6 +1,6 @@
 import type { GroupId, PeerId } from '@mosaik/core'
 import type { CollectionReport } from '@mosaik/inspect'
-import { formatCount, plural } from '../terminal/units.ts'
+import { formatCount, formatDate, formatDuration, plural } from '../terminal/units.ts'
 import { getOrCreateList } from './groups.ts'
 import { byName, type NameOf, type ObservedNode } from './observed-node.ts'
 import type { CollectionState, GroupState, ReplicaState } from './types.ts'
@@ -77,12 +77,24 @@ function byProgress({ report: a }: Replica, { report: b }: Replica): number {
 }
 
 /** Summarizes what goes on in Locks, a WorkQueue or a Topic, such as `3 waiting, 1 failed`. Empty for other kinds. */
-export function activityOf({ details: { locks, jobs, topic } = {} }: CollectionState): string {
+export function activityOf({ details: { locks, jobs, queue, topic } = {} }: CollectionState): string {
   if (locks !== undefined) return `${formatCount(locks.holding)} holding, ${formatCount(locks.waiting)} waiting`
   if (topic !== undefined) return plural(topic.cursorCount, 'cursor') + (topic.cursorCount > 0 ? `, lag ${formatCount(topic.maxLag)}` : '')
   if (jobs === undefined) return ''
   const open = JOB_STATE_ORDER.filter((state) => state !== 'completed' && jobs[state] > 0)
-  return open.map((state) => `${formatCount(jobs[state])} ${state}`).join(', ') || 'idle'
+  const parts = open.map((state) => `${formatCount(jobs[state])} ${state}`)
+  return (queue?.isPaused === true ? ['paused', ...parts] : parts).join(', ') || 'idle'
+}
+
+/** Describes the limits and the oldest waiting job of a WorkQueue. A fact that does not apply is undefined. */
+export function queueFacts({ queue }: CollectionState['details'] = {}): Readonly<Record<string, string | undefined>> {
+  const { concurrency, rateLimit, waitingSince } = queue ?? {}
+  const period = (ms: number): string => (ms % 1_000 === 0 ? formatDuration(ms) : `${formatCount(ms)} ms`)
+  return {
+    Concurrency: concurrency === undefined ? undefined : `${plural(concurrency, 'job')} at a time`,
+    'Rate limit': rateLimit && `${plural(rateLimit.max, 'start')} per ${period(rateLimit.per)}`,
+    'Waiting since': formatDate(waitingSince),
+  }
 }
 
 /** Describes the latest values that a collection lost in merge conflicts, one line each. */

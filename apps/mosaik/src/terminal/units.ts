@@ -40,6 +40,11 @@ export function timeOfDay(at: number): string {
   return new Date(at).toTimeString().slice(0, 8)
 }
 
+/** Formats a timestamp in ISO 8601, such as `2031-05-04T14:03:59Z`. Returns undefined if there is no valid one. */
+export function formatDate(at: number | undefined): string | undefined {
+  return (new Date(at ?? Number.NaN).toJSON() as string | null)?.replace(/\.\d+/, '')
+}
+
 const NAMED = 4
 
 /** Joins the first four names, followed by the number of remaining ones. */

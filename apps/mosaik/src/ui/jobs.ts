@@ -1,10 +1,10 @@
-/** Lists, retries and removes the jobs of a WorkQueue for the page. */
+/** Lists and changes the jobs of a WorkQueue for the page. */
 import { type JobInfo, MosaikError, type WorkQueueWriter } from '@mosaik/node'
 import { toJson } from '../data/values.ts'
 import { JOB_STATE_ORDER } from '../monitor/collections.ts'
 import type { CachedCollection } from './collection-cache.ts'
 import { queryOf, truncated } from './rows.ts'
-import type { JobEdit, JobRow, JobRows } from './types.ts'
+import type { JobEdit, JobRow, JobRows, QueueEdit } from './types.ts'
 
 type Queue = WorkQueueWriter<unknown, unknown>
 
@@ -19,7 +19,7 @@ export function jobRows(queue: Queue, query: URLSearchParams): JobRows {
   const state = JOB_STATE_ORDER.find((each) => each === query.get('state'))
   const id = query.get('id') ?? ''
   const jobs = id === '' ? [...Iterator.from(queue.jobs(state)).take(queryOf(query).limit)] : [queue.get(id) ?? []].flat()
-  return { counts: queue.counts, jobs: jobs.map(rowOf), isOnline: queue.isOnline }
+  return { counts: queue.counts, jobs: jobs.map(rowOf), isPaused: queue.isPaused, isOnline: queue.isOnline }
 }
 
 function rowOf({ data, result, ...job }: JobInfo<unknown, unknown>): JobRow {
@@ -47,4 +47,19 @@ export async function changeJob(queue: Queue, { action, id, state }: JobEdit): P
   const now = queue.get(id)?.state
   const why = now === undefined ? 'is no longer in the queue' : now === state ? 'has not failed' : `is now ${now}`
   throw new MosaikError('ERR_SUPERSEDED', `the job ${why}; nothing was changed`)
+}
+
+/** Validates the body of a request to change a whole queue. Throws `ERR_INVALID_OPTION`. */
+export function queueChangeIn(body: unknown): QueueEdit {
+  const { group, action, state } = (body ?? {}) as QueueEdit
+  const actions = ['pause', 'resume', 'retryAll', 'removeAll']
+  if (typeof group === 'string' && actions.includes(action) && JOB_STATE_ORDER.includes(state)) return { group, action, state }
+  throw new MosaikError(
+    'ERR_INVALID_OPTION',
+    `a change of a queue must have the form {"group": id, "action": one of ${actions.join(', ')}, "state": the displayed state}`,
+  )
+}
+
+export async function changeQueue(queue: Queue, { action, state }: QueueEdit): Promise<void> {
+  await (action === 'removeAll' ? queue.removeAll({ state }) : queue[action]())
 }

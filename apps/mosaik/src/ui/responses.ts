@@ -4,7 +4,7 @@ import type { Overview } from '../monitor/index.ts'
 import { type CollectionCache, withAdapter } from './collection-cache.ts'
 import { editIn, writeEdit } from './edit.ts'
 import { type PageEvent, watchValues } from './events.ts'
-import { changeJob, jobChangeIn, jobRows, queueOf } from './jobs.ts'
+import { changeJob, changeQueue, jobChangeIn, jobRows, queueChangeIn, queueOf } from './jobs.ts'
 import { pageStateOf } from './page-state.ts'
 import { peek } from './peek.ts'
 import type { ApiHandlers } from './routes.ts'
@@ -83,6 +83,11 @@ export function networkHandlers({ network, overview, cache }: NetworkSource): Pi
         const { group, ...edit } = editIn(body)
         using lent = await cache.acquire(group)
         return await writeEdit(withAdapter(lent.collection), edit)
+      },
+      async queue(body) {
+        const change = queueChangeIn(body)
+        using lent = await cache.acquire(change.group)
+        await changeQueue(queueOf(lent.collection), change)
       },
       async job(body) {
         const change = jobChangeIn(body)

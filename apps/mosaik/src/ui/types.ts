@@ -86,12 +86,17 @@ export interface JobRow {
   readonly progress?: number
   readonly result?: string
   readonly error?: string
+  readonly stack?: string
+  readonly addedAt?: number
+  readonly startedAt?: number
+  readonly finishedAt?: number
 }
 
 /** The jobs of a WorkQueue that a browser window displays. */
 export interface JobRows {
   readonly counts: JobCounts
   readonly jobs: readonly JobRow[]
+  readonly isPaused: boolean
   /** Whether the queue is online. If not, the jobs are the last known state. */
   readonly isOnline: boolean
 }
@@ -102,5 +107,13 @@ export interface JobEdit {
   readonly action: 'retry' | 'remove'
   readonly id: string
   /** The state in which the page displayed the job. */
+  readonly state: keyof JobCounts
+}
+
+/** The page's request to change a whole queue. */
+export interface QueueEdit {
+  readonly group: string
+  readonly action: 'pause' | 'resume' | 'retryAll' | 'removeAll'
+  /** The state whose jobs the page displayed. `removeAll` removes the jobs in it. */
   readonly state: keyof JobCounts
 }

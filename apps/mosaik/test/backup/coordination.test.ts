@@ -1,3 +1,4 @@
+import { readFileSync } from 'node:fs'
 import { buffer } from 'node:stream/consumers'
 import { gunzipSync } from 'node:zlib'
 import { type Codec, deriveId, sleep } from '@mosaik/core'
@@ -42,6 +43,51 @@ it('restores jobs, schedules, positions and cursors into a program that has just
     await expect(restore(file, { replace: false })).rejects.toThrow(/jobs mails: .*--replace[^]*topic orders: .*--replace/)
     await restore(file)
     expect([[...mails.jobs()], [...mails.schedules.keys()], orders.end]).toEqual([jobs, ['digest'], 4])
+  })
+})
+
+it('restores times, stacks, a pause and limits, before a running worker can start a job', () =>
+  inWorld(async ({ node, save, restore, world }) => {
+    const stateOf = async ({ collections }: Awaited<ReturnType<typeof node>>): Promise<unknown[]> => {
+      const state: unknown[] = [...collections.writer(Mails).jobs(), ...collections.describe().map(({ details }) => details?.(0).queue)]
+      for await (const entry of collections.writer(Orders).read({ to: 4 })) state.push(entry)
+      return state
+    }
+    const ann = await node()
+    await Promise.all([mailsOn(ann), ordersOn(ann)])
+    const limited = ann.collections.writer(defineWorkQueue('mails', {}, { ...FAST, concurrency: 2, rateLimit: { max: 5, per: '1s' } }))
+    await Promise.all([limited.add('x'.repeat(2 ** 20), { id: 'large' }), limited.pause()])
+    const backup = await save()
+    const staging = await node('staging')
+    staging.collections.writer(Mails).work(() => 'too early')
+    await staging.collections.writer(Orders).when.online()
+    await sleep(world.clock, 5_000)
+    await restore(backup, {}, 'staging')
+    const restored = await stateOf(staging)
+    expect(restored).toEqual(await stateOf(ann))
+    for (const field of ['finishedAt', 'stack', 'rateLimit', 'appendedAt'])
+      expect(restored).toContainEqual(expect.objectContaining({ [field]: expect.anything() }))
+  }))
+
+it('restores a file that release 0.5.1 has written', async () => {
+  const file = await decodeBackup(readFileSync(new URL('release-0.5.1.backup', import.meta.url)), 'the file')
+  await inWorld(async ({ node, restore }) => {
+    const { collections } = await node()
+    const mails = collections.writer(defineWorkQueue('mails'))
+    const orders = collections.writer(defineTopic('orders'))
+    await Promise.all([mails.when.online(), orders.when.online()])
+    await restore(file, { replace: false })
+    expect([...mails.jobs()]).toMatchObject([
+      { id: 'sent', data: 'to sent', state: 'completed', result: 'ok' },
+      { id: 'bounced', state: 'failed', error: 'no such address' },
+      { id: 'running', state: 'waiting' },
+      { id: 'new', state: 'waiting' },
+      { id: 'later', state: 'delayed' },
+    ])
+    expect([...mails.schedules]).toEqual([['digest', { cron: '0 7 * * *', timeZone: 'Europe/Berlin' }]])
+    expect([orders.snapshot(), Object.fromEntries(orders.cursors)]).toEqual([['b', 'c', 'd'], { audit: 4, billing: 2 }])
+    await Promise.all([orders.append('again', { id: 'once' }), orders.append('e')])
+    expect([orders.start, orders.snapshot()]).toEqual([2, ['c', 'd', 'e']])
   })
 })
 

@@ -6,6 +6,8 @@ import { expect } from 'vitest'
 import { FAST } from './collections.ts'
 import type { Scene } from './scene.ts'
 
+const TIME: unknown = expect.any(Number)
+
 export const Locks = defineLocks('doors', FAST)
 export const Mails = defineWorkQueue<string, string>('mails', {}, { ...FAST, attempts: 1, capacity: 5 })
 export const Orders = defineTopic<string>('orders', undefined, { ...FAST, retention: { entries: 3 } })
@@ -56,7 +58,17 @@ export const COORDINATION: Readonly<Record<string, (scene: Scene, world: SimWorl
     await mailsOn(await node('ann'))
     expect(await mosaik('jobs mails ls --limit 2')).toMatchObject([{ id: 'sent' }, { id: 'bounced' }])
     expect(await mosaik('jobs mails ls failed')).toEqual([
-      { id: 'bounced', data: 'to nobody', state: 'failed', attempt: 1, error: 'no such address' },
+      {
+        id: 'bounced',
+        data: 'to nobody',
+        state: 'failed',
+        attempt: 1,
+        error: 'no such address',
+        stack: expect.stringContaining('coordination.ts'),
+        addedAt: TIME,
+        startedAt: TIME,
+        finishedAt: TIME,
+      },
     ])
     await expect(mosaik('jobs mails ls dead')).rejects.toMatchObject({ code: 'ERR_INVALID_OPTION' })
   },
@@ -65,12 +77,16 @@ export const COORDINATION: Readonly<Record<string, (scene: Scene, world: SimWorl
     expect(await mosaik('jobs mails get sent')).toMatchObject([{ data: 'to ann', state: 'completed', result: 'ok' }])
     await expect(mosaik('jobs mails get lost')).rejects.toMatchObject({ code: 'ERR_NOT_FOUND' })
   },
-  async 'jobs add'({ node, mosaik }) {
+  async 'jobs add'({ node, mosaik }, world) {
     const mails = await mailsOn(await node('ann'))
     expect(await mosaik('jobs mails add 7 --id urgent --priority 1')).toEqual([{ id: 'urgent', isAdded: true }])
     expect(await mosaik('jobs mails add again --id urgent')).toEqual([{ id: 'urgent', isAdded: false }])
     await mosaik('jobs mails add later --id later --delay 2h')
     expect(mails.get('later')?.state).toBe('delayed')
+    await mosaik(`jobs mails add dated --id dated --at ${new Date(world.clock.now() + 3_600_000).toISOString()}`)
+    expect(mails.get('dated')?.state).toBe('delayed')
+    for (const date of ['7', '2031-02-30', '2031-02-03T25:00'])
+      await expect(mosaik(`jobs mails add x --at ${date}`)).rejects.toThrow('ISO 8601')
     const started: string[] = []
     mails.work(({ data }) => Promise.reject(new Error(String(started.push(data)))))
     await expect(mails.result('urgent')).rejects.toMatchObject({ code: 'ERR_JOB_FAILED' })
@@ -87,6 +103,38 @@ export const COORDINATION: Readonly<Record<string, (scene: Scene, world: SimWorl
     expect(await mosaik('jobs mails remove sent')).toEqual([{ removed: 1 }])
     await expect(mosaik('jobs mails remove lost new')).rejects.toThrow('there is no job "lost"')
     expect(Array.from(mails.jobs(), ({ id }) => id)).toEqual(['bounced'])
+  },
+  async 'jobs retry-all'({ node, mosaik }) {
+    const mails = await mailsOn(await node('ann'))
+    expect(await mosaik('jobs mails retry-all --finished-before 1999-01-01')).toEqual([{ retried: 0 }])
+    expect(await mosaik('jobs mails retry-all')).toEqual([{ retried: 1 }])
+    expect(mails.get('bounced')?.state).toBe('waiting')
+  },
+  async 'jobs remove-all'({ node, mosaik }, world) {
+    const mails = await mailsOn(await node('ann'))
+    await sleep(world.clock, 2_000)
+    await expect(mosaik('jobs mails remove-all')).rejects.toThrow('takes STATE')
+    expect(await mosaik('jobs mails remove-all failed --finished-before 1h')).toEqual([{ removed: 0 }])
+    expect(await mosaik('jobs mails remove-all failed --finished-before 1s')).toEqual([{ removed: 1 }])
+    expect(Array.from(mails.jobs(), ({ id }) => id)).toEqual(['sent', 'new'])
+  },
+  async 'jobs pause'({ node, mosaik }) {
+    const mails = await mailsOn(await node('ann'))
+    for (const isChanged of [true, false]) expect(await mosaik('jobs mails pause')).toEqual([{ isPaused: true, isChanged }])
+    expect(mails.isPaused).toBe(true)
+  },
+  async 'jobs resume'({ node, mosaik }) {
+    const mails = await mailsOn(await node('ann'))
+    await mails.pause()
+    expect([await mosaik('jobs mails resume'), mails.isPaused]).toEqual([[{ isPaused: false, isChanged: true }], false])
+  },
+  async 'jobs status'({ node, mosaik }) {
+    const limits = { concurrency: 2, rateLimit: { max: 5, per: 1_000 } }
+    const mails = (await node('ann')).collections.writer(defineWorkQueue('mails', {}, { ...FAST, ...limits }))
+    await Promise.all([mails.add('to ann'), mails.pause()])
+    const queue = { isPaused: true, ...limits, waitingSince: TIME }
+    expect(await mosaik('jobs mails status')).toEqual([queue])
+    expect(await mosaik('ls collections')).toMatchObject([{ details: { queue } }])
   },
   async 'jobs schedules'({ node, mosaik }) {
     const mails = await mailsOn(await node('ann'))
@@ -106,7 +154,7 @@ export const COORDINATION: Readonly<Record<string, (scene: Scene, world: SimWorl
   async 'topic read'({ node, mosaik, background }) {
     const orders = await ordersOn(await node('ann'))
     expect(await mosaik('topic orders read')).toMatchObject([{ position: 1, value: 'b', missed: 0 }, { value: 'c' }, { value: 'd' }])
-    expect(await mosaik('topic orders read --from 0 --limit 1')).toEqual([{ position: 1, value: 'b', missed: 1 }])
+    expect(await mosaik('topic orders read --from 0 --limit 1')).toEqual([{ position: 1, value: 'b', missed: 1, appendedAt: TIME }])
     expect(await mosaik('topic orders read --from 9')).toEqual([])
     await using follower = background('topic orders read --from -1 --follow')
     expect(await follower.next()).toMatchObject({ value: 'd' })

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { type Handle, withAdapter } from '../../src/ui/collection-cache.ts'
-import { changeJob, jobChangeIn, jobRows, queueOf } from '../../src/ui/jobs.ts'
+import { changeJob, jobChangeIn, jobRows, queueChangeIn, queueOf } from '../../src/ui/jobs.ts'
 import { mailsOn } from '../commands/coordination.ts'
 import { simulate } from '../commands/simulated.ts'
 
@@ -28,6 +28,8 @@ it('refuses other actions, and collections of another kind', () => {
   const valid = { group: 'g', action: 'retry', id: 'a', state: 'failed' }
   for (const body of [null, { ...valid, action: 'close' }, { ...valid, id: 7 }, { ...valid, state: undefined }])
     expect(() => jobChangeIn(body)).toThrow('must have the form')
+  for (const body of [null, { ...valid, action: 'close' }, { group: 'g', action: 'removeAll' }])
+    expect(() => queueChangeIn(body)).toThrow('must have the form')
   expect(() => queueOf({ kind: 'map', handle: {} as Handle })).toThrow('has no jobs')
   expect(() => withAdapter({ kind: 'locks', handle: {} as Handle })).toThrow('has no entries')
 })

@@ -5,7 +5,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { canRun } from '../../../../tools/test/prerequisite.ts'
 import { TIME_FACTOR } from '../../../../tools/test/time.ts'
 import { VISITOR } from '../../src/monitor/index.ts'
-import { Locks, mailsOn, ordersOn } from '../commands/coordination.ts'
+import { Locks, Mails, mailsOn, ordersOn } from '../commands/coordination.ts'
 import { Prices, Ticks } from '../definitions.ts'
 import { typed } from '../typed.ts'
 import { browserPath, launch, NO_BROWSER, openPage } from './browser.ts'
@@ -206,6 +206,22 @@ describe.runIf(canRun(TITLE, browserPath === undefined ? NO_BROWSER : undefined)
     expect(await page.locator('img').count()).toBe(0)
     await page.getByRole('button', { name: 'Remove' }).click()
     await expect.poll(() => Array.from(mails.jobs('waiting'), ({ id }) => id).toSorted(), EVENTUALLY).toEqual(['bounced', 'new'])
+  })
+
+  it('leads to failed jobs and their stacks, pauses a queue, and retries and removes all its jobs', async () => {
+    const mails = nodes[0]!.collections.writer(Mails)
+    const click = (name: string): Promise<void> => page.getByRole('button', { name }).click()
+    mails.work(() => Promise.reject(new Error(MARKUP)))
+    await page.getByRole('link', { name: 'Close' }).click()
+    await page.locator('.notices:visible').getByRole('link', { name: 'mails has 2 failed jobs' }).click()
+    await click('bounced')
+    await page.locator('.stack', { hasText: MARKUP }).waitFor()
+    await page.getByText(/^Finished\d{4}-/).waitFor()
+    expect(await page.locator('img').count()).toBe(0)
+    for (const button of ['bounced', 'Pause', 'Retry all', 'waiting 2', 'Remove all']) await click(button)
+    expect([mails.isPaused, mails.counts.waiting]).toEqual([true, 2])
+    for (const button of ['Yes, remove', 'Resume']) await click(button)
+    await expect.poll(() => [mails.isPaused, Array.from(mails.jobs(), ({ id }) => id)], EVENTUALLY).toEqual([false, ['sent']])
   })
 
   it('has logged no unexpected browser errors', () => {

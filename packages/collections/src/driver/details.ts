@@ -20,5 +20,15 @@ export function topicDetails<T>(state: TopicState<T>, limit: number): Collection
   const cursors = all
     .slice(0, limit)
     .map(({ name, position, peer }) => ({ name, position, lag: lagOf(position), ...(peer && { consumer: peer }) }))
-  return { topic: { start, end, cursorCount: all.length, maxLag: lagOf(all[0]?.position ?? end), cursors } }
+  const appendedAt = end > start ? state.log.timeAt(end - 1) : undefined
+  return {
+    topic: {
+      start,
+      end,
+      ...(appendedAt !== undefined && { appendedAt }),
+      cursorCount: all.length,
+      maxLag: lagOf(all[0]?.position ?? end),
+      cursors,
+    },
+  }
 }

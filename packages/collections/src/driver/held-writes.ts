@@ -41,7 +41,14 @@ export class HeldWrites {
     const encoded = codec.encode(command) // the caller may change its objects after the call
     const end = clock.monotonic() + timeout
     const execution: Execution = new Promise((resolve) => {
-      this.#sends.push(() => resolve(group.execute({ ...command, sent: decodeCanonical(encoded) as unknown[] }, { ...options, timeout: Math.max(1, end - clock.monotonic()) })))
+      this.#sends.push(() =>
+        resolve(
+          group.execute(
+            { ...command, sent: decodeCanonical(encoded) as unknown[] },
+            { ...options, timeout: Math.max(1, end - clock.monotonic()) },
+          ),
+        ),
+      )
     })
     this.#bytes += encoded.length
     this.#deadline = Math.min(this.#deadline, end - timeout / 2)

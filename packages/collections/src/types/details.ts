@@ -35,6 +35,8 @@ export interface CollectionDetails {
   readonly topic?: {
     readonly start: number
     readonly end: number
+    /** The `appendedAt` of the last entry, if it has one. */
+    readonly appendedAt?: number
     readonly cursorCount: number
     /** The greatest lag of any cursor. */
     readonly maxLag: number

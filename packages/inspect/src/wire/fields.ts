@@ -13,6 +13,10 @@ export class ReportFields {
     this.#record = isRecord ? (value as Record<string, unknown>) : {}
   }
 
+  has(name: string): boolean {
+    return this.#record[name] !== undefined
+  }
+
   /** Reads a string as one line of at most `max` characters, without control characters. */
   text(name: string, max: number): string | undefined {
     const value = this.#record[name]

@@ -242,13 +242,29 @@ function readDetails(details: ReportFields, kind: CollectionReport['kind']): Col
     return { locks: { ...amounts(locks, ['holding', 'waiting']), requests } }
   }
   if (kind === 'work-queue' && jobs.number('waiting') !== undefined)
-    return { jobs: amounts(jobs, ['waiting', 'delayed', 'active', 'completed', 'failed']) }
+    return { jobs: amounts(jobs, ['waiting', 'delayed', 'active', 'completed', 'failed']), ...readQueue(details) }
   if (kind !== 'topic' || topic.number('end') === undefined) return undefined
   const cursors = topic.list('cursors', MAX_REPORT_DETAILS, (cursor) => {
     const [name, consumer] = [cursor.text('name', MAX_REPORT_NAME), cursor.peer('consumer')]
     return name === undefined ? undefined : { name, ...amounts(cursor, ['position', 'lag']), ...(consumer !== undefined && { consumer }) }
   })
-  return { topic: { ...amounts(topic, ['start', 'end', 'cursorCount', 'maxLag']), cursors } }
+  return { topic: { ...amounts(topic, ['start', 'end', 'cursorCount', 'maxLag']), ...numbers(topic, ['appendedAt']), cursors } }
+}
+
+/** Release 0.5 reports no `queue`. */
+function readQueue(details: ReportFields): CollectionReport['details'] {
+  if (!details.has('queue')) return undefined
+  const queue = details.record('queue')
+  const rate = queue.has('rateLimit') && { rateLimit: amounts(queue.record('rateLimit'), ['max', 'per']) }
+  return { queue: { isPaused: queue.flag('isPaused'), ...numbers(queue, ['concurrency', 'waitingSince']), ...rate } }
+}
+
+/** Like `amounts`, but leaves out the fields that are missing. */
+function numbers<const Name extends string>(fields: ReportFields, names: readonly Name[]): Partial<Record<Name, number>> {
+  return amounts(
+    fields,
+    names.filter((name) => fields.number(name) !== undefined),
+  )
 }
 
 function amounts<const Name extends string>(fields: ReportFields, names: readonly Name[]): Record<Name, number> {

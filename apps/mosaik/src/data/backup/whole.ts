@@ -76,6 +76,7 @@ function queueLosses(queue: WorkQueueReader<unknown, unknown>): (item: StoredIte
   return (item, copied) => {
     if (isSectionItem(item) || copied?.equals(item[1]) === true) return undefined
     const key = decodeKey(item[0])
+    if (typeof key === 'number') return undefined // a pause or a limit, which has no codec and always finds room
     if (typeof key !== 'string') return copied === undefined ? lossOfName(schedules, (key as [string])[0]) : undefined
     const wanted = jobOf(item[1])
     const isWanted = (job: JobValues | undefined): boolean =>

@@ -69,14 +69,15 @@ export function findCollection(wanted: CollectionQuery, collections: readonly Co
  * the name, and the define function uses it unchanged. `version` is then left out, because the id already reflects it.
  */
 export function definitionFor(
-  { id, kind, definition }: CollectionState,
+  { id, kind, size, definition }: CollectionState,
   secret: string | undefined,
   name: string | undefined,
   types?: object,
 ): Definition<unknown, Collection<unknown>> {
   const options = { ...definition.options, ...(name === undefined && { version: undefined }), ...(secret !== undefined && { secret }) }
   const define = DEFINE[kind as AnyKindName] as (name: string, types: unknown, options: object) => Definition<unknown, Collection<unknown>>
-  return define(name ?? id, types, options)
+  // A topic with entries has its limits. One node's definition must not replace those that another has set.
+  return define(name ?? id, types, kind === 'topic' && size > 0 ? { ...options, retention: undefined } : options)
 }
 
 function choose({ name, kind, group }: CollectionQuery, collections: readonly CollectionState[]): CollectionState {

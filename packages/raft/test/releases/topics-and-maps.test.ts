@@ -1,0 +1,61 @@
+import type { MapWriter, Retention, TopicWriter } from '@mosaik/collections'
+import { expect, it } from 'vitest'
+import { current, type Join, levelOne, MixedGroup, type Part } from './mixed.ts'
+
+const NO_LINES = { write: () => Promise.resolve(true), lines: () => [] }
+
+/** Only the programs of 0.5.1 name the retention. */
+function topicWith(retention: Retention): Join<Part & { readonly topic: TopicWriter<string> }> {
+  return (program, groups, storage) => {
+    const definition = program.defineTopic<string>('events', undefined, {
+      consensus: 'fast',
+      ...(program === levelOne && { retention }),
+    })
+    const topic = program.createCollections(groups).writer(definition, { storage })
+    return { ...NO_LINES, group: topic.group, topic }
+  }
+}
+
+const logins: Join<Part & { readonly map: MapWriter<string, string> }> = (program, groups, storage) => {
+  const definition = program.defineMap<string, string>('logins', undefined, { consensus: { preset: 'fast', recoveryTimeout: '5s' } })
+  const map = program.createCollections(groups).writer(definition, { storage })
+  return { ...NO_LINES, group: map.group, map }
+}
+
+it('a script that appends before it has caught up keeps the retention of 0.5.1', async () => {
+  await using group = new MixedGroup('script', 'memory', topicWith({ entries: 2 }))
+  await group.world.run(async () => {
+    await (await group.add(levelOne)).run!.topic.append('a')
+    const { topic } = (await group.add(current)).run!
+    await Promise.all(['b', 'c', 'd'].map((value) => topic.append(value)))
+    await group.settled()
+    expect(group.runs.map((run) => run.topic.snapshot().join(''))).toEqual(['cd', 'cd'])
+  })
+})
+
+it("a topic's times outlast a restart from disk", async () => {
+  await using group = new MixedGroup('restart', 'disk', topicWith({}))
+  await group.world.run(async () => {
+    const place = await group.add(current)
+    const appendedAt = Math.floor(place.endpoint.clock.now())
+    await place.run!.topic.append('a')
+    const { topic } = await group.replace(place, current, 'killed')
+    expect(await topic.read()[Symbol.asyncIterator]().next()).toMatchObject({ value: { value: 'a', appendedAt } })
+  })
+})
+
+it.each([0, 1])('a renewal on side %d of a fork revives no entry on a member of 0.5.1, and raises no level', async (side) => {
+  await using group = new MixedGroup('logout', 'memory', logins)
+  await group.world.run(async () => {
+    for (const program of [current, current, levelOne]) await group.add(program)
+    await (await group.settled()).map.insert('token', 'ann', { ttl: '1h' })
+    await group.settled()
+    const heal = group.cut(group.places.slice(0, 1))
+    await group.world.run('20s')
+    await Promise.all([group.runs[side]!.map.expire('token', '1h'), group.runs[1 - side]!.map.remove('token')])
+    heal()
+    await group.world.run('30s')
+    await group.settled()
+    expect([group.runs.map(({ map }) => map.size), group.runs[0]!.group.level]).toEqual([[0, 0, 0], 1])
+  })
+})
