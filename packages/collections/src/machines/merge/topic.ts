@@ -9,7 +9,7 @@ import { receiveElement } from '../../logic/values/element.ts'
 import { contentNumber } from '../../wire/merge-records.ts'
 import type { EntryView } from '../../wire/stamped-state.ts'
 import { checkedName, entryKey } from '../topic/snapshot.ts'
-import { DEFAULT_LIMITS, shiftExcess, type TopicState } from '../topic/state.ts'
+import { NEW_TOPIC_LIMITS, shiftExcess, type TopicState } from '../topic/state.ts'
 import { type MergeContext, type Mergeable, StepBudget } from './context.ts'
 import { elementKey, Finder, NumberMap } from './vec.ts'
 
@@ -56,7 +56,7 @@ function readNote(note: Uint8Array | undefined): { readonly time?: number; reado
  */
 function unitedLimits<T>({ isUnused, retention }: TopicState<T>, theirs: RetentionLimits): RetentionLimits {
   if (isUnused) return theirs
-  return retention.every((limit, i) => limit === DEFAULT_LIMITS[i]) && theirs[1] > retention[1] ? theirs : retention
+  return retention.every((limit, i) => limit === NEW_TOPIC_LIMITS[i]) && theirs[1] > retention[1] ? theirs : retention
 }
 
 function* restamp<T>(state: TopicState<T>): Steps<void> {

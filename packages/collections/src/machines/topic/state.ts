@@ -14,7 +14,7 @@ export const MAX_TOPIC_TEXT = 1_024
 /** The limits before the first append. A merge into such a topic must not remove what the other side has kept. */
 export const NO_LIMITS: RetentionLimits = [Infinity, Infinity, Infinity]
 /** The limits that apply until a program names others. */
-export const DEFAULT_LIMITS: RetentionLimits = [Infinity, 64 * 2 ** 20, Infinity]
+export const NEW_TOPIC_LIMITS: RetentionLimits = [Infinity, 64 * 2 ** 20, Infinity]
 
 /** The consumer that claimed a cursor last. It is active only while its lease exists. */
 export interface CursorOwner {
@@ -61,7 +61,7 @@ export class TopicState<T> {
 
   /** The limits that an `append` leaves in force where it names none. */
   get limits(): RetentionLimits {
-    return this.isUnused ? DEFAULT_LIMITS : this.retention
+    return this.isUnused ? NEW_TOPIC_LIMITS : this.retention
   }
 
   /** Returns the active consumer of a cursor, if it has one. */
