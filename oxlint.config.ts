@@ -146,6 +146,8 @@ const overrides: { files: string[]; rules: Rules }[] = [
     ],
     rules: free,
   },
+  // Worker threads exist only on a real machine.
+  { files: ['packages/node/src/threads/**'], rules: { ...free, 'no-restricted-imports': ['error', noLibp2p] } },
   {
     files: ['packages/core/src/system/**', 'packages/core/src/testing/**'],
     rules: { 'no-restricted-imports': ['error', { patterns: [oursOnly([])] }] },

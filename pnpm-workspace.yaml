@@ -70,6 +70,7 @@ catalog:
   oxfmt: 0.78.0
   oxlint: 1.94.0
   oxlint-tsgolint: 7.0.2007
+  piscina: 5.4.0
   playwright-core: 1.66.1
   pm2: 7.0.4
   preact: 11.3.0

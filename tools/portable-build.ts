@@ -25,6 +25,8 @@ const PATCHES: readonly { readonly file: string; readonly from: string; readonly
     from: "req('../../package.json')",
     to: JSON.stringify({ name: manifest.name, version: manifest.version }),
   },
+  // The build of `mosaik` puts the script of Piscina's threads beside the chunks.
+  { file: 'piscina/dist/index.js', from: "(__dirname, 'worker.js')", to: "(import.meta.dirname, 'pool-thread.cjs')" },
   // The value is unused, and the expression throws in a CommonJS bundle.
   { file: '@chainsafe/libp2p-quic/dist/src/napi.js', from: "new URL('.', import.meta.url).pathname", to: "''" },
   // libp2p's locks stay within one thread. Sharing them loads `cluster`, and opens a BroadcastChannel that keeps Deno from exiting.
@@ -63,7 +65,7 @@ const PATCHES: readonly { readonly file: string; readonly from: string; readonly
 export const portable = {
   platform: 'node',
   transform: { target: 'node18' },
-  plugins: [patchedDependencies(), portableChunks()],
+  plugins: [patchedDependencies(), threadMain(), portableChunks()],
 } satisfies InputOptions
 
 /** Output that loads quickly. One character beyond Latin-1 doubles the memory that a chunk's source takes. */
@@ -162,6 +164,17 @@ function lazyImports(names: string, module: string, variable: string): string {
     return `const ${local} = ${isFunction ? `(...args) => ${member}(...args)` : member};`
   })
   return `let ${variable}; ${definitions.join(' ')}`
+}
+
+/** Adds the entry point of the threads of `inThreads` to a build that contains their pool. */
+function threadMain(): Plugin {
+  return {
+    name: 'thread-main',
+    moduleParsed({ id }) {
+      const main = id.replace(/job-threads\.ts$/, 'thread-main.ts')
+      if (main !== id) this.emitFile({ type: 'chunk', id: main, fileName: 'chunks/thread-main.js', preserveSignature: 'strict' })
+    },
+  }
 }
 
 function patchedDependencies(): Plugin {

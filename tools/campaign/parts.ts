@@ -81,7 +81,7 @@ export const PARTS: readonly Part[] = [
   {
     name: 'soak',
     least: 300,
-    weight: 62,
+    weight: 74,
     command: (seconds) => node('packages/node/test/soak/main.ts', { minutes: Math.floor(seconds / 60) }),
     covered: /^(\d+ minutes: .+)$/m,
   },
@@ -104,6 +104,20 @@ export const PARTS: readonly Part[] = [
     least: 150,
     weight: 0,
     command: (_, seed) => node('packages/node/test/coordination/main.ts', { part: 'jobs', seed }),
+    covered: /^(completed .+)$/m,
+  },
+  {
+    name: 'job-release',
+    least: 110,
+    weight: 0,
+    command: () => node('packages/node/test/coordination/main.ts', { part: 'release' }),
+    covered: /^(completed .+)$/m,
+  },
+  {
+    name: 'job-threads',
+    least: 35,
+    weight: 0,
+    command: () => node('packages/node/test/coordination/main.ts', { part: 'threads' }),
     covered: /^(completed .+)$/m,
   },
   {

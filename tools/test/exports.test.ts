@@ -232,6 +232,7 @@ it('@mosaik/node', async () => {
     groupKeyFrom
     healthFetchHandler
     healthHandler
+    inThreads
     inspect
     memoryLog
     networkOn

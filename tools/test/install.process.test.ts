@@ -39,6 +39,18 @@ it('the executables load their programs', async () => {
   expect(await fromArchive.run('node_modules/.bin/mosaik', '--version')).toBe(`${manifest('.').version}\n`)
 })
 
+it('the packed package runs jobs in threads', async () => {
+  writeFileSync(join(fromArchive.path, 'double.mjs'), 'export default ({ data }) => 2 * data')
+  const program = `
+    import { createNetwork, defineWorkQueue, inThreads } from 'mosaik'
+    await using network = await createNetwork('threads', { listen: [] })
+    const jobs = network.collections.writer(defineWorkQueue('jobs', {}, { consensus: 'fast' }))
+    jobs.work(inThreads(new URL('./double.mjs', import.meta.url)))
+    console.log(String(await jobs.result((await jobs.add(21)).id)))`
+  writeFileSync(join(fromArchive.path, 'threads.mjs'), program)
+  expect(await fromArchive.run('node', 'threads.mjs')).toBe('42\n')
+})
+
 it.each(['functions', 'coordination'])('a program that uses every declaration of %s compiles against the packed package', async (name) => {
   fromArchive.copyProgram(join(root, `tools/consumer/${name}.ts`))
   const types = { types: ['node'], typeRoots: [join(root, 'node_modules/@types')] }

@@ -43,7 +43,7 @@ export interface OpenOptions {
   readonly quorum?: number
   /**
    * How long this handle's lease outlasts its last committed renewal. Leased entries, locks, active jobs and consumed
-   * cursors belong to the lease, and end with it. Closing the handle or its network ends it at once.
+   * cursors belong to the lease, and end with it. Closing the handle or its network ends it, after the running handlers.
    *
    * If the node cannot renew the lease, it aborts the `signal` of what it holds with `ERR_LEASE_LOST`, before another
    * node can get it. A process that stood still does so when it runs again. The handle then takes a new lease. An

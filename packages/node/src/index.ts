@@ -20,6 +20,8 @@ export { createNetwork } from './create-network.ts'
 export { healthFetchHandler, healthHandler } from './health.ts'
 export type { HealthRequest, HealthResponse } from './health.ts'
 export { networkOn } from './network.ts'
+export { inThreads } from './threads/in-threads.ts'
+export type { ThreadOptions } from './threads/in-threads.ts'
 export type { CloseOnSignalOptions, Network, NetworkOptions } from './types.ts'
 
 export { defineLocks } from '@mosaik/collections'

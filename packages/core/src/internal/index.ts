@@ -11,6 +11,7 @@
  */
 export { allPending } from '../async/closing.ts'
 export { bindContext, withoutContext } from '../async/context.ts'
+export { callUser } from '../log/logger.ts'
 export { renderError } from '../log/render-error.ts'
 export type { RenderedError } from '../log/render-error.ts'
 export { Alarm } from '../time/alarm.ts'

@@ -14,6 +14,11 @@ export interface WorkerArguments {
   readonly leaseMs: number
 }
 
+/** The arguments of a replica with long jobs. */
+export interface ReplicaArguments extends Omit<WorkerArguments, 'part' | 'dataDir'> {
+  readonly part: 'release' | 'threads'
+}
+
 /** One start of a job's handler. The handler returns it as the job's result. */
 export interface Run {
   readonly job: number

@@ -14,6 +14,8 @@ export interface RunOptions {
   readonly workers: number
   /** Minimum duration of the faults. */
   readonly seconds: number
+  /** If given, the only faults are kills, with this many seconds between them. */
+  readonly killEvery?: number
   readonly leaseMs: number
   readonly listen: string
   /** Time after which a wait for progress counts as a hang. */
@@ -85,12 +87,13 @@ export class Workers implements AsyncDisposable {
 
   /** Kills or stops one worker every second. Resolves after the last fault, when all workers are back. */
   async harm(workload: Workload): Promise<void> {
-    const { seconds, timeoutMs } = this.#options
+    const { seconds, timeoutMs, killEvery } = this.#options
     const since = performance.now()
     let [progress, progressAt] = [workload.progress(), since]
     for (let n = 0; performance.now() - since < seconds * 1_000 || !workload.isOver(); n++) {
       const next = since + (n + 1) * FAULT_PERIOD_MS
-      await this.#harmOne(n % AIM_PERIOD === 0 ? workload : undefined, next - FAULT_PERIOD_MS / 2)
+      if (killEvery === undefined) await this.#harmOne(n % AIM_PERIOD === 0 ? workload : undefined, next - FAULT_PERIOD_MS / 2)
+      else if (n % killEvery === 0) await this.#harmOne(undefined, next)
       await this.until('the next fault', () => performance.now() >= next)
       if (n % 10 === 9)
         this.#options.log?.(`${n + 1} s: progress ${workload.progress()}, ${this.#slots.filter(isHealthy).length} workers online`)
@@ -137,8 +140,9 @@ export class Workers implements AsyncDisposable {
     const slot = held ?? victims[this.#prng.uint32() % victims.length]
     if (slot?.worker === undefined) return // on a busy machine, all workers may still be restarting
     const { worker } = slot
-    const mayKill = this.#slots.filter(({ isOnline }) => !isOnline).length < MAX_RESTARTING
-    const draw = this.faults.kills === 0 ? 0 : this.#prng.uint32() % 4
+    const onlyKills = this.#options.killEvery !== undefined
+    const mayKill = onlyKills || this.#slots.filter(({ isOnline }) => !isOnline).length < MAX_RESTARTING
+    const draw = onlyKills || this.faults.kills === 0 ? 0 : this.#prng.uint32() % 4
     const kind = held !== undefined ? 'longStops' : mayKill && draw < 2 ? 'kills' : draw % 2 === 0 ? 'longStops' : 'shortStops'
     this.faults[kind]++
     if (slot.index < VOTERS) this.faults.ofVoters++
