@@ -53,3 +53,8 @@ it.each([
 ])('warns of %j', (env, isRead, warning) => {
   expect(ignoredVariables(env, isRead, false)).toEqual(warning === undefined ? [] : [warning])
 })
+
+it('MOSAIK_COMPATIBLE_WITH completes the option groups', () => {
+  expect(withEnvironment({ groups: { quorum: 2 } }, { MOSAIK_COMPATIBLE_WITH: '0.5' }).groups).toEqual({ quorum: 2, compatibleWith: '0.5' })
+  expect(() => withEnvironment({}, { MOSAIK_COMPATIBLE_WITH: '0.4' })).toThrow('MOSAIK_COMPATIBLE_WITH is "0.4"')
+})

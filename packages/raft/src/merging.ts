@@ -134,6 +134,11 @@ export interface StateMerging<Command, Reply> {
    */
   abridge(record: Uint8Array): Uint8Array
   /**
+   * Converts a record to the form that every release with this machine reads, so that a lineage of a lower level can
+   * absorb the state. `isLossy` says that the result lacks something that a caller has asked for.
+   */
+  lower?(record: Uint8Array): { readonly record: Uint8Array; readonly isLossy: boolean }
+  /**
    * Merges another state, encoded in `records`, into a copy of the current state. The records may lack values that the
    * current state already has (see `abridge`).
    *

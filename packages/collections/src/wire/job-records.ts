@@ -116,6 +116,17 @@ export function needsLevel2(entry: QueueEntry): boolean {
   return isControl(entry) || entry.spec.isCheckable === true || (isJob(entry) && laterFields(entry).length > 0)
 }
 
+/** Returns the snapshot item of an entry without the parts of level 2, or undefined for a control. */
+export function itemBelowLevel2(key: string, bytes: Uint8Array): Uint8Array | undefined {
+  const name = keyOfText(key)
+  if (typeof name === 'number') return undefined
+  const [spec = null, ...fields] = asArray(decodeCanonical(bytes), 'an entry')
+  const olderSpec = asArray(spec, 'a job').slice(0, 5)
+  if (typeof name !== 'string') return canonicalPooled([olderSpec, ...fields.slice(0, 4)])
+  const size = fields[1] === JOB_STATES.indexOf('completed') ? count(fields[10]) : 0
+  return canonicalPooled([olderSpec, ...fields.slice(0, 10), size])
+}
+
 /** Returns the fields that level 2 has added to a job, without the absent ones at the end. */
 function laterFields(job: Job): CanonicalValue[] {
   const { addedAt, readyAt, startedAt, finishedAt, dueAt, stack, agedFrom, losses, lostBy, rejectedBy } = job

@@ -8,7 +8,7 @@ import type { KeyTree } from '../../logic/structures/key-tree.ts'
 import { SortedTree } from '../../logic/structures/sorted-tree.ts'
 import { sameElement } from '../../logic/values/element.ts'
 import type { Displaced } from '../../types/collection.ts'
-import { decodeQueueEntry, entryData, type JobElements } from '../../wire/job-records.ts'
+import { decodeQueueEntry, entryData, itemBelowLevel2, type JobElements } from '../../wire/job-records.ts'
 import type { RecordEntry } from '../../wire/merge-records.ts'
 import { type Draft, type KeyedKind, mergeableKeyed, treeDraft } from '../merge/by-key.ts'
 import type { Mergeable, MergeContext, StepBudget } from '../merge/context.ts'
@@ -30,6 +30,10 @@ export function mergeableQueue(queue: JobQueue, committed: () => void): Mergeabl
   }
   return {
     ...mergeableKeyed(kind),
+    lower: (entry) => {
+      const value = itemBelowLevel2(entry.key as string, entry.value as Uint8Array)
+      return value && { ...entry, value }
+    },
     *merge(records, merge) {
       const draft = new QueueDraft(queue)
       const { isChanged } = yield* mergeableKeyed({ ...kind, draft: () => draft }).merge(records, merge)

@@ -21,6 +21,8 @@ export interface Mergeable<V> {
   /** Encodes a value to the same bytes that represent it in a snapshot. */
   encode(value: V): Uint8Array
   restamp(): Steps<void>
+  /** Returns an entry in the form of release 0.5, or undefined if it has no such form. See `StateMerging.lower`. */
+  lower?(entry: RecordEntry): RecordEntry | undefined
   /** Returns, for each given entry, whether the current state holds the same value from the same write. */
   holds(entries: readonly RecordEntry[], table: StampTable): readonly boolean[]
   /**
@@ -172,6 +174,15 @@ export function mergingOf<V>(
       found.forEach((entry, i) => writer.add(isHeld[i] === true ? { ...entry, value: undefined } : entry))
       return writer.finish()
     },
+    ...(entries.lower !== undefined && {
+      lower: (record: Uint8Array) => {
+        const found = readMergeRecord(record)
+        if (found === undefined) return { record, isLossy: false }
+        const writer = new RecordWriter()
+        for (const entry of found.flatMap((each) => entries.lower?.(each) ?? [])) writer.add(entry)
+        return { record: writer.finish(), isLossy: writer.count < found.length }
+      },
+    }),
     *merge(records, coverages) {
       const merge = new MergeContext(stamper.table, coverages)
       const prepared = yield* entries.merge(records, merge)

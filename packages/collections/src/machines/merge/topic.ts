@@ -22,6 +22,7 @@ export function mergeableTopic<T>(state: TopicState<T>): Mergeable<Uint8Array> {
     view: () => viewOf(state.log.clone(), state.retention),
     encode: (bytes) => bytes,
     restamp: () => restamp(state),
+    lower: (entry) => ({ ...entry, note: undefined }),
     holds: (entries, table) => {
       const { log } = state
       const keys = entries.map(({ stamp }) => elementKey(stamp, table))

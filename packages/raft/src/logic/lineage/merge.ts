@@ -76,6 +76,7 @@ export function tickMerge(s: State): void {
   if (s.now - merge.sentAt < period || s.lineage === undefined) return
   for (const [other, { at }] of merge.heard) if (s.now - at > FORGET_PERIODS * period) merge.heard.delete(other)
   for (const other of merge.postponed) if (!merge.heard.has(other)) merge.postponed.delete(other)
+  for (const other of merge.older) if (!merge.heard.has(other)) merge.older.delete(other)
   const others = bondedLineages(s)
   if (s.leading === undefined) return reportSightings(s, others)
   reviewBinding(s)
@@ -141,7 +142,17 @@ function sendMerge(s: State, other: LineageId): void {
   if (s.merge.round === 0) beginRound(s)
   const { round, heard } = s.merge
   const echo = heard.get(other)?.round ?? 0
-  s.out.send(via, { type: 'merge', to: other, claim: lineageSummaryOf(s, s.lineage.id), stance, round, echo, hops: 0 }, 'log')
+  s.out.send(via, { type: 'merge', to: other, claim: claimTowards(s, s.lineage.id, other), stance, round, echo, hops: 0 }, 'log')
+}
+
+/**
+ * Returns the summary with which this lineage negotiates with `other`. If the voters of `other` would stop in this
+ * lineage, it poses as an empty child of theirs, because every release lets the parent survive.
+ */
+function claimTowards(s: State, id: LineageId, other: LineageId): LineageSummary {
+  const own = lineageSummaryOf(s, id)
+  if (!s.merge.older.has(other) || s.holdings?.canLower !== true || own.handover === undefined) return own
+  return { ...own, ancestors: [other], took: [], commands: 0, handover: { ...own.handover, forks: [0] } }
 }
 
 /**
@@ -189,11 +200,11 @@ function awaitsStamps(s: State): boolean {
  * `merge-postponed` effect when the wait begins.
  */
 function postpones(s: State, own: LineageSummary, other: LineageSummary): boolean {
-  const { postponed } = s.merge
+  const { postponed, older } = s.merge
+  const { level = 0, canLower = false } = s.holdings ?? {}
   // A lineage with older voters could not take over the writes that follow this lineage's `upgrade` entry.
   // From level 2 on, it is not absorbed either: a group may have that level unasked, and those voters would all stop.
-  const level = s.holdings?.level ?? 0
-  const wouldStrand = level > (other.maxLevel ?? Number(other.canUpgrade === true)) && (level > 1 || !prevails(own, other))
+  const wouldStrand = older.has(other.id) && (prevails(own, other) ? level > 1 : !canLower)
   if (!wouldStrand && !awaitsUpgrade(own, other)) {
     postponed.delete(other.id)
     return false
@@ -241,11 +252,13 @@ function relayMerge(s: State, to: PeerId | undefined, m: MergeMessage): void {
 function respondToMerge(s: State, { claim, stance, echo }: MergeMessage): void {
   const { lineage, log, merge } = s
   const other = claim.id
-  if (lineage !== undefined && stance !== 'yields' && canMerge(s) && postpones(s, lineageSummaryOf(s, lineage.id), claim)) return
+  if ((s.holdings?.level ?? 0) > (claim.maxLevel ?? Number(claim.canUpgrade === true))) merge.older.add(other)
+  else merge.older.delete(other)
+  if (lineage !== undefined && stance !== 'yields' && canMerge(s) && postpones(s, claimTowards(s, lineage.id, other), claim)) return
   if (stance === 'busy') return // the other lineage cannot merge now; `tickMerge` asks it again later
   if (lineage === undefined || s.ended !== undefined || log.yieldIndex !== undefined || !canMerge(s)) return sendMerge(s, other)
   const { bound } = log.binding
-  const own = lineageSummaryOf(s, lineage.id)
+  const own = claimTowards(s, lineage.id, other)
   if (bound === other) {
     // If both lineages can merge whole states, the absorbed lineage will send its state to this one. Set the time until
     // which this leader waits for that state.

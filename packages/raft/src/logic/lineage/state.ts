@@ -151,6 +151,8 @@ export interface MergeState {
    * only while messages from it have arrived recently, that is, while it is a key of `heard`.
    */
   readonly postponed: Set<LineageId>
+  /** The keys of `heard` whose voters do not allow this lineage's level. */
+  readonly older: Set<LineageId>
   /**
    * The time until which this leader expects to receive the whole state of a lineage that it has absorbed. That state
    * must be applied before any individual commands that are resubmitted from the same lineage. So the leader refuses
@@ -184,6 +186,7 @@ export function initialMergeState(): MergeState {
     markedAt: -Infinity,
     bridgedAt: -Infinity,
     postponed: new Set(),
+    older: new Set(),
     expectsStateUntil: -Infinity,
   }
 }
@@ -220,6 +223,8 @@ export interface Holdings {
   readonly hasStamps: boolean
   /** The level of the state. Default 0. */
   readonly level?: number
+  /** Whether a lineage of a lower level can absorb the state. Default false. */
+  readonly canLower?: boolean
   /** Whether the member resubmits the commands of its old lineage to the lineage that it joins after a merge. */
   readonly resubmits: boolean
   /**
