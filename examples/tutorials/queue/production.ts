@@ -1,0 +1,30 @@
+import { createNetwork, defineWorkQueue } from 'mosaik'
+
+const Mails = defineWorkQueue<{ to: string }>(
+  'mails',
+  {},
+  { rateLimit: { max: 100, per: '1s' }, concurrency: 20, failedRetention: { entries: 10_000, age: '14d' } },
+)
+
+// On SIGTERM, running jobs get two minutes to finish. Keep the logger in a real service.
+await using network = await createNetwork('tutorial', { closeOnSignal: { timeout: '2m' }, logger: false })
+const mails = network.collections.writer(Mails)
+
+const statuses = [429, 400] // what the mail server will answer
+const worker = mails.work(
+  (job) => {
+    const status = statuses.shift()
+    if (status === 429) throw job.postpone('100ms') // uses no attempt
+    if (status === 400) throw job.fatal(`no such address: ${job.data.to}`)
+  },
+  {
+    concurrency: 8,
+    timeout: '1m',
+    onFailure: (job, error, { isFinal }) => isFinal && console.log(`gave up in attempt ${job.attempt}: ${(error as Error).message}`),
+  },
+)
+
+const { id } = await mails.add({ to: 'kim' })
+await mails.result(id).catch(() => {})
+await worker.close()
+console.log('retried:', (await mails.retryAll()).result)
