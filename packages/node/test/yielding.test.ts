@@ -1,6 +1,14 @@
 import { sleep } from '@mosaik/core'
 import { expect, it, onTestFinished } from 'vitest'
-import { defineFunction, defineLocks, defineMap, defineStream, defineStreamingFunction, type Network } from '../src/index.ts'
+import {
+  defineFunction,
+  defineLocks,
+  defineMap,
+  defineStream,
+  defineStreamingFunction,
+  defineWorkQueue,
+  type Network,
+} from '../src/index.ts'
 import { simWorld } from '../src/testing/index.ts'
 
 const COUNT = 60
@@ -54,7 +62,18 @@ async function written(node: Network, method: 'changes' | 'watch'): Promise<Asyn
   return changes
 }
 
+async function work(node: Network, handler: () => unknown, onFailure?: () => void): Promise<void> {
+  const jobs = node.collections.writer(defineWorkQueue<number, unknown>('jobs', {}, { attempts: 1 }))
+  const added = await Promise.all(NUMBERS.map((n) => jobs.add(n)))
+  const worker = jobs.work(handler, { concurrency: COUNT, onFailure })
+  await Promise.allSettled(added.map(({ id }) => jobs.result(id)))
+  await worker.close()
+}
+
 const CASES: Record<string, Case> = {
+  'a burst of jobs': work,
+  'jobs that compute after an await': (node, compute) => work(node, () => Promise.resolve().then(compute)),
+  'the failure hooks of jobs': (node, compute) => work(node, () => Promise.reject(new Error('no')), compute),
   'a burst of calls': burst,
   'calls that compute after an await': (node, compute) => burst(node, () => Promise.resolve().then(compute)),
   'a streaming implementation': (node, compute) => each(results(node, compute), Boolean),

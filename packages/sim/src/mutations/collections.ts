@@ -197,8 +197,8 @@ export const COLLECTIONS_FAULTS: readonly Fault[] = [
   {
     name: 'backlog-of-one-change',
     file: 'collections/src/driver/replica.ts',
-    find: '{ backlog: BACKLOG }',
-    replacement: '{ backlog: 1 }',
+    find: 'backlog: BACKLOG',
+    replacement: 'backlog: 1',
     invariant: 'changes-tell-all',
     seed: 2,
   },
