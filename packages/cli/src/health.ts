@@ -1,7 +1,7 @@
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { healthHandler } from '@mosaik/node'
-import type { Network } from '@mosaik/node'
+import type { Metrics, Network } from '@mosaik/node'
 import type { HostAndPort } from './values.ts'
 
 /** A running server for `/metrics`, `/healthz` and `/readyz`. */
@@ -13,10 +13,10 @@ export interface HealthServer {
 /**
  * Serves `/metrics`, `/healthz` and `/readyz` as `healthHandler` does, but never in the OpenMetrics format. That format
  * names counters differently, which would break dashboards made for earlier releases. Prometheus asks for it by
- * default, so the server ignores the `Accept` header.
+ * default, so the server ignores the `Accept` header. `metrics` is the registry to serve, by default the network's.
  */
-export async function serveHealth(at: HostAndPort, network: Network): Promise<HealthServer> {
-  const handle = healthHandler(network)
+export async function serveHealth(at: HostAndPort, network: Network, metrics: Metrics = network.metrics): Promise<HealthServer> {
+  const handle = healthHandler({ ...network, metrics })
   const server = createServer({ requestTimeout: 5_000, headersTimeout: 5_000 }, ({ method, url }, response) =>
     handle({ method, url, headers: {} }, response),
   )

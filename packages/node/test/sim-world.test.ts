@@ -8,7 +8,7 @@ async function history(seed: number): Promise<string> {
   await using world = simWorld({ seed })
   const hub = await world.node('my-app')
   const bootstrap = hub.local.addresses
-  const a = await world.node('my-app', { discovery: { bootstrap } })
+  const a = await world.node('my-app', { bootstrap })
   const b = await world.node('my-app', { discovery: { bootstrap, tags: 'reader' } })
   const producer = a.streams.produce(Ticks, { onlineWhen: { tags: 'reader' } })
   const consumer = b.streams.consume(Ticks)

@@ -2,6 +2,7 @@ import type { Endpoint } from '@mosaik/core'
 import { simWorld as endpointWorld } from '@mosaik/core/testing'
 import type { SimWorld as EndpointWorld, PathOptions, SimEndpointOptions, SimWorldOptions } from '@mosaik/core/testing'
 import { networkOn } from '../network.ts'
+import { discoveryOptions } from '../options.ts'
 import type { Network, NetworkOptions } from '../types.ts'
 
 /**
@@ -9,7 +10,7 @@ import type { Network, NetworkOptions } from '../types.ts'
  * available.
  */
 export type SimNodeOptions = SimEndpointOptions &
-  Pick<NetworkOptions, 'discovery' | 'streams' | 'functions' | 'groups' | 'quorum' | 'inspect'>
+  Pick<NetworkOptions, 'bootstrap' | 'discovery' | 'streams' | 'functions' | 'groups' | 'quorum' | 'inspect'>
 
 /** One or more simulated machines, each identified by the network or endpoint that runs on it. */
 export type Group = Network | Endpoint | readonly (Network | Endpoint)[]
@@ -55,15 +56,7 @@ export function simWorld(options: SimWorldOptions): SimWorld {
   const started = new WeakMap<Network, SimNodeOptions>()
 
   const wire = async (endpoint: Endpoint, nodeOptions: SimNodeOptions): Promise<Network> => {
-    const { discovery, streams, functions, groups, quorum, inspect } = nodeOptions
-    const network = await networkOn(endpoint, {
-      ...(discovery !== undefined && { discovery }),
-      ...(streams !== undefined && { streams }),
-      ...(functions !== undefined && { functions }),
-      ...(groups !== undefined && { groups }),
-      ...(quorum !== undefined && { quorum }),
-      ...(inspect !== undefined && { inspect }),
-    })
+    const network = await networkOn(endpoint, { ...nodeOptions, discovery: discoveryOptions(nodeOptions) })
     started.set(network, nodeOptions)
     return network
   }
