@@ -5,7 +5,7 @@ import type { Clock } from './clock.ts'
 const SLICE_MS = 10
 /** Maximum number of waiting loops that continue in one slice. */
 const MAX_RESUMED = 256
-/** Maximum number of tasks that `start` runs before their microtasks, whose time it cannot see until they have run. */
+/** Maximum number of times that user code starts before its time is measured, for example because it continues in microtasks. */
 const MAX_UNMEASURED = 8
 
 /** The time budget of all loops that start user code. Before each start, a loop does `if (slice.isOver) await slice.next()`. */
@@ -41,6 +41,8 @@ export class ReaderPace {
   readonly #clock: Clock
   readonly #slice: TimeSlice
   #graceEndsAt: number | undefined
+  #checkedAt = -Infinity
+  #readsUntilCheck = 0
   #pause: Promise<void> | undefined
 
   constructor(clock: Clock) {
@@ -51,12 +53,18 @@ export class ReaderPace {
   /** Call it before each read. Returns what the read must wait for, if anything. Reads that overlap keep their order. */
   pause(hasBacklog: boolean): Promise<void> | undefined {
     if (!hasBacklog) this.#graceEndsAt = undefined
-    else if (this.#pause === undefined && this.#slice.isOver) {
-      const now = this.#clock.monotonic()
-      this.#graceEndsAt ??= now + SLICE_MS
-      if (now >= this.#graceEndsAt) this.#pause = this.#slice.next().then(() => (this.#pause = undefined))
-    }
+    else if (this.#pause === undefined && --this.#readsUntilCheck <= 0) this.#check()
     return this.#pause
+  }
+
+  #check(): void {
+    const now = this.#clock.monotonic()
+    // Reading the clock for every item would slow a fast loop by a sixth.
+    this.#readsUntilCheck = now - this.#checkedAt < 1 ? MAX_UNMEASURED : 1
+    this.#checkedAt = now
+    if (!this.#slice.isOver) return
+    this.#graceEndsAt ??= now + SLICE_MS
+    if (now >= this.#graceEndsAt) this.#pause = this.#slice.next().then(() => (this.#pause = undefined))
   }
 }
 
