@@ -80,11 +80,14 @@ export function onAppendResponse(s: State, peer: Peer, m: AppendResponse): void 
   peer.isProbed = false
   if (m.hint === undefined) {
     if (m.index > s.log.lastIndex) return
-    if (progress.matched(m.index, s.now)) advanceCommit(s)
+    const hasAdvanced = progress.matched(m.index, s.now)
+    if (hasAdvanced) advanceCommit(s)
     // Go back from sending a snapshot to sending entries, if the leader's log still has the entries that the follower
     // needs next. This can happen when the follower has installed an older snapshot than the one that the leader last
     // offered. It then no longer needs the newer one.
     if (progress.state === 'snapshot' && progress.match + 1 >= s.log.first) progress.restart()
+    // Otherwise it needs the newer one, whose offer it ignored while it was fetching.
+    else if (progress.state === 'snapshot' && hasAdvanced && m.index >= progress.firstOffered) offerSnapshot(s, peer, progress)
     s.mustReplicate = true
     return
   }

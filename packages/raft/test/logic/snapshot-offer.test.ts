@@ -5,6 +5,7 @@ import { createCore } from '../../src/logic/core.ts'
 import type { Effect } from '../../src/logic/effects.ts'
 import type { Entry } from '../../src/logic/entry.ts'
 import { DEFAULT_LIMITS, DEFAULT_TIMING } from '../../src/logic/options.ts'
+import { Cluster } from './cluster.ts'
 
 const lineage = { id: uniqueId('a lineage') }
 const voters = ['a', 'b', 'c'].map((name) => ({ peerId: name as PeerId, incarnation: '1', durable: true }))
@@ -83,4 +84,30 @@ test('a snapshot at a mark before the fork names the parent, so that its ancestr
   )
   const taken = core.step({ type: 'tick', elapsed: 0 }).find((effect) => effect.type === 'take-snapshot')
   expect(taken?.snapshot.lineage).toEqual(lineage)
+})
+
+test('a follower whose snapshot is outdated once it is installed gets the next offer at once', () => {
+  const cluster = new Cluster('outdated')
+  cluster.found(['a', 'b', 'c'], { limits: { snapshotEntries: 4, tailEntries: 1 } })
+  cluster.tick(5_000)
+  const write = () => {
+    for (let i = 0; i < 40; i++) {
+      cluster.propose(cluster.leader().name, `${cluster.leader().applied.length}`)
+      cluster.tick(50)
+    }
+  }
+  const late = cluster.live.find((node) => node !== cluster.leader())
+  cluster.unbond(late.name, cluster.leader().name)
+  write()
+  const install = cluster.install.bind(cluster)
+  const offers = []
+  cluster.install = (_, snapshot) => offers.push(snapshot)
+  cluster.bond(late.name, cluster.leader().name)
+  cluster.tick(500)
+  write()
+  cluster.tick(2_000)
+  cluster.install = install
+  install(late, offers[0])
+  cluster.stabilize()
+  expect(late.applied).toHaveLength(80)
 })
