@@ -94,7 +94,9 @@ export class MapWatcher<K, V> implements AsyncIterableIterator<MapEvent<K, V>>, 
     // A replica that has caught up in another lineage will not reach the version, even if it has never heard of that lineage.
     if (relation === 'ahead' && (!replica.isOnline || replica.version.lineage === since.lineage)) return
     this.#since = undefined
-    const changes = relation === 'reached' ? this.#entries.history.after(since.index) : undefined
+    // A child lineage also adopts entries that its parent never committed, so an index of the parent may name another state.
+    const isComparable = since.index === 0 || since.lineage === replica.version.lineage
+    const changes = relation === 'reached' && isComparable ? this.#entries.history.after(since.index) : undefined
     if (changes === undefined) return
     this.#queue = new ChangeQueue()
     for (const change of changes) this.changed(change)

@@ -88,6 +88,23 @@ describe('watch', () => {
     expect(await firstAfter(world, map, version)).toBe('reset') // overwritten values count too
   })
 
+  it('resets for a version of the parent lineage, whose index the child may have used for another write', async () => {
+    await using world = new CollectionWorld('parent')
+    const nodes = await world.some(3)
+    const maps = nodes.map(({ collections }) =>
+      collections.writer(defineMap('forked', {}, { consensus: { preset: 'fast', minMembers: 3 } })),
+    )
+    await world.together(...maps)
+    const at = maps.findIndex(({ group }) => group.isLeader)
+    const [alone] = maps.splice(at, 1)
+    world.partition(nodes[at])
+    const uncommitted = Promise.allSettled(Array.from({ length: 20 }, (_, i) => alone.insert('child', i)))
+    const { version: since } = await world.run(maps[0].insert('parent', 1))
+    await world.run(uncommitted)
+    expect(alone.group.lineage).not.toBe(since.lineage)
+    expect((await world.run(alone.watch({ since }).next())).value).toMatchObject({ type: 'reset', entries: [{ key: 'child' }] })
+  })
+
   it('waits for a version that the replica has not reached, and resets for one of an unknown lineage or before its snapshot', async () => {
     await using world = new CollectionWorld('since')
     const writer = (await world.node({ retention: { entries: 16 } })).collections.writer(Numbers)
