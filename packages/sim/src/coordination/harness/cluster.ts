@@ -4,7 +4,7 @@ import type { Logger } from '@mosaik/core'
 import { type Collection, fileLog, type Network, networkOn } from '@mosaik/node'
 import { CHECK_MS } from './interruptions.ts'
 import { CoordinationMember } from './member.ts'
-import { CLOCK_DRIFT, LONG_CLOSE_MS } from './plan.ts'
+import { CLOCK_DRIFT, CLOCK_SKEW_MS, LONG_CLOSE_MS } from './plan.ts'
 import type { CoordinationRun } from './run.ts'
 
 /** Time within which the members notice a kill, in ms. */
@@ -72,7 +72,7 @@ export class CoordinationCluster {
     const endpoint = await (keepsIdentity
       ? world.restart((this.members[place] as CoordinationMember).endpoint)
       : world.endpoint('coordination', {
-          clockSkew: draw.int(-2_000, 2_000),
+          clockSkew: draw.int(-CLOCK_SKEW_MS, CLOCK_SKEW_MS),
           clockRate: 1 + draw.float(-CLOCK_DRIFT, CLOCK_DRIFT),
           logger: this.#logger(`n${place}`),
         }))

@@ -1,4 +1,4 @@
-import { CLOCK_DRIFT, type CoordinationPlan } from './plan.ts'
+import { CLOCK_DRIFT, CLOCK_SKEW_MS, type CoordinationPlan } from './plan.ts'
 
 /** Time between two checks of the oracles, in ms. */
 export const CHECK_MS = 100
@@ -30,6 +30,8 @@ export class Interruptions {
   readonly #run: { readonly now: number; readonly plan: CoordinationPlan; log(line: string): void }
   readonly #all: Interruption[] = [{ from: 0, to: Infinity, isLeaderless: true, hasForked: false, hasLostMemory: false }]
   #faultsEndAt = 0
+  /** The period in which all processes were stopped, after a steady one. */
+  #downtime = { from: 0, to: 0 }
 
   constructor(run: { readonly now: number; readonly plan: CoordinationPlan; log(line: string): void }) {
     this.#run = run
@@ -77,7 +79,7 @@ export class Interruptions {
 
   /** Whether a timer of `ms` that was running at `time` must have ended by now. */
   isOverdue(time: number, ms: number): boolean {
-    return this.isSteadyFor(LATE_MS + this.slackMs) && this.#ledSince(time) > this.#allowance(ms)
+    return this.isSteadyFor(LATE_MS + this.slackMs) && this.#ledSince(time) + this.#downSince(time) > this.#allowance(ms)
   }
 
   /** Whether a lease without a renewal since `time` must have ended. A new leader leaves one round for renewals. */
@@ -119,6 +121,18 @@ export class Interruptions {
     if (this.isSteady || now < this.#faultsEndAt || (last.hasForked && !isComplete)) return
     last.to = now
     this.#run.log('steady')
+  }
+
+  /** Records that all processes have been stopped from `from` until now. */
+  wasDown(from: number): void {
+    this.#downtime = { from, to: this.#run.now }
+  }
+
+  /** Returns how much downtime a timer that was running at `time` must have counted. The wall clocks differ a little. */
+  #downSince(time: number): number {
+    const { from, to } = this.#downtime
+    if (time >= from || this.hasForkedSince(time)) return 0
+    return Math.max(0, to - from - 2 * (CLOCK_SKEW_MS + CLOCK_DRIFT * to) - 2 * LATE_MS)
   }
 
   get #last(): Interruption {

@@ -96,7 +96,9 @@ export class CoordinationOperator {
     run.count('full stops')
     if (this.#draw.chance(0.5)) await Promise.all(cluster.members.map((member) => cluster.close(member)))
     else for (const member of cluster.members) cluster.kill(member, true)
+    const stoppedAt = run.now
     await run.pass(this.#draw.pick([12_000, 60_000]))
+    run.interruptions.wasDown(stoppedAt)
     for (const place of cluster.members.keys()) await cluster.start(place, true)
   }
 

@@ -2,6 +2,8 @@ import type { Draw } from '../../draw.ts'
 
 /** The largest share by which a machine's clocks run fast or slow. */
 export const CLOCK_DRIFT = 0.01
+/** The largest error of a wall clock at the start, in ms. */
+export const CLOCK_SKEW_MS = 2_000
 /** A timeout of `close` that no handler exceeds, in ms. */
 export const LONG_CLOSE_MS = 7_200_000
 
