@@ -6,6 +6,7 @@ import {
   defineMap,
   defineStream,
   defineStreamingFunction,
+  defineTopic,
   defineWorkQueue,
   type Network,
 } from '../src/index.ts'
@@ -70,6 +71,17 @@ async function work(node: Network, handler: () => unknown, onFailure?: () => voi
   await worker.close()
 }
 
+/** Starts `COUNT` loops, and wakes them all with one write. */
+async function fanOut(node: Network, method: 'changes' | 'watch' | 'read', body: () => void): Promise<void> {
+  const handle = node.collections.writer(method === 'read' ? defineTopic('topic') : defineMap('map'))
+  await handle.when.online()
+  const loops = NUMBERS.map(async () => {
+    for await (const { type } of handle[method]()) if (type !== 'reset') return body()
+  })
+  await settle(node)
+  await Promise.all([...loops, method === 'read' ? handle.append(1) : handle.insert(1, 1)])
+}
+
 const CASES: Record<string, Case> = {
   'a burst of jobs': work,
   'jobs that compute after an await': (node, compute) => work(node, () => Promise.resolve().then(compute)),
@@ -86,6 +98,9 @@ const CASES: Record<string, Case> = {
   },
   'a loop over changes': async (node, compute) => each(await written(node, 'changes'), compute),
   'a loop over watch': async (node, compute) => each(await written(node, 'watch'), compute),
+  'many loops over changes': (node, compute) => fanOut(node, 'changes', compute),
+  'many loops over watch': (node, compute) => fanOut(node, 'watch', compute),
+  'many loops over read': (node, compute) => fanOut(node, 'read', compute),
   'grants of locks': (node, compute) => {
     const locks = node.collections.writer(defineLocks('locks'))
     return Promise.all(NUMBERS.map((n) => locks.acquire(`${n}`).then(compute)))

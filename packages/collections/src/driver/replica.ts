@@ -1,5 +1,6 @@
 import { closedError, createBroadcast, mapWatch, MosaikError, sleep } from '@mosaik/core'
 import type { Broadcast, Clock, Logger, PeerId, Prng, WaitOptions, Watch, WatchSource } from '@mosaik/core'
+import { MAX_UNMEASURED, timeSlice } from '@mosaik/core/internal'
 import type { ApplyContext, CallOptions, Group, GroupEvent, LineageId } from '@mosaik/raft'
 import type { Part } from '../logic/values/element.ts'
 import { LineageGraph } from '../logic/lineage-graph.ts'
@@ -97,6 +98,8 @@ export class CollectionReplica<State> {
   /** The values that lost a conflict in a merge. They will be reported in the next `reset` change. */
   #displaced: readonly (() => Displaced)[] = []
   #readers = 0
+  /** Number of loops that `untilReadable` has woken since `#ticks` was `at`. */
+  #woken = { at: 0, count: 0 }
   #ended: Error | undefined
 
   constructor(init: ReplicaInit<State>) {
@@ -233,6 +236,13 @@ export class CollectionReplica<State> {
    */
   async until(holds: () => boolean, wait?: WaitOptions): Promise<void> {
     await this.#wakeups.until(holds, wait)
+  }
+
+  /** Like `until`, for a program's loop. If one write wakes many loops, they take turns with timers and the network. */
+  async untilReadable(holds: () => boolean, wait: WaitOptions): Promise<void> {
+    await this.#wakeups.until(holds, wait)
+    if (this.#woken.at !== this.#ticks) this.#woken = { at: this.#ticks, count: 0 }
+    if (++this.#woken.count > MAX_UNMEASURED) await timeSlice(this.clock).next()
   }
 
   /** Returns whether the replica includes `version`, may include it later, or never will. */

@@ -55,7 +55,7 @@ export class MapWatcher<K, V> implements AsyncIterableIterator<MapEvent<K, V>>, 
     if (pause !== undefined) await pause
     while (!signal.aborted) {
       if (!this.#hasEvent()) {
-        await this.#init.replica.until(this.#hasEvent, { signal }).catch(this.#end)
+        await this.#init.replica.untilReadable(this.#hasEvent, { signal }).catch(this.#end)
         continue
       }
       const event = this.#take()

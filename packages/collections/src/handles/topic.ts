@@ -76,7 +76,7 @@ export class TopicReaderHandle<T> extends CollectionHandle<TopicState<T>, readon
           yield { position, value: state.valueAt(position), missed, appendedAt: state.log.timeAt(position) }
           position++
           missed = 0
-        } else await replica.until(() => state.log.end !== known || hasLeftLineage() || isRestored() || hasCaughtUp(), { signal })
+        } else await replica.untilReadable(() => state.log.end !== known || hasLeftLineage() || isRestored() || hasCaughtUp(), { signal })
       }
     } catch (error) {
       if (given?.aborted === true || !MosaikError.is(error, 'ERR_CLOSED')) throw error

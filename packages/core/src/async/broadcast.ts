@@ -1,6 +1,6 @@
 import { check } from '../check/options.ts'
 import type { Clock } from '../time/clock.ts'
-import { ReaderPace } from '../time/time-slice.ts'
+import { MAX_UNMEASURED, ReaderPace, timeSlice } from '../time/time-slice.ts'
 import type { WaitOptions } from './watch.ts'
 
 /** Tells a slow reader that it has missed events. `missed` is the number of events that were skipped. */
@@ -100,7 +100,10 @@ class RingBroadcast<T> implements Broadcast<T> {
     if (this.#waiting.size === 0) return
     const waiting = [...this.#waiting]
     this.#waiting.clear()
-    for (const wake of waiting) wake()
+    for (const [i, wake] of waiting.entries()) {
+      if (i < MAX_UNMEASURED || this.clock === undefined) wake()
+      else void timeSlice(this.clock).next().then(wake)
+    }
   }
 }
 

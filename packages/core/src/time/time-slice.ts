@@ -6,7 +6,7 @@ const SLICE_MS = 10
 /** Maximum number of waiting loops that continue in one slice. */
 const MAX_RESUMED = 256
 /** Maximum number of times that user code starts before its time is measured, for example because it continues in microtasks. */
-const MAX_UNMEASURED = 8
+export const MAX_UNMEASURED = 8
 
 /** The time budget of all loops that start user code. Before each start, a loop does `if (slice.isOver) await slice.next()`. */
 export interface TimeSlice {
