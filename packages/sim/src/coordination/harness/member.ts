@@ -137,7 +137,7 @@ export class CoordinationMember<Handle extends Collection<unknown> = Collection<
       const has = (code: `ERR_${string}`): boolean => MosaikError.is(error, code)
       end = { type: REFUSALS.some(has) ? 'refused' : 'unknown' }
       run.detail?.(`${this.name} ${what}: ${String(error)}`)
-      const isExplained = REFUSALS.some(has) || UNKNOWN_OUTCOMES.some(has) || (has('ERR_TIMEOUT') && this.hasStoodStill)
+      const isExplained = REFUSALS.some(has) || UNKNOWN_OUTCOMES.some(has) || (has('ERR_TIMEOUT') && this.awakeSince > calledAt)
       if (this.state !== 'killed' && !isExplained) run.surprise(error)
       if (wasServed && this.isRunning && run.interruptions.isSteadySince(calledAt) && !has('ERR_FULL'))
         run.violate('calls-succeed', `${what} on ${this.name} failed in a steady group: ${String(error)}`)
