@@ -68,6 +68,7 @@ export type {
   Repeat,
   Retention,
   RetryOptions,
+  RunningJob,
   SetReader,
   SetWriter,
   TopicConsumeOptions,

@@ -28,7 +28,7 @@ import { FIRST_SECTION } from '../machines/sections.ts'
 import type { Committed, Write } from '../types/collection.ts'
 import type { WorkLoop } from '../types/retention.ts'
 import type {
-  ActiveJob,
+  RunningJob,
   AddOptions,
   JobChange,
   JobInfo,
@@ -139,7 +139,7 @@ export class WorkQueueWriterHandle<T, R> extends WorkQueueReaderHandle<T, R> imp
     return { version: reply.version, result: reply.result === true, id }
   }
 
-  work(handler: (job: ActiveJob<T>) => R | PromiseLike<R>, options?: WorkOptions<T>): WorkLoop {
+  work(handler: (job: RunningJob<T>) => R | PromiseLike<R>, options?: WorkOptions<T>): WorkLoop {
     this.assertActive()
     if (typeof handler !== 'function')
       throw new MosaikError('ERR_INVALID_OPTION', 'the first argument of work() must be the function that handles a job', {
@@ -150,7 +150,7 @@ export class WorkQueueWriterHandle<T, R> extends WorkQueueReaderHandle<T, R> imp
     const worker: JobWorker = new JobWorker({
       replica: this.replica,
       leases: this.leases,
-      handler: handler as (job: ActiveJob<unknown>) => unknown,
+      handler: handler as (job: RunningJob<unknown>) => unknown,
       concurrency: check.integer('concurrency', concurrency, { min: 1, max: MAX_CONCURRENCY, default: 1 }),
       timeout: check.duration('timeout', timeout, { min: 1, default: undefined }),
       onFailure: check.callback('onFailure', onFailure as WorkOptions<unknown>['onFailure']),

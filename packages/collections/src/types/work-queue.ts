@@ -101,7 +101,7 @@ export interface JobInfo<T, R> {
   readonly finishedAt?: number
 }
 
-/** One attempt of a job, as its handler receives it. */
+/** One attempt of a job. */
 export interface ActiveJob<T> {
   readonly id: string
   readonly data: T
@@ -120,6 +120,10 @@ export interface ActiveJob<T> {
   progress(value: number): void
   /** Returns an error for the handler to throw. The job then fails, even if it has attempts left. */
   fatal(message: string): Error
+}
+
+/** The argument of a handler. It extends `ActiveJob`, so that a test that builds an `ActiveJob` needs no `postpone`. */
+export interface RunningJob<T> extends ActiveJob<T> {
   /** Returns an error for the handler to throw. The job then starts again after `duration`, and this attempt does not count. */
   postpone(duration: Duration): Error
 }
@@ -175,7 +179,7 @@ export interface WorkQueueWriter<T, R, Input = never> extends WorkQueueReader<T,
    *
    * The worker gets jobs once this node has caught up. A job that this node's schema rejects waits for another worker.
    */
-  work(handler: (job: ActiveJob<T>) => R | PromiseLike<R>, options?: WorkOptions<T>): WorkLoop
+  work(handler: (job: RunningJob<T>) => R | PromiseLike<R>, options?: WorkOptions<T>): WorkLoop
   /** Keeps all workers from starting jobs until `resume`. Active jobs finish, and `add` works. Returns false if already paused. */
   pause(options?: CallOptions): Write<boolean>
   /** Ends a pause. Returns false if the queue was not paused. */

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs'
 import { isAbsolute, join } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
-import type { ActiveJob } from '@mosaik/collections'
+import type { RunningJob } from '@mosaik/collections'
 import { check, MosaikError, optionNames, warnUnknownOptions } from '@mosaik/core'
 import { withoutContext } from '@mosaik/core/internal'
 import { systemLogger } from '@mosaik/core/system'
@@ -17,7 +17,7 @@ const NAMES = optionNames<ThreadOptions>('inThreads', { threads: true }, { concu
 
 /**
  * Returns a handler for a WorkQueue's `work` that runs the default export of a module in worker threads, so that it may
- * compute for long without blocking the node. The export takes an `ActiveJob`, like any handler.
+ * compute for long without blocking the node. The export takes a `RunningJob`, like any handler.
  *
  * ```ts
  * jobs.work(inThreads(new URL('./resize.ts', import.meta.url), { threads: 4 }), { timeout: '5m' })
@@ -29,13 +29,13 @@ const NAMES = optionNames<ThreadOptions>('inThreads', { threads: true }, { concu
  * `url` is a `file:` URL or an absolute path. Throws `ERR_INVALID_OPTION` if there is no such file, and
  * `ERR_UNSUPPORTED` if a bundler has copied Mosaik into the program.
  */
-export function inThreads<T = unknown, R = unknown>(url: URL | string, options?: ThreadOptions): (job: ActiveJob<T>) => Promise<R> {
+export function inThreads<T = unknown, R = unknown>(url: URL | string, options?: ThreadOptions): (job: RunningJob<T>) => Promise<R> {
   const href = moduleUrl(url)
   const threads = check.integer('threads', check.options('options', options).threads, { min: 1, max: 1_024, default: 1 })
   warnUnknownOptions(systemLogger, NAMES, options)
   const main = threadMain()
   let pool: Promise<JobThreads> | undefined
-  const handler = async (job: ActiveJob<T>): Promise<R> => {
+  const handler = async (job: RunningJob<T>): Promise<R> => {
     pool ??= withoutContext(async () => new (await import('./job-threads.ts')).JobThreads(main, href, threads))
     return (await (await pool).run(job)) as R
   }

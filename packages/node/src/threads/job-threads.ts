@@ -1,6 +1,6 @@
 import { deserialize } from 'node:v8'
 import { MessageChannel } from 'node:worker_threads'
-import type { ActiveJob } from '@mosaik/collections'
+import type { RunningJob } from '@mosaik/collections'
 import { MosaikError } from '@mosaik/core'
 import { callUser } from '@mosaik/core/internal'
 import { Piscina } from 'piscina'
@@ -42,7 +42,7 @@ export class JobThreads {
     })
   }
 
-  async run(job: ActiveJob<unknown>): Promise<unknown> {
+  async run(job: RunningJob<unknown>): Promise<unknown> {
     const outcome = await this.#attempt(job)
     if (outcome.type === 'returned') return deserialize(outcome.result)
     if (outcome.type === 'postponed') throw job.postpone(outcome.duration)
@@ -51,7 +51,7 @@ export class JobThreads {
     throw Object.defineProperties(job.fatal(''), Object.getOwnPropertyDescriptors(thrown))
   }
 
-  async #attempt(job: ActiveJob<unknown>): Promise<ThreadOutcome> {
+  async #attempt(job: RunningJob<unknown>): Promise<ThreadOutcome> {
     const { id, data, attempt, signal } = job
     signal.throwIfAborted()
     const { port1, port2: aborts } = new MessageChannel()

@@ -2,11 +2,11 @@
 import { inspect } from 'node:util'
 import { serialize } from 'node:v8'
 import { type MessagePort, receiveMessageOnPort } from 'node:worker_threads'
-import type { ActiveJob } from '@mosaik/collections'
+import type { RunningJob } from '@mosaik/collections'
 import type { Duration } from '@mosaik/core'
 import { type PackedThrown, packThrown, unpackThrown } from './thrown.ts'
 
-export interface ThreadTask extends Pick<ActiveJob<unknown>, 'id' | 'data' | 'attempt'> {
+export interface ThreadTask extends Pick<RunningJob<unknown>, 'id' | 'data' | 'attempt'> {
   readonly url: string
   /** Receives the reason when the job's signal aborts. */
   readonly aborts: MessagePort
@@ -48,7 +48,7 @@ async function outcomeOf(task: ThreadTask, signal: AbortSignal): Promise<ThreadO
   }
 }
 
-async function load(url: string): Promise<(job: ActiveJob<unknown>) => unknown> {
+async function load(url: string): Promise<(job: RunningJob<unknown>) => unknown> {
   const { default: exported } = (await import(url).catch((cause: unknown) => {
     throw coded('ERR_INVALID_OPTION', `the module ${url} of inThreads cannot be loaded`, { cause })
   })) as { default?: { default?: unknown } }
@@ -58,7 +58,7 @@ async function load(url: string): Promise<(job: ActiveJob<unknown>) => unknown> 
   throw coded('ERR_INVALID_OPTION', `the default export of ${url} is not a function; write \`export default (job) => …\``)
 }
 
-function jobOf({ id, data, attempt, progress }: ThreadTask, signal: AbortSignal): ActiveJob<unknown> {
+function jobOf({ id, data, attempt, progress }: ThreadTask, signal: AbortSignal): RunningJob<unknown> {
   return {
     id,
     data,

@@ -1,13 +1,13 @@
 import { appendFileSync } from 'node:fs'
 import { threadId } from 'node:worker_threads'
-import type { ActiveJob } from '../../src/index.ts'
+import type { RunningJob } from '../../src/index.ts'
 
 export type Order = readonly [action: string, argument?: unknown]
 
 const never = (): Promise<never> => new Promise(() => {})
 const crashSoon = (): unknown => setImmediate(() => JSON.parse('stray'))
 
-const ACTIONS: Record<string, (job: ActiveJob<Order>) => unknown> = {
+const ACTIONS: Record<string, (job: RunningJob<Order>) => unknown> = {
   echo: ({ id, attempt, data }) => ({ id, attempt, argument: data[1], threadId }),
   spin: ({ progress }) => {
     for (;;) progress(0.5)
@@ -30,6 +30,6 @@ const ACTIONS: Record<string, (job: ActiveJob<Order>) => unknown> = {
 }
 
 // oxlint-disable-next-line import/no-default-export -- `inThreads` runs the default export
-export default function handle(job: ActiveJob<Order>): unknown {
+export default function handle(job: RunningJob<Order>): unknown {
   return ACTIONS[job.data[0]]!(job)
 }

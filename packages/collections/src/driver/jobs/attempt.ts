@@ -1,7 +1,7 @@
 import { canonicalPooled, check, decodeCanonical, type Duration, MosaikError } from '@mosaik/core'
 import type { Job } from '../../logic/jobs/job.ts'
 import { MAX_WAIT_MS } from '../../logic/jobs/settings.ts'
-import type { ActiveJob } from '../../types/work-queue.ts'
+import type { RunningJob } from '../../types/work-queue.ts'
 import { completedBytes, type JobElements } from '../../wire/job-records.ts'
 import type { Registration } from './registration.ts'
 
@@ -10,7 +10,7 @@ const SMALL_RESULT_BYTES = 16 * 1024
 /** Maximum size of a job's data and a larger result together. The rest of a command's 16 MiB is left for the report. */
 const MAX_JOB_BYTES = 16 * 1024 * 1024 - SMALL_RESULT_BYTES
 
-/** What the errors of `ActiveJob.fatal` and `ActiveJob.postpone` ask for. A number is the delay, ms. */
+/** What the errors of `RunningJob.fatal` and `RunningJob.postpone` ask for. A number is the delay, ms. */
 const requests = new WeakMap<object, 'fatal' | number>()
 
 export function requestOf(error: unknown): 'fatal' | number | undefined {
@@ -34,7 +34,7 @@ export class JobAttempt {
   readonly job: Job
   readonly registration: Registration
   /** The handler's argument. */
-  shown: ActiveJob<unknown> | undefined
+  shown: RunningJob<unknown> | undefined
   /** The progress that has not been sent yet. */
   progress: number | undefined
   /** Cancels the attempt's timeout. */
@@ -55,7 +55,7 @@ export class JobAttempt {
 export type ProgressListener = (attempt: JobAttempt, value: number) => void
 
 /** An attempt as its handler sees it. The methods work without `this`, so that a handler may destructure them. */
-export class HandlerJob<T> implements ActiveJob<T> {
+export class HandlerJob<T> implements RunningJob<T> {
   readonly id: string
   readonly data: T
   readonly attempt: number

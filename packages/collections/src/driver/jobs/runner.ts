@@ -3,7 +3,7 @@ import { Alarm, bindContext, renderError, timeSlice } from '@mosaik/core/interna
 import { type Job, MAX_ERROR } from '../../logic/jobs/job.ts'
 import { backoffAfter } from '../../logic/jobs/settings.ts'
 import type { WorkQueueState } from '../../machines/jobs/state.ts'
-import type { ActiveJob, WorkOptions } from '../../types/work-queue.ts'
+import type { RunningJob, WorkOptions } from '../../types/work-queue.ts'
 import type { CollectionReplica } from '../replica.ts'
 import { HandlerJob, JobAttempt, reportedResult, requestOf } from './attempt.ts'
 import type { Registration } from './registration.ts'
@@ -16,7 +16,7 @@ type Outcome = (typeof OUTCOMES)[number]
 
 export interface AttemptRunnerInit {
   readonly replica: CollectionReplica<WorkQueueState<unknown, unknown>>
-  readonly handler: (job: ActiveJob<unknown>) => unknown
+  readonly handler: (job: RunningJob<unknown>) => unknown
   readonly onFailure: WorkOptions<unknown>['onFailure']
   /** Time limit of an attempt, ms. */
   readonly timeout: number | undefined

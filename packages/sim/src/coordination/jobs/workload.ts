@@ -1,5 +1,5 @@
 import type { OpenOptions } from '@mosaik/collections'
-import { type ActiveJob, defineWorkQueue, MosaikError, type Network, type WorkLoop } from '@mosaik/node'
+import { type RunningJob, defineWorkQueue, MosaikError, type Network, type WorkLoop } from '@mosaik/node'
 import type { KindWorkload } from '../harness/cluster.ts'
 import type { CoordinationWorld } from '../harness/run-seed.ts'
 import { LONG_CLOSE_MS } from '../harness/plan.ts'
@@ -99,7 +99,7 @@ class JobsWorkload implements KindWorkload<ScriptQueue> {
     })
   }
 
-  async #handle(worker: WorkerRecord, job: ActiveJob<JobScript>): Promise<number> {
+  async #handle(worker: WorkerRecord, job: RunningJob<JobScript>): Promise<number> {
     const { ms, failures, isFatal } = job.data
     const run = this.#runs.started(worker, job)
     if (ms > 1_000) job.progress(job.attempt)
