@@ -80,14 +80,11 @@ export function onAppendResponse(s: State, peer: Peer, m: AppendResponse): void 
   peer.isProbed = false
   if (m.hint === undefined) {
     if (m.index > s.log.lastIndex) return
-    const hasAdvanced = progress.matched(m.index, s.now)
-    if (hasAdvanced) advanceCommit(s)
+    if (progress.matched(m.index, s.now)) advanceCommit(s)
     // Go back from sending a snapshot to sending entries, if the leader's log still has the entries that the follower
     // needs next. This can happen when the follower has installed an older snapshot than the one that the leader last
     // offered. It then no longer needs the newer one.
     if (progress.state === 'snapshot' && progress.match + 1 >= s.log.first) progress.restart()
-    // Otherwise it needs the newer one, whose offer it ignored while it was fetching.
-    else if (progress.state === 'snapshot' && hasAdvanced && m.index >= progress.firstOffered) offerSnapshot(s, peer, progress)
     s.mustReplicate = true
     return
   }
@@ -129,6 +126,9 @@ export function sendHeartbeats(s: State): void {
     const commit = Math.min(s.commit, progress.match)
     const hash = commit > 0 ? s.log.hashAt(commit) : undefined
     s.out.send(peer.id.peerId, { type: 'heartbeat', commit, round: currentRound(s), answer: true, hash, leading: true, idle })
-    if (progress.state === 'snapshot' && s.now - peer.offeredAt >= s.options.timing.electionTimeout) offerSnapshot(s, peer, progress)
+    // A follower that took an outdated offer ignores newer ones while it fetches, and may need one right afterwards.
+    const isOutdated = progress.firstOffered < (s.snapshot?.index ?? 0)
+    if (progress.state === 'snapshot' && (isOutdated || s.now - peer.offeredAt >= s.options.timing.electionTimeout))
+      offerSnapshot(s, peer, progress)
   }
 }

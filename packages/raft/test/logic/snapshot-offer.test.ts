@@ -5,7 +5,7 @@ import { createCore } from '../../src/logic/core.ts'
 import type { Effect } from '../../src/logic/effects.ts'
 import type { Entry } from '../../src/logic/entry.ts'
 import { DEFAULT_LIMITS, DEFAULT_TIMING } from '../../src/logic/options.ts'
-import { Cluster } from './cluster.ts'
+import { Cluster, TIMING } from './cluster.ts'
 
 const lineage = { id: uniqueId('a lineage') }
 const voters = ['a', 'b', 'c'].map((name) => ({ peerId: name as PeerId, incarnation: '1', durable: true }))
@@ -86,7 +86,7 @@ test('a snapshot at a mark before the fork names the parent, so that its ancestr
   expect(taken?.snapshot.lineage).toEqual(lineage)
 })
 
-test('a follower whose snapshot is outdated once it is installed gets the next offer at once', () => {
+test('a follower whose snapshot is outdated once it is installed gets the next offer with a heartbeat', () => {
   const cluster = new Cluster('outdated')
   cluster.found(['a', 'b', 'c'], { limits: { snapshotEntries: 4, tailEntries: 1 } })
   cluster.tick(5_000)
@@ -105,9 +105,9 @@ test('a follower whose snapshot is outdated once it is installed gets the next o
   cluster.bond(late.name, cluster.leader().name)
   cluster.tick(500)
   write()
-  cluster.tick(2_000)
+  while (cluster.leader().core.state.peers.get(late.name).offeredAt < cluster.leader().core.state.now) cluster.tick(50)
   cluster.install = install
   install(late, offers[0])
-  cluster.stabilize()
+  cluster.tick(TIMING.heartbeatInterval)
   expect(late.applied).toHaveLength(80)
 })
