@@ -66,6 +66,11 @@ export class RunOracle {
     // A handler whose signal has aborted no longer counts.
     const { length } = [...running].filter((each) => !each.signal.aborted)
     if (length > concurrency) this.#run.violate('workers-work', `a worker on ${member.name} runs ${length} jobs`)
+    // A merge may bring the completion of a job that runs here. As after a removal, its key is then free at once.
+    for (const other of this.#workers.flatMap((each) => [...each.running])) {
+      const isCompletedElsewhere = other.job.results.keys().some((where) => where !== other.lineage)
+      if (isCompletedElsewhere && member.handle.get(other.job.id)?.state === 'completed') this.#holdings.end(other)
+    }
     if (job.removingAt === Infinity) this.#holdings.begin(run)
     if (!signal.aborted) this.#checkStart(run)
     job.runs.push(run)
