@@ -78,6 +78,19 @@ describe('a failure', () => {
     expect(await world.run(result)).toBe('done')
   })
 
+  it('is the result of a job that another node has added in place of a completed one', async () => {
+    await using world = new QueueWorld('replaced', { attempts: 1 })
+    const [queue, lagging] = await world.voters()
+    queue.work(({ data }) => data === 'job' || fail('second'))
+    await world.add(queue, ['job'])
+    await world.run(lagging.result('job'))
+    const heal = world.partition(world.nodeOf(lagging))
+    await world.run(Promise.all([queue.remove('job'), queue.add('other', { id: 'job' })]))
+    const result = lagging.result('job')
+    heal()
+    await expect(world.run(result)).rejects.toThrow('second')
+  })
+
   it('of a schedule to add its job is logged and counted', async () => {
     await using world = new QueueWorld('hanging')
     const queue = await world.queue()

@@ -80,23 +80,24 @@ export class ResultWaiters {
 
   #look(id: string): void {
     const job = findJob(this.#replica.machine.state.queue.entries, id)
-    if (job?.state === 'completed') this.#settle(id, job)
+    if (job?.state === 'completed' && !this.#replica.isOnline) this.#settle(id, job)
     else if (job === undefined || isFinished(job))
       void this.#confirm(id, job, 'it was never added, or was removed by `remove` or by a retention')
   }
 
   /**
-   * This replica may lag behind an `add` or a `retry` on another node. So a job is missing, or has `failed`, only if a
-   * strong read shows nothing newer.
+   * This replica may lag behind an `add` or a `retry` on another node. So a job is missing, or is as it was `seen`,
+   * only if a strong read shows nothing newer. A result that this replica has does not wait long for a leader.
    */
-  async #confirm(id: string, failed: Job | undefined, whyMissing: string): Promise<void> {
+  async #confirm(id: string, seen: Job | undefined, whyMissing: string): Promise<void> {
     const asking = [...(this.#waiters.get(id) ?? [])]
     try {
-      await this.#replica.confirmCurrent(this.#ended)
+      if (seen?.state === 'completed') await this.#replica.group.query(null, { consistency: 'strong', timeout: '1s' }).catch(() => {})
+      else await this.#replica.confirmCurrent(this.#ended)
     } catch (error) {
       for (const waiter of this.#take(id, asking)) waiter.reject(error)
     }
-    const job = findJob(this.#replica.machine.state.queue.entries, id) ?? failed
+    const job = findJob(this.#replica.machine.state.queue.entries, id) ?? seen
     if (job === undefined || isFinished(job)) this.#settle(id, job, whyMissing, asking)
   }
 
