@@ -133,6 +133,20 @@ describe('failedRetention', () => {
     expect([idsOf(queue), queue.replica.machine.time.nextDue]).toEqual([['retried'], Infinity])
   })
 
+  it('applies to jobs that have failed with their worker', async () => {
+    await using world = new QueueWorld('lost for good', { failedRetention: { entries: 1 }, attempts: 1 })
+    const queue = await world.queue()
+    const dying = await world.observer()
+    const manual = new Manual()
+    dying.work(manual.handler, { concurrency: 2 })
+    await world.add(queue, ['a', 'b'])
+    await world.wait(() => manual.ids.length === 2)
+    world.crash(world.nodeOf(dying))
+    await world.wait(() => queue.counts.active === 0)
+    expect([...queue.jobs()]).toMatchObject([{ id: 'b', state: 'failed' }])
+    expect(queue.get('b').finishedAt - queue.get('b').startedAt).toBeGreaterThan(4_000)
+  })
+
   it('of no entries still tells `result` why the job has failed', async () => {
     await using world = new QueueWorld('none kept', { failedRetention: { entries: 0 }, attempts: 1 })
     const queue = await world.queue()
@@ -155,6 +169,19 @@ describe('retryAll and removeAll', () => {
     await world.wait(() => queue.counts.failed === 2_500)
     const both = await world.run(Promise.all([script, queue].map((each) => each.removeAll({ state: 'failed' }))))
     expect([runs, both[0].result + both[1].result, queue.counts.failed]).toEqual([2_500, 2_500, 0])
+  })
+
+  it('neither double nor end a schedule whose job they change', async () => {
+    await using world = new QueueWorld('bulk and schedule', { attempts: 1 })
+    const queue = await world.queue()
+    await world.run(queue.schedule('report', { every: '10s' }, 0))
+    await world.wait(() => queue.counts.waiting === 1)
+    await addFailed(world, queue, [])
+    await world.run(queue.retryAll())
+    await world.pass(25_000)
+    expect((await world.run(queue.removeAll({ state: 'waiting' }))).result).toBe(1)
+    await world.pass(10_000)
+    expect(queue.counts.waiting).toBe(1)
   })
 
   it('select by state and by the time of finishing', async () => {

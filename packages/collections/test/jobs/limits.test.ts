@@ -71,6 +71,19 @@ describe("a queue's concurrency", () => {
     await world.wait(() => queue.counts.active === 3, 100)
   })
 
+  it.each([
+    [0, 'aabb'],
+    [500, 'abab'],
+  ])('gives the place of a job in a backoff of %i ms to the next ready one', async (initial, order) => {
+    await using world = new QueueWorld('backoff', { concurrency: 1, backoff: { initial, jitter: 0 } })
+    const queue = await world.queue()
+    await world.add(queue, ['a', 'b'])
+    const started = []
+    queue.work(({ id, attempt }) => (started.push(id) && attempt > 1) || fail('no'), { concurrency: 8 })
+    await world.wait(() => queue.counts.completed === 2)
+    expect(started.join('')).toBe(order)
+  })
+
   it('applies from the first job of a new queue', async () => {
     await using world = new QueueWorld('first job', { concurrency: 1 })
     const queue = world.open(await world.node())
