@@ -1,7 +1,7 @@
 import { type Clock, MosaikError } from '@mosaik/core'
 import { withoutContext } from '@mosaik/core/internal'
 import { MAX_LEASES } from '../machines/time/timekeeper.ts'
-import { type CollectionReplica, isTransient } from './replica.ts'
+import { type CollectionReplica, isTransient, NO_TIMEOUT_MS } from './replica.ts'
 
 // Shares of the lease's timeout, counted from when the last confirmed renewal was sent.
 /** The next renewal is sent. */
@@ -16,8 +16,6 @@ const REPEAT_AFTER = 1 / 10
 const REVOKE_MS = 1_000
 /** Pause after a failed attempt to open a lease, ms. */
 const REOPEN_MS = 100
-/** The opening of a lease waits for a leader as long as the lease is needed. */
-const OPEN_TIMEOUT_MS = 2 ** 40
 /** Lead of the wall clock over the monotonic one from which the machine may have slept, ms. */
 const SLEEP_MS = 20
 const ADVICE = 'if the event loop or the network stalls for seconds, raise leaseTimeout'
@@ -134,7 +132,7 @@ class KeptLease implements Lease {
   #open(): void {
     const { peer, name } = this.#replica
     const sent = this.#now()
-    const limits = { timeout: OPEN_TIMEOUT_MS, signal: this.#ending.signal }
+    const limits = { timeout: NO_TIMEOUT_MS, signal: this.#ending.signal }
     this.#replica.execute<boolean>('~open', [this.id, peer, this.#timeout], limits).then(
       ({ result }) => {
         if (result) return this.#confirm(sent)

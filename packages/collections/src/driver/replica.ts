@@ -16,7 +16,7 @@ const BACKLOG = 4_096
 /** Pause before `retry` makes its next attempt, ms. */
 const RETRY_MS = 100
 /** The deadline of a command that only its signal ends, ms. */
-const NO_TIMEOUT_MS = 2 ** 40
+export const NO_TIMEOUT_MS: number = 2 ** 40
 const NO_LINEAGE = '0'.repeat(64) as LineageId
 
 export interface ReplicaInit<State> {

@@ -6,7 +6,7 @@ import { MAX_CURSORS, type TopicCursor, type TopicState } from '../machines/topi
 import type { WorkLoop } from '../types/retention.ts'
 import type { TopicConsumeOptions, TopicEntry } from '../types/topic.ts'
 import type { Lease } from './lease-keeper.ts'
-import type { CollectionReplica } from './replica.ts'
+import { type CollectionReplica, NO_TIMEOUT_MS } from './replica.ts'
 
 /** Time after an entry was handled at which the cursor is stored, ms. */
 const STORE_AFTER_MS = 250
@@ -18,8 +18,6 @@ const CLAIM_AGAIN_MS = 50
 const LAST_STORE_MS = 1_000
 /** Longest wait for that, however long the timeout of `close` is, ms. */
 const MAX_LAST_STORE_MS = 4_000
-/** A command about the cursor waits for a leader as long as its lease lasts. */
-const NO_TIMEOUT_MS = 2 ** 40
 
 export type EntryHandler<T> = (entry: TopicEntry<T> & { readonly signal: AbortSignal }) => unknown
 

@@ -23,11 +23,6 @@ export function mergedRetention(given: GivenRetention, current: RetentionLimits)
   return [given[0] ?? current[0], given[1] ?? current[1], given[2] ?? current[2]]
 }
 
-/** Checks the option `retention`, and fills in the defaults. Throws `ERR_INVALID_OPTION`. */
-export function retentionLimits(given: Retention | undefined, defaults: RetentionLimits): RetentionLimits {
-  return mergedRetention(givenRetention(given), defaults)
-}
-
 export function retentionArgument(): Argument<RetentionLimits> {
   return limitsArgument(isLimit)
 }
