@@ -131,7 +131,8 @@ export class Interruptions {
   /** Returns how much downtime a timer that was running at `time` must have counted. The wall clocks differ a little. */
   #downSince(time: number): number {
     const { from, to } = this.#downtime
-    if (time >= from || this.hasForkedSince(time)) return 0
+    // A write that the stop has kept from being acknowledged may count from the restart.
+    if (time >= from - this.slackMs || this.hasForkedSince(time)) return 0
     return Math.max(0, to - from - 2 * (CLOCK_SKEW_MS + CLOCK_DRIFT * to) - 2 * LATE_MS)
   }
 
