@@ -5,7 +5,8 @@ import type { TestSpecification } from 'vitest/node'
  * The files that take longest. Vitest would start them late, because it starts with the largest files and these are
  * small.
  */
-const SLOW = /\/(?:sim\/test\/(?:groups|collections|network)|group\/(?:large|chaos)|storage\/crash|releases\/rolling)\.test\.ts$/
+const SLOW =
+  /\/(?:sim\/test\/(?:coordination|groups|collections|network)|group\/(?:large|chaos)|storage\/crash|releases\/rolling)\.test\.ts$/
 
 /** Starts the slowest files first, so that no core waits for one of them at the end of the run. */
 export class SlowestFirst extends BaseSequencer {
