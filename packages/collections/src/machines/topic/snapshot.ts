@@ -1,9 +1,10 @@
 import { type CanonicalValue, decodeCanonical } from '@mosaik/core'
 import type { SnapshotItem, SnapshotReceiver, SnapshotSource } from '@mosaik/raft'
 import { invalidDatum } from '../../logic/invalid.ts'
-import { bytesOfKeyText, keyOfText, keyTextOfBytes } from '../../logic/keys/key-text.ts'
+import { bytesOfKeyText, keyOfText, keyTextOfBytes, writeKeyText } from '../../logic/keys/key-text.ts'
 import { retentionArgument, type RetentionLimits } from '../../logic/retention.ts'
 import { EntryLog } from '../../logic/structures/entry-log.ts'
+import { LENGTHS_BYTES, type PackResult } from '../../logic/structures/key-tree.ts'
 import { asArray, countArgument, textArgument } from '../../logic/values/argument.ts'
 import { type Element, receiveElement, type ReportMisfit } from '../../logic/values/element.ts'
 import { firstIndex, indexKey } from '../../wire/index-key.ts'
@@ -58,12 +59,43 @@ export function isTimedEntry([key]: SnapshotItem): boolean {
 
 export function entrySource(current: EntryLog): SnapshotSource {
   const log = current.clone()
-  function* items(from: Uint8Array = new Uint8Array()): Generator<SnapshotItem, void, undefined> {
-    let position = Math.max(log.start, firstIndex(from.subarray(0, POSITION_BYTES)))
-    if (position < log.end && Buffer.compare(entryKey(log, position), from) < 0) position++
-    for (; position < log.end; position++) yield [entryKey(log, position), log.valueAt(position)]
+  function firstPosition(from: Uint8Array): number {
+    const position = Math.max(log.start, firstIndex(from.subarray(0, POSITION_BYTES)))
+    return position < log.end && Buffer.compare(entryKey(log, position), from) < 0 ? position + 1 : position
   }
-  return { count: log.size, items }
+  function* items(from: Uint8Array = new Uint8Array()): Generator<SnapshotItem, void, undefined> {
+    for (let position = firstPosition(from); position < log.end; position++) yield [entryKey(log, position), log.valueAt(position)]
+  }
+  return { count: log.size, items, packItems: (from, target, maxItems) => packEntries(log, firstPosition(from), target, maxItems) }
+}
+
+/** Writes the items from `first` on in the form of `SnapshotSource.packItems`. It saves the buffers that `entryKey` allocates. */
+function packEntries(log: EntryLog, first: number, target: Uint8Array, maxItems: number): PackResult {
+  const view = new DataView(target.buffer, target.byteOffset, target.length)
+  const write64 = (at: number, value: number): void => {
+    view.setUint32(at, value / 2 ** 32)
+    view.setUint32(at + 4, value)
+  }
+  let length = 0
+  for (let position = first; position < log.end; position++) {
+    const id = log.idAt(position)
+    const time = log.timeAt(position)
+    const value = log.valueAt(position)
+    const keyAt = length + LENGTHS_BYTES
+    const idAt = keyAt + (time === undefined ? POSITION_BYTES : 2 * POSITION_BYTES + 1)
+    const valueAt = id === undefined ? idAt : writeKeyText(id, target, idAt)
+    if (valueAt + value.length > target.length || position - first === maxItems) return { length, next: entryKey(log, position) }
+    view.setUint32(length, valueAt - keyAt)
+    view.setUint32(length + 4, value.length)
+    write64(keyAt, position)
+    if (time !== undefined) {
+      view.setUint8(keyAt + POSITION_BYTES, TIME_MARK[0] as number)
+      write64(keyAt + POSITION_BYTES + 1, time)
+    }
+    target.set(value, valueAt)
+    length = valueAt + value.length
+  }
+  return { length, next: undefined }
 }
 
 /**

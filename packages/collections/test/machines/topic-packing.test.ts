@@ -1,0 +1,29 @@
+import { expect, it } from 'vitest'
+import { keyText } from '../../src/logic/keys/key-text.ts'
+import { EntryLog } from '../../src/logic/structures/entry-log.ts'
+import { entrySource } from '../../src/machines/topic/snapshot.ts'
+
+it.each([
+  [70, 100],
+  [4_096, 3],
+])('a topic packs the bytes of its items, in %i bytes and at most %i at a time', (bytes, maxItems) => {
+  const log = new EntryLog(2 ** 32 - 5)
+  for (let i = 0; i < 24; i++)
+    log.push('x'.repeat(i), [undefined, keyText(`é${i}`), keyText(`\0${i}`)][i % 3], 0, i % 2 ? 1.8e12 + i : undefined)
+  const source = entrySource(log)
+  const unpacked = []
+  for (let from = new Uint8Array(); from !== undefined;) {
+    const target = Buffer.alloc(bytes, 0xff)
+    const { length, next } = source.packItems(from, target, maxItems)
+    const before = unpacked.length
+    for (let at = 0; at < length;) {
+      const valueAt = at + 8 + target.readUInt32BE(at)
+      const end = valueAt + target.readUInt32BE(at + 4)
+      unpacked.push([target.toString('hex', at + 8, valueAt), target.toString('hex', valueAt, end)])
+      at = end
+    }
+    expect(unpacked.length - before).toSatisfy((count) => count > 0 && count <= maxItems)
+    from = next
+  }
+  expect(unpacked).toEqual(Array.from(source.items(), (item) => item.map((part) => Buffer.from(part).toString('hex'))))
+})
