@@ -6,7 +6,7 @@ import type { CollectionReplica } from '../driver/replica.ts'
 import { type EntryHandler, publicCursorName, TopicConsumer, warnBeyondEnd } from '../driver/topic-consumer.ts'
 import type { GivenRetention } from '../logic/retention.ts'
 import { isTimedEntry } from '../machines/topic/snapshot.ts'
-import { MAX_CURSORS, MAX_TOPIC_TEXT, NO_LIMITS, type TopicState } from '../machines/topic/state.ts'
+import { MAX_CURSORS, MAX_TOPIC_TEXT, type TopicState } from '../machines/topic/state.ts'
 import type { CollectionCommand } from '../machines/types.ts'
 import type { Change, TopicEntry, TopicReader, TopicWriter, WorkLoop, Write } from '../types/index.ts'
 import type { TopicConsumeOptions } from '../types/topic.ts'
@@ -85,14 +85,14 @@ export class TopicReaderHandle<T> extends CollectionHandle<TopicState<T>, readon
 }
 
 export class TopicWriterHandle<T> extends TopicReaderHandle<T> implements TopicWriter<T> {
-  readonly #retention: GivenRetention
+  readonly #retention: GivenRetention | null
   readonly #consumers = new Set<TopicConsumer<T>>()
   readonly #early = earlyWrites.get(this.replica) as HeldWrites
   #started = 0
 
   constructor(context: HandleContext<TopicState<T>>, retention: GivenRetention) {
     super(context)
-    this.#retention = retention
+    this.#retention = retention.every((limit) => limit === null) ? null : retention
   }
 
   append(value: T, options?: CallOptions & { id?: string }): Write<number> {
@@ -106,7 +106,7 @@ export class TopicWriterHandle<T> extends TopicReaderHandle<T> implements TopicW
   }
 
   #appendArguments(value: T, id: string | null): readonly unknown[] {
-    return [value, id, NO_LIMITS, this.#retention, Math.max(0, Math.floor(this.replica.clock.now()))]
+    return [value, id, null, this.#retention, Math.max(0, Math.floor(this.replica.clock.now()))]
   }
 
   consume(cursor: string, handler: EntryHandler<T>, options?: TopicConsumeOptions<T>): WorkLoop {

@@ -53,7 +53,7 @@ export function topicMachine<T>(options: MachineOptions, type?: Datum<T>): Colle
   // Below level 2, an `append` sets all three limits. The sender repeats those that it omits, and cuts nothing by guessing.
   const fallback = ({ method, args: [value, id, , given], sent }: CollectionCommand): CollectionCommand | undefined => {
     if (method !== 'append') return undefined
-    const limits = mergedRetention(given as GivenRetention, state.hasCaughtUp ? state.limits : NO_LIMITS)
+    const limits = mergedRetention((given as GivenRetention | null) ?? [null, null, null], state.hasCaughtUp ? state.limits : NO_LIMITS)
     return { method, args: [value, id, limits], sent: sent && [...sent.slice(0, 3), limits] }
   }
   return Object.assign(machine, { fallback })
@@ -61,8 +61,10 @@ export function topicMachine<T>(options: MachineOptions, type?: Datum<T>): Colle
 
 function appendMethod<T>(state: TopicState<T>, stamper: Stamper, scope: CommandScope): Method {
   const { element } = state
-  const append = (value: T, id: string | null, limits: RetentionLimits, given?: GivenRetention, time?: number): number => {
-    const retention = given === undefined ? limits : mergedRetention(given, state.limits)
+  const append = (value: T, id: string | null, limits: RetentionLimits | null, given?: GivenRetention | null, time?: number): number => {
+    let retention = state.limits
+    if (given === undefined) retention = limits ?? retentionArgument().receive(limits) // throws, since the older form needs limits
+    else if (given !== null) retention = mergedRetention(given, retention)
     const { log } = state
     const key = id === null ? undefined : keyText(id)
     const existing = key === undefined ? undefined : log.positionOf(key)
@@ -73,10 +75,10 @@ function appendMethod<T>(state: TopicState<T>, stamper: Stamper, scope: CommandS
     if (scope.hasReaders) scope.publish(() => ({ method: 'append', value: element.copy(value), id: id ?? undefined, result }))
     return result
   }
-  const older = [one('value', element), orNull(textArgument('id', MAX_TOPIC_TEXT)), retentionArgument()] as const
+  const older = [one('value', element), orNull(textArgument('id', MAX_TOPIC_TEXT)), orNull(retentionArgument())] as const
   return extended(
-    customMethod<[T, string | null, RetentionLimits, GivenRetention, number]>(
-      [...older, givenRetentionArgument(), countArgument('time')],
+    customMethod<[T, string | null, RetentionLimits | null, GivenRetention | null, number]>(
+      [...older, orNull(givenRetentionArgument()), countArgument('time')],
       append,
     ),
     older.length,
