@@ -51,9 +51,10 @@ export default defineConfig({
       serial('smoke', PROJECTS.smoke, 1),
       serial('demo', PROJECTS.demo, 2),
       serial('system', PROJECTS.system, 3),
+      serial('campaign', PROJECTS.campaign, 4),
       // This project repeats files of the others, so it exists only when it is asked for.
       ...(process.argv.some((word) => /^(?:--project=)?latency$/.test(word))
-        ? [serial('latency', filesWithLatencyBounds(), 4, { LATENCY_BOUNDS: '1' })]
+        ? [serial('latency', filesWithLatencyBounds(), 5, { LATENCY_BOUNDS: '1' })]
         : []),
     ],
   },

@@ -44,7 +44,7 @@ function world(name: string, weight: number): Part {
 
 /**
  * The parts, in the order in which they are admitted when time is short. With these weights, the soak test gets its 20
- * minutes in a campaign of an hour.
+ * minutes in a campaign of the default length.
  */
 export const PARTS: readonly Part[] = [
   world('groups', 8),
@@ -128,10 +128,11 @@ export const PARTS: readonly Part[] = [
     covered: /^(kept .+)$/m,
   },
   { name: 'large-merge', least: 90, weight: 0, command: () => node('packages/node/test/large-merge/main.ts'), covered: /^(merged .+)$/m },
+  { name: 'suites', least: 600, weight: 0, command: () => vitest('campaign'), covered: TESTS },
   { name: 'latency', least: 300, weight: 0, command: () => vitest('latency'), covered: TESTS },
   {
     name: 'properties',
-    least: 240,
+    least: 540,
     weight: 0,
     command: (_, seed) => ({ ...vitest('deterministic'), env: { FC_SEED: String(seed) } }),
     covered: TESTS,

@@ -1,14 +1,15 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import config from '../../vitest.workspace.ts'
+import { PARTS, textOf } from '../campaign/parts.ts'
 import { files, manifest, read } from './workspace.ts'
 
 const scripts = manifest('.').scripts ?? {}
 const projects = (config.test?.projects ?? []) as { test: { name: string; include: string[] } }[]
 
-/** Returns the files that a script of package.json runs. A file that two of its projects include is listed twice. */
-function filesOf(script: string): string[] {
-  const names = Array.from(scripts[script]?.matchAll(/--project (\S+)/g) ?? [], ([, name]) => name)
+/** Returns the files that a command runs. A file that two of its projects include is listed twice. */
+function filesOf(command = ''): string[] {
+  const names = Array.from(command.matchAll(/--project (\S+)/g), ([, name]) => name)
   return projects.filter(({ test }) => names.includes(test.name)).flatMap(({ test }) => test.include)
 }
 
@@ -19,11 +20,12 @@ describe('the tiers', () => {
   const tests = files('**/*.{test,spec}.{ts,tsx,mts,js,mjs}')
 
   it('run every test file exactly once', () => {
-    expect([...filesOf('test'), ...filesOf('test:system')].toSorted()).toEqual(tests)
+    const suites = textOf(PARTS.find(({ name }) => name === 'suites')!.command(0, 0))
+    expect([scripts['test'], scripts['test:system'], suites].flatMap(filesOf).toSorted()).toEqual(tests)
   })
 
   it('keep sockets and processes out of the deterministic tests', () => {
-    const deterministic = others(filesOf('test').filter((path) => !path.endsWith('.smoke.test.ts')))
+    const deterministic = others(filesOf(scripts['test']).filter((path) => !path.endsWith('.smoke.test.ts')))
     const sockets = /^import (?!type).* from 'node:(?:child_process|dgram|https?|net|worker_threads)'|test\/terminal\.ts'/m
     expect(matching(deterministic, sockets), 'name these files *.net.test.ts or *.process.test.ts').toEqual([])
   })
@@ -42,7 +44,7 @@ describe('the tiers', () => {
     expect(fc.sample(fc.string(), 20)).toEqual(fc.sample(fc.string(), 20))
   })
 
-  it('are both run by CI, after the static checks', () => {
+  it('are run by CI after the static checks, except the campaign', () => {
     const steps = Array.from(read('.ci/run').matchAll(/^step \d+ npx -y pnpm@12 (?:run )?(\S+)$/gm), ([, script]) => script)
     expect(steps).toEqual(['format:check', 'lint', 'typecheck', 'docs', 'test', 'test:system'])
     expect(Object.keys(scripts)).toEqual(expect.arrayContaining(steps))
