@@ -45,6 +45,11 @@ export interface ConnectionOptions extends OutputOptions {
   readonly metrics: HostAndPort | undefined
 }
 
+/** {@link ConnectionOptions} as the parser returns them. */
+export interface ParsedConnection extends ConnectionOptions {
+  readonly announce: readonly string[]
+}
+
 /** A program's own defaults for the connection flags, which replace those of the library. */
 export interface ConnectionDefaults {
   /** Default of `--network-id`. If omitted, each node starts a new random network. */

@@ -4,7 +4,7 @@ import { pathToFileURL } from 'node:url'
 import { secretOfTexts } from '@mosaik/core'
 import { type Argument, Command, Option } from 'commander'
 import { type EnvironmentVariables, fillFromEnvironment, LIBRARY_VARIABLES, strayVariables, variablesOf } from './environment.ts'
-import { type ConnectionDefaults, connectionFlags, type ConnectionOptions, outputFlags } from './flags.ts'
+import { type ConnectionDefaults, connectionFlags, outputFlags, type ParsedConnection } from './flags.ts'
 import { printable } from './printable.ts'
 
 /** Describes the command line of a program, or of one of its roles (subcommands). */
@@ -46,7 +46,7 @@ export type ProgramLine<Line extends CommandLine = CommandLine> =
  */
 export interface Parsed<Line extends CommandLine> {
   readonly line: Line
-  readonly options: ConnectionOptions & Readonly<Record<string, unknown>>
+  readonly options: ParsedConnection & Readonly<Record<string, unknown>>
 }
 
 /**
@@ -118,8 +118,8 @@ function addFlags(command: Command, program: string, line: CommandLine): void {
   }
 }
 
-function optionsOf(command: Command, line: CommandLine): ConnectionOptions & Record<string, unknown> {
-  const given = command.opts<ConnectionOptions & Record<string, unknown>>()
+function optionsOf(command: Command, line: CommandLine): ParsedConnection & Record<string, unknown> {
+  const given = command.opts<ParsedConnection & Record<string, unknown>>()
   if (given.verbose > 2) command.error('error: give -v once or twice, not more often')
   if (given.quiet && given.verbose > 0) command.error('error: --quiet and --verbose cannot be used together')
   const operands = Object.fromEntries(command.registeredArguments.map((operand, i) => [operand.name(), command.processedArgs[i]]))

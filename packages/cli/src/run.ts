@@ -3,7 +3,7 @@ import { type Logger, MosaikError, type Network, type NetworkOptions } from '@mo
 import { CommanderError } from 'commander'
 import { type Connection, openConnection } from './connection.ts'
 import type { EnvironmentVariables } from './environment.ts'
-import type { ConnectionOptions } from './flags.ts'
+import type { ConnectionOptions, ParsedConnection } from './flags.ts'
 import { createLog } from './log.ts'
 import { createOutput, type EventFields, type Output } from './output.ts'
 import { type CommandLine, type Parsed, parseProgram } from './parse.ts'
@@ -48,7 +48,7 @@ export type Program<Own extends object = object> =
 
 /** The context that a program's `main` receives. */
 export interface Run<Own extends object = object> {
-  readonly options: ConnectionOptions & Own
+  readonly options: ParsedConnection & Own
   /** Aborts when the program is asked to stop: on SIGINT, SIGTERM or SIGHUP, or when its output is no longer read. */
   readonly signal: AbortSignal
   readonly output: Output
