@@ -5,7 +5,10 @@ import type { Retention, WorkLoop } from './retention.ts'
 
 /** The options of `defineTopic`. */
 export interface TopicOptions extends CollectionOptions {
-  /** How much of the topic to keep. Each `append` sets the limits that are named. A new topic has `{ bytes: 64 MiB }`. */
+  /**
+   * How much of the topic to keep. If nodes disagree on a limit, that of the last node that appended applies. An omitted
+   * limit stays as it is. A new topic has `{ bytes: 64 MiB }`.
+   */
   retention?: Retention
 }
 

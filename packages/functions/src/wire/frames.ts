@@ -141,7 +141,7 @@ export class FunctionFrameDecoder {
   #bytes = EMPTY_BYTES
   #at = 0
 
-  /** Size of the pieces that wait for the end of their value, in bytes. */
+  /** Number of bytes received of a value that is still incomplete. */
   get pieceBytes(): number {
     return this.#pieces.length * VALUE_PIECE_BYTES
   }

@@ -13,10 +13,16 @@ import type { CollectionReplica } from '../replica.ts'
 
 /** Maximum number of unfinished transactions on one replica. Further ones are refused. */
 const MAX_PENDING = 65_536
-/** Other nodes wait for this node's turn for this multiple of its latest commit time, within these bounds in ms. */
-const [PATIENCE_FACTOR, MIN_PATIENCE_MS, MAX_PATIENCE_MS] = [4, 25, 2_000]
+/**
+ * Nodes that conflict on a key take turns. The others skip this node after 4 times its last commit latency, within the
+ * two bounds below.
+ */
+const PATIENCE_FACTOR = 4
+const MIN_PATIENCE_MS = 25
+const MAX_PATIENCE_MS = 2_000
 /** Number of conflicts after which a transaction pauses before each retry, for a time that doubles up to the maximum. */
-const [FREE_RETRIES, MAX_PAUSE_MS] = [3, 100]
+const FREE_RETRIES = 3
+const MAX_PAUSE_MS = 100
 const NODE_CHARACTERS = 8
 
 /** One call of `transaction`. */

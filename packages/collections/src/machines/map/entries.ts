@@ -27,7 +27,7 @@ const SMALL_BYTES = 1_024
 export type EntryEnding = readonly [ttl: number, lease: string | null]
 export const NEVER: EntryEnding = [0, null]
 
-/** The part of a transaction's command by which the nodes take turns. It has no effect on the state. */
+/** Tells conflicting nodes who retries next, so that none starves. It has no effect on the state. */
 export interface Contender {
   /** The end of the sender's peer id. */
   readonly node: string

@@ -119,7 +119,7 @@ export class CallDispatcher implements CallOwner, RouteEvents {
     }
   }
 
-  /** Passes waiting calls on while the handler takes them, the oldest first. */
+  /** Sends queued calls to `route`, oldest first, until it is full. */
   onOpen(route: CallRoute): void {
     while (route.isOpen) {
       const [pinned] = this.#pinned.get(route) ?? []

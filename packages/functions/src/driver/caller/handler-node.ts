@@ -38,7 +38,7 @@ export interface HandlerNodeUser {
 /** What all `HandlerNode`s of a node share. */
 export interface HandlerNodeHost {
   readonly context: FunctionsContext
-  /** All links that have not ended, including those that only finish their calls after a goodbye. */
+  /** All links that have not ended, including draining links, which accept no new calls. */
   readonly links: Set<OutboundCallLink>
   readonly local: { accept(stream: ByteStream): void }
   forget(node: HandlerNode): void
