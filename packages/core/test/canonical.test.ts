@@ -154,6 +154,13 @@ describe('decodeCanonical', () => {
 
   test('a byte order mark is text like any other', () => expect(decodeCanonical(canonical('\ufeffa'))).toBe('\ufeffa'))
 
+  test('the encoder takes the same depth limit as the decoder', () => {
+    for (const value of [[[1]], { a: new Set([1]) }, new Map([[[1], 1]])]) {
+      expect(hex(canonicalPooled(value, { depth: 2 }))).toBe(hex(canonical(value)))
+      expect(caught(() => canonicalPooled(value, { depth: 1 })).message).toContain('value is nested deeper than 1 levels')
+    }
+  })
+
   test('depth is bounded, and can be bounded further', () => {
     expect(caught(() => decodeCanonical(new Uint8Array(100_000).fill(0x81))).message).toContain('nested deeper than 32')
     expect(caught(() => decodeCanonical(canonical([[1]]), { depth: 1 })).message).toContain('nested deeper than 1')

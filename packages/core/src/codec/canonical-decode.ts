@@ -1,15 +1,9 @@
 import { MosaikError } from '../check/error.ts'
 import { CANONICAL_BIGINT_BYTES, CANONICAL_DEPTH } from './canonical-encode.ts'
-import type { CanonicalValue } from './canonical-encode.ts'
+import type { CanonicalLimits, CanonicalValue } from './canonical-encode.ts'
 import { dateOfSeconds } from './dates.ts'
 import { MAX_SHORT_TEXT, shortName, shortText } from './short-text.ts'
 import { typedArrayOf } from './typed-arrays.ts'
-
-/** Options of `decodeCanonical`. */
-export interface CanonicalLimits {
-  /** Maximum nesting depth. Default 32. */
-  readonly depth?: number
-}
 
 const TAG_DATE = 1
 const TAG_POSITIVE = 2

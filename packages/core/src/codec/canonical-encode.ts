@@ -26,6 +26,12 @@ export type CanonicalValue =
   | ReadonlyMap<CanonicalValue, CanonicalValue>
   | { readonly [key: string]: CanonicalValue }
 
+/** Options of `decodeCanonical` and `canonicalPooled`. */
+export interface CanonicalLimits {
+  /** Maximum nesting depth. Default 32. */
+  readonly depth?: number
+}
+
 /** Maximum nesting depth of a canonical value. */
 export const CANONICAL_DEPTH: number = 32
 /** Maximum size of a canonical bigint, in bytes. */
@@ -70,8 +76,8 @@ export function canonical(value: CanonicalValue, name: string = 'value'): Uint8A
  *
  * @category Internal
  */
-export function canonicalPooled(value: CanonicalValue): Uint8Array {
-  return checked(value, 'value', (writer) => writer.finishPooled())
+export function canonicalPooled(value: CanonicalValue, limits?: CanonicalLimits): Uint8Array {
+  return checked(value, 'value', (writer) => writer.finishPooled(), limits?.depth)
 }
 
 /**
@@ -86,11 +92,11 @@ export function canonicalInto(value: CanonicalValue, target: Uint8Array, offset:
   return checked(value, 'value', (writer) => writer.finishInto(target, offset))
 }
 
-function checked<T>(value: CanonicalValue, name: string, take: (writer: ByteWriter) => T): T {
+function checked<T>(value: CanonicalValue, name: string, take: (writer: ByteWriter) => T, maxDepth = CANONICAL_DEPTH): T {
   try {
-    return encode(value, take)
+    return encode(value, take, maxDepth)
   } catch (cause) {
-    throw refusal('cannot be stored', name, value, (part) => encode(part, finish), cause)
+    throw refusal('cannot be stored', name, value, (part) => encode(part, finish, maxDepth), cause)
   }
 }
 
@@ -98,14 +104,17 @@ function finish(writer: ByteWriter): Uint8Array {
   return writer.finish()
 }
 
-function encode<T>(value: unknown, take: (writer: ByteWriter) => T): T {
+function encode<T>(value: unknown, take: (writer: ByteWriter) => T, maxDepth: number): T {
   // All calls reuse one writer, kept in `pooled`. A getter in the value may call the encoder again while that writer is
   // in use. Such a nested call creates its own writer.
   const writer = pooled ?? new ByteWriter()
   pooled = undefined
   try {
-    write(writer, value, 0)
+    // A lower limit counts as levels that are already used, so `write` can compare with a constant.
+    write(writer, value, CANONICAL_DEPTH - maxDepth)
     return take(writer)
+  } catch (cause) {
+    throw cause instanceof TooDeep ? new TooDeep(maxDepth) : cause
   } finally {
     writer.reset()
     pooled = writer

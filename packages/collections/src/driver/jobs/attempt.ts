@@ -9,6 +9,8 @@ import type { Registration } from './registration.ts'
 const SMALL_RESULT_BYTES = 16 * 1024
 /** Maximum size of a job's data and a larger result together. The rest of a command's 16 MiB is left for the report. */
 const MAX_JOB_BYTES = 16 * 1024 * 1024 - SMALL_RESULT_BYTES
+/** A command may have 31 levels, and wraps a result in 4 lists. */
+const RESULT_LIMITS = { depth: 27 }
 
 /** What the errors of `RunningJob.fatal` and `RunningJob.postpone` ask for. A number is the delay, ms. */
 const requests = new WeakMap<object, 'fatal' | number>()
@@ -20,13 +22,12 @@ export function requestOf(error: unknown): 'fatal' | number | undefined {
 /** Returns a handler's result as a report carries it, and its size. Throws if the result cannot be stored. */
 export function reportedResult({ spec }: Job, result: unknown, elements: JobElements): { results: readonly unknown[]; size: number } {
   if (result === undefined) return { results: [], size: 0 }
-  // The lists nest the result as deeply as a command does, plus the level by which a command's limit is lower.
-  const bytes = canonicalPooled([[[[[elements.result.accept(result)]]]]])
+  const bytes = canonicalPooled(elements.result.accept(result), RESULT_LIMITS)
   const size = bytes.length
   if (size > SMALL_RESULT_BYTES && size + completedBytes(spec, undefined, elements) > MAX_JOB_BYTES)
     throw new Error(`it has ${size} bytes, and a job's data and result together must stay below 16 MiB`)
   // Decoding makes a copy, so that the report is valid even if the program changes the result later.
-  return { results: decodeCanonical(bytes.subarray(4)) as readonly unknown[], size }
+  return { results: [decodeCanonical(bytes)], size }
 }
 
 /** One attempt whose handler a worker on this node has started. */
