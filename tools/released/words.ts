@@ -26,11 +26,23 @@ export async function words(): Promise<Readonly<Record<string, readonly string[]
         flagsOf({ ...line, name: 'mosaik-orderbook' }),
       ]),
     ),
+    ...(await values()),
     metrics: await metrics(),
     'codes of errors': found(sources, /(?<=')ERR_\w+(?=')/g),
     events: [...firstCells(pages, 'event'), ...found(sources, /(?<=output\.event\(')[\w-]+/g)],
     'exit codes': firstCells(pages, 'exit code'),
   }
+}
+
+/** Returns what each entry point exports at run time. Bundled declarations do not show whether a class is only a type. */
+async function values(): Promise<Record<string, readonly string[]>> {
+  const { exports } = JSON.parse(read('package.json')) as { exports: object }
+  const names: Record<string, readonly string[]> = {}
+  for (const path of Object.keys(exports).filter((one) => one !== './package.json')) {
+    const entryPoint = (path === '.' || path === './testing' ? '@mosaik/node' : '@mosaik') + path.slice(1)
+    names[`values of ${entryPoint}`] = Object.keys((await import(entryPoint)) as object)
+  }
+  return names
 }
 
 function read(pattern: string): string {

@@ -27,8 +27,7 @@ describe('sizes', () => {
       'site/src/*.ts',
       'tools/**/*.ts',
     )
-    const written = sources.filter((path) => !path.startsWith('tools/test/released/'))
-    expect(written.filter((path) => lines(path) > MAX_LINES)).toEqual([])
+    expect(sources.filter((path) => lines(path) > MAX_LINES)).toEqual([])
   })
 })
 

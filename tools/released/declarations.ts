@@ -1,0 +1,54 @@
+import { globSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { build } from 'rolldown'
+import { dts } from 'rolldown-plugin-dts'
+import type { Manifest } from '../test/workspace.ts'
+
+const HEAD = '// Written by `tools/released/main.ts`: the declarations of the newest release, with a namespace for each entry point.\n'
+
+/** Returns the source file of each entry point of the published packages, by names such as `@mosaik/core/jwt`. */
+function entryPointsOf(root: string): ReadonlyMap<string, string> {
+  const sources = new Map<string, string>()
+  for (const path of globSync(join(root, 'packages/*/package.json')).toSorted()) {
+    const about = JSON.parse(readFileSync(path, 'utf8')) as Manifest
+    if (about.private === true) continue
+    for (const [entryPoint, to] of Object.entries(about.exports ?? {})) {
+      if (typeof to !== 'string') sources.set(about.name + entryPoint.slice(1), join(path, '..', to['@mosaik/source'] ?? ''))
+    }
+  }
+  return sources
+}
+
+/** Returns a module that exports each public entry point as a namespace: `core_jwt` for `@mosaik/core/jwt`. */
+export function publicModule(root: string): string {
+  return [...entryPointsOf(root)]
+    .filter(([name]) => !name.endsWith('/internal'))
+    .map(([name, source]) => `export * as ${name.replace('@mosaik/', '').replaceAll(/\W/g, '_')} from ${JSON.stringify(source)}\n`)
+    .join('')
+}
+
+/** Bundles the declarations of {@link publicModule}, one on each line, without comments and members tagged as internal. */
+export async function declarationsOf(root: string): Promise<string> {
+  const input = join(root, 'public.ts')
+  writeFileSync(input, publicModule(root))
+  try {
+    const { output } = await build({
+      input,
+      cwd: root,
+      write: false,
+      resolve: { conditionNames: ['@mosaik/source'] },
+      external: /^(?!@mosaik\/)[@a-z]/,
+      plugins: [dts({ cwd: root, generator: 'oxc', dtsOnly: true, compilerOptions: { stripInternal: true } })],
+    })
+    const bare = output[0].code.replaceAll(/\/\*\*[^]*?\*\/|^\/\/.*/gm, '')
+    return (
+      HEAD +
+      bare
+        .replaceAll(/\s*\n/g, '\n')
+        .replaceAll(/\n(?: +|(?=[}\]]))/g, ' ')
+        .trimStart()
+    )
+  } finally {
+    rmSync(input)
+  }
+}
