@@ -8,7 +8,7 @@ import { entryPoints, PAGES, ROOT, writePage } from './paths.ts'
 const INTRODUCTION = `# API reference
 
 These pages are generated from the docstrings, one for each entry point. Most programs import only from \`mosaik\`.
-Exports that are marked as internal exist for Mosaik's own packages, and programs do not need them.
+Exports that are marked as internal exist for Mosaik's own packages. They keep working, but are deprecated for programs.
 `
 
 /** Writes the API reference. Throws if TypeDoc reports a problem, such as a `{@link}` to a name that does not exist. */
@@ -30,6 +30,7 @@ export async function writeApi(): Promise<void> {
     entryFileName: 'index',
     disableSources: true,
     excludeExternals: true,
+    excludeInternal: true,
     groupOrder: ['Functions', 'Classes', 'Variables', 'Interfaces', 'Type Aliases', 'Properties', '*', 'References', 'Internal'],
     hidePageHeader: true,
     hideBreadcrumbs: true,

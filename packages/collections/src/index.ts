@@ -21,9 +21,7 @@
  * @module
  */
 export { createCollections } from './collections.ts'
-export type { CollectionDescription, Collections, OpenOptions } from './collections.ts'
-export type { CollectionDetails } from './types/index.ts'
-export type { DisplacedSummary, DisplacedText } from './driver/displaced-values.ts'
+export type { Collections, OpenOptions } from './collections.ts'
 export type { AcquireOptions, HeldLock, LockHolder, LocksReader, LocksWriter } from './types/index.ts'
 export {
   defineCell, defineLocks, defineMap, defineOnce, definePriorityQueue, defineRegister, defineSet, defineTopic, defineVec, defineWorkQueue,
@@ -40,3 +38,8 @@ export type {
   ActiveJob, AddOptions, JobChange, JobInfo, JobOptions, JobState, Repeat, RetryOptions, RunningJob, WorkQueueOptions, WorkQueueReader, WorkQueueWriter,
 } from './types/index.ts' // prettier-ignore
 export type { KeyRange, Lifetime, MapEvent, MapTransaction } from './types/index.ts'
+
+// Internals that releases have exported. They keep working, but programs should not use them.
+export type { /** @deprecated */ CollectionDescription } from './collections.ts'
+export type { /** @deprecated */ CollectionDetails } from './types/index.ts'
+export type { /** @deprecated */ DisplacedSummary, /** @deprecated */ DisplacedText } from './driver/displaced-values.ts'

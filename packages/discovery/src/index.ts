@@ -16,12 +16,7 @@
  * @module
  */
 export { createDiscovery } from './discovery.ts'
-export { sameContent } from './logic/catalog/entry-equality.ts'
-export { describeProgress, isMet } from './logic/condition.ts'
-export type { Condition, Countable } from './logic/condition.ts'
 export { PeerContext } from './peer-context.ts'
-export { conditionNames, conditionWaitNames, resolveCondition, resolveRules } from './peer-options.ts'
-export type { PeerRequirements } from './peer-options.ts'
 export { createPeerRoster } from './peer-roster.ts'
 export type { PeerFollower, PeerRoster } from './peer-roster.ts'
 export type {
@@ -41,3 +36,15 @@ export type {
   ReadableName,
   UnsignedEntry,
 } from './types.ts'
+
+// Internals that releases have exported. They keep working, but programs should not use them.
+export { /** @deprecated */ sameContent } from './logic/catalog/entry-equality.ts'
+export { /** @deprecated */ describeProgress, /** @deprecated */ isMet } from './logic/condition.ts'
+export type { /** @deprecated */ Condition, /** @deprecated */ Countable } from './logic/condition.ts'
+export {
+  /** @deprecated */ conditionNames,
+  /** @deprecated */ conditionWaitNames,
+  /** @deprecated */ resolveCondition,
+  /** @deprecated */ resolveRules,
+} from './peer-options.ts'
+export type { /** @deprecated */ PeerRequirements } from './peer-options.ts'

@@ -32,7 +32,6 @@ export type {
   FunctionCallOptions,
   FunctionDef,
   FunctionDefaults,
-  FunctionDescription,
   FunctionHandler,
   Functions,
   FunctionsOptions,
@@ -42,3 +41,6 @@ export type {
   StreamingFunctionDef,
 } from './types.ts'
 export { FunctionCloseReasons } from './wire/protocol.ts'
+
+// Internals that releases have exported. They keep working, but programs should not use them.
+export type { /** @deprecated */ FunctionDescription } from './types.ts'

@@ -17,7 +17,6 @@
 export { inspect } from './client.ts'
 export { createInspector } from './inspector.ts'
 export { sumCalls } from './logic/calls.ts'
-export { VISITOR_TAG } from './logic/event-history.ts'
 export { withRates } from './logic/rates.ts'
 export type {
   CallCounts, CallPeerReport, CallTraffic, ChannelReport, CollectionDefinition, CollectionReport, DiskReport, FunctionReport,
@@ -25,3 +24,6 @@ export type {
   Traffic, WarningReport,
 } from './report.ts' // prettier-ignore
 export type { Inspectable, Inspected, InspectOptions, InspectorOptions } from './types.ts'
+
+// Internals that releases have exported. They keep working, but programs should not use them.
+export { /** @deprecated */ VISITOR_TAG } from './logic/event-history.ts'

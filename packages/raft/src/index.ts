@@ -32,8 +32,6 @@ export { groupKey, groupKeyFrom, randomGroupKey } from './group-key.ts'
 export type { GroupKey } from './group-key.ts'
 export { createGroups } from './groups.ts'
 export type { Cursor, Index, LineageId, Term } from './logic/types.ts'
-export type { GroupOffice } from './office.ts'
-export type { Coverage, MergeCoverages, MergingStateMachine, PreparedMerge, StateMerging, Steps } from './merging.ts'
 export { readGroupState } from './read-state.ts'
 export type { GroupStateCopy, ReadStateOptions } from './read-state.ts'
 export { steerGroup } from './steer.ts'
@@ -46,6 +44,17 @@ export type {
   StoreSpace,
 } from './storage/types.ts' // prettier-ignore
 export type {
-  ApplyContext, Bond, CallOptions, Group, GroupConditions, GroupDescription, GroupEvent, Groups, GroupsOptions, GroupStatus, GroupTransition, JoinOptions,
+  ApplyContext, Bond, CallOptions, Group, GroupConditions, GroupEvent, Groups, GroupsOptions, GroupStatus, GroupTransition, JoinOptions,
   KeyedStateMachine, Machine, Member, MemberStatus, Preference, SnapshotItem, SnapshotReceiver, SnapshotSource, Standing, StateMachine, UnreadyGroup,
 } from './types.ts' // prettier-ignore
+
+// Internals that releases have exported. They keep working, but programs should not use them.
+export type {
+  /** @deprecated */ Coverage,
+  /** @deprecated */ MergeCoverages,
+  /** @deprecated */ MergingStateMachine,
+  /** @deprecated */ PreparedMerge,
+  /** @deprecated */ StateMerging,
+  /** @deprecated */ Steps,
+} from './merging.ts'
+export type { /** @deprecated */ GroupDescription } from './types.ts'

@@ -349,10 +349,10 @@ export interface Group<Command, Query, Result, Reply> extends AsyncDisposable {
   /**
    * The level that this member has applied. It says which releases' commands the log may hold.
    *
-   * Internal: shared by Mosaik's packages; programs should not need it.
+   * @internal
    */
   readonly level: number
-  /** Internal: shared by Mosaik's packages; programs should not need it. */
+  /** @internal */
   readonly office: GroupOffice<Command>
   readonly committed: Watch<Index>
   /** Term and index of the last entry applied on this node. */

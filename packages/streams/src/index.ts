@@ -23,7 +23,6 @@ export { createStreams } from './streams.ts'
 export { StreamCloseReasons } from './wire/protocol.ts'
 export type {
   BackoffOptions,
-  ChannelDescription,
   ChannelInfo,
   Consumer,
   ConsumerOptions,
@@ -40,9 +39,11 @@ export type {
   Stats,
   StreamDef,
   StreamDefaults,
-  StreamDescription,
   Streams,
   StreamsOptions,
   Validators,
   When,
 } from './types.ts'
+
+// Internals that releases have exported. They keep working, but programs should not use them.
+export type { /** @deprecated */ ChannelDescription, /** @deprecated */ StreamDescription } from './types.ts'

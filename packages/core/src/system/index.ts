@@ -12,11 +12,14 @@
  */
 export { systemClock } from './clock.ts'
 export { systemDisk } from './disk.ts'
-export { systemEnvironment, systemVariable } from './environment.ts'
 export { systemHttp } from './http.ts'
 export { systemLogger } from './logger.ts'
 export { systemPrng } from './prng.ts'
 export { systemProcesses } from './processes.ts'
-export { systemHostName, systemProgram } from './program.ts'
-export { isRepeatedSignal, onStopSignal } from './signals.ts'
-export type { StopRequest } from './signals.ts'
+export { systemProgram } from './program.ts'
+
+// Internals that releases have exported. They keep working, but programs should not use them.
+export { /** @deprecated */ systemEnvironment, /** @deprecated */ systemVariable } from './environment.ts'
+export { /** @deprecated */ systemHostName } from './program.ts'
+export { /** @deprecated */ isRepeatedSignal, /** @deprecated */ onStopSignal } from './signals.ts'
+export type { /** @deprecated */ StopRequest } from './signals.ts'
