@@ -97,14 +97,14 @@ export interface Collections extends AsyncDisposable {
    * The first step of closing: work loops take nothing new, except for jobs whose `result` this node awaits and no other
    * node can run. `timeout` is the time in ms that is left for handlers.
    *
-   * @category Internal
+   * @internal
    */
   windDown?(timeout: number): void
   /**
    * The second step of closing: ends all work loops, and aborts the handlers that still run after `timeout` ms. Everything
    * else stays open. Returns undefined if there is nothing to wait for.
    *
-   * @category Internal
+   * @internal
    */
   drain?(timeout: number): Promise<void> | undefined
   /**

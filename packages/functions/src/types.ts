@@ -157,7 +157,7 @@ export interface Functions extends AsyncDisposable {
    * The first step of closing: takes no further calls from other nodes. Resolves when the calls that are running now have
    * ended, and returns undefined if there are none.
    *
-   * @category Internal
+   * @internal
    */
   drain?(): Promise<void> | undefined
   /**
