@@ -183,13 +183,11 @@ class Comparison {
     const olds = this.#members(old)
     const nows = this.#members(now)
     const breaks: string[] = []
-    // An option may accept more values, even if the library also returns the options or passes them on.
-    const useOfMembers = /^\w+Options$/.test(path) ? 'written' : use
     for (const [key, a] of olds) {
       const b = nows.get(key)
       if (b === undefined) breaks.push(`${path}.${key} is gone`)
       else if (use === 'read' && isOptional(b) && !isOptional(a)) breaks.push(`${path}.${key} is now optional`)
-      else breaks.push(...this.#types(this.#typeOf(a), this.#typeOf(b), useOfMembers, `${path}.${key}`))
+      else breaks.push(...this.#member(this.#typeOf(a), this.#typeOf(b), use, `${path}.${key}`))
     }
     for (const [key, b] of use === 'written' ? nows : []) {
       const a = olds.get(key)
@@ -210,6 +208,12 @@ class Comparison {
       }
     }
     return breaks
+  }
+
+  #member(old: Type, now: Type, use: Use, path: string): Breaks {
+    const breaks = this.#types(old, now, use, path)
+    // An option may accept more values, even if the library also returns the options or passes them on.
+    return breaks.length > 0 && /^\w+Options\.\w+$/.test(path) ? this.#types(old, now, 'written', path) : breaks
   }
 
   /** Compares arrays, tuples, promises and the like by their type arguments. */
