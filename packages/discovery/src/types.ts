@@ -128,7 +128,7 @@ export interface PeerEntry {
   readonly tickets: readonly Ticket[]
   /**
    * Human-readable information about the node: its label, its software versions, and the names of its streams and
-   * groups. Missing for nodes of release 0.1.0, and in entries added with `insert`.
+   * groups. Missing in entries that have no room for it, and in those added with `insert`.
    */
   readonly about?: About
   /**

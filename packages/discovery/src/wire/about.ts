@@ -6,8 +6,8 @@ import type { About, ReadableName } from '../types.ts'
 /**
  * The ticket class under which a node publishes its label, versions and names (`About`) in its catalog entry.
  *
- * A ticket is normally a credential, and this information is not. It is packed into a ticket for compatibility: nodes
- * of release 0.1.0 refuse an entry with a new field, but accept any ticket.
+ * A ticket is normally a credential, and this information is not. It is packed into a ticket because nodes
+ * refuse an entry with a new field, but accept any ticket.
  */
 export const ABOUT: UniqueId = uniqueId('mosaik/about')
 

@@ -30,7 +30,7 @@ import { asBytes, asFixed, asList, malformedError } from './primitives.ts'
 const DOMAIN = uniqueId('mosaik/discovery/details/1')
 /**
  * The class of the ticket whose data is the ids of the functions that a node serves. The ids travel in a ticket because
- * older nodes refuse entries with new fields, but accept any ticket.
+ * nodes refuse entries with new fields, but accept any ticket.
  */
 const FUNCTIONS = uniqueId('mosaik/functions')
 const HINT_BYTES = 8
@@ -111,8 +111,18 @@ function aboutIfItFits(details: Details): Ticket[] {
 }
 
 /**
+ * Whether an entry shows that its node runs a release before 0.5. Releases 0.2.0 to 0.4.0 announce the version 0.1.0.
+ * Release 0.1.0 sends no `about`, which later ones omit only from a full entry. An `about` without a version shows
+ * nothing: it comes from a simulated node, or from one with `about: false`.
+ */
+export function showsUnsupportedRelease(details: Details): boolean {
+  if (details.about !== undefined) return details.about.mosaik === '0.1.0'
+  return ticketCount(details) < MAX_TICKETS && sizeOf(details) + MAX_TICKET_BYTES <= MAX_DETAILS_BYTES
+}
+
+/**
  * Returns the ids in the ticket that lists a node's functions. Malformed data lists none, and leaves the entry valid:
- * older nodes accept such an entry, and all catalogs must agree.
+ * the previous release accepts such an entry, and all catalogs must agree.
  */
 function readFunctions(tickets: readonly Ticket[]): ReadonlySet<UniqueId> {
   const data = tickets.find((ticket) => ticket.class === FUNCTIONS)?.data

@@ -10,10 +10,7 @@ export function announceTopic(networkId: NetworkId): string {
   return `/mosaik/${deriveId(networkId, 'announce')}/announce/1.0`
 }
 
-/**
- * Returns the gossip topic for suspicions (reports that a peer is unreachable). They cannot share the topic of
- * announcements. Nodes of release 0.1.0 would reject them there as invalid, and penalize the peer that forwarded them.
- */
+/** Returns the gossip topic for suspicions (reports that a peer is unreachable). */
 export function lossTopic(networkId: NetworkId): string {
   return `/mosaik/${deriveId(networkId, 'loss')}/loss/1.0`
 }

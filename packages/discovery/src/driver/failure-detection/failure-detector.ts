@@ -167,8 +167,7 @@ export class PeerFailureDetector {
     const now = this.#now()
     // Make no report in any of these cases:
     // - This node has no neighbours.
-    // - `#latest` returns undefined, as it does for a peer that runs release 0.1.0. Such a peer cannot refute a report
-    //   that it has failed, so it must never be reported.
+    // - The peer has no entry.
     // - This node already suspects the peer.
     // - This node has reached the rate limit for these reports.
     if (this.#neighbours().size === 0 || this.#latest(key) === undefined || this.#suspicions.has(key) || this.#undialable.nextAt() > now)
@@ -210,14 +209,11 @@ export class PeerFailureDetector {
     const key = keyOf(peer)
     const held = state.store.get(peer)
     if (held?.entry === undefined) return
-    const statement = this.#latest(key)
-    // A peer that runs release 0.1.0 cannot refute a report that it is unreachable. So do not gossip such a report, and
-    // mark the peer as unreachable only on this node.
-    if (statement === undefined) return void state.markUnreachable(peer, since)
+    const statement = abbreviated(held.statement.head.id)
     log.debug('lost the connection to %s and could not reconnect', peer)
     // Many nodes may have lost their connection to this peer. To avoid duplicates, gossip that the peer is unreachable
     // only if no other node's report has arrived yet.
-    if (this.#suspicions.add({ key, statement: abbreviated(statement), since }, this.#now()) === 'news') this.#gossip.broadcast([key])
+    if (this.#suspicions.add({ key, statement, since }, this.#now()) === 'news') this.#gossip.broadcast([key])
     else if (this.#suspicions.confirmed(key) !== undefined) this.#mark(key, since)
     this.#arm()
   }
@@ -309,16 +305,10 @@ export class PeerFailureDetector {
     return peerId !== undefined && this.#node.endpoint.connections.value.has(peerId)
   }
 
-  /**
-   * Returns the id of the latest signed version of a peer's catalog entry. A suspicion (a report that the peer is
-   * unreachable) takes effect only if it names this id.
-   *
-   * Returns undefined if the peer runs release 0.1.0. That release cannot refute a suspicion, so none must take effect
-   * against it.
-   */
+  /** Returns the id of a peer's latest signed entry, if it has one. A suspicion takes effect only if it names this id. */
   #latest(key: string): string | undefined {
     const statement = this.#node.state.store.byKey(key)?.statement
-    return statement?.details?.about === undefined ? undefined : statement.head.id
+    return statement?.details === undefined ? undefined : statement.head.id
   }
 
   #now(): number {

@@ -50,8 +50,6 @@ export class SuspicionGossip {
    * identified by the suspect's hashed peer id.
    */
   readonly #unsent = new Map<PeerId, Set<string>>()
-  /** Neighbours that cannot receive suspicions, because they run release 0.1.0. */
-  readonly #unsupported = new Set<PeerId>()
   readonly #allowances = new Map<PeerId, Allowance>()
   readonly #gate = createInboundGate(INBOUND)
   readonly #topic: GossipTopic
@@ -79,7 +77,6 @@ export class SuspicionGossip {
   }
 
   sendTo(peer: PeerId, keys: Iterable<string>): void {
-    if (this.#unsupported.has(peer)) return
     const unsent = this.#unsent.get(peer)
     for (const key of keys) unsent?.add(key)
     if (unsent !== undefined) return
@@ -98,7 +95,6 @@ export class SuspicionGossip {
 
   /** Drops the state of a peer that is no longer a neighbour. */
   forget(peer: PeerId): void {
-    this.#unsupported.delete(peer)
     this.#allowances.delete(peer)
   }
 
@@ -110,7 +106,7 @@ export class SuspicionGossip {
    */
   prune(): void {
     const connected = this.#node.endpoint.connections.value
-    for (const peer of [...this.#unsupported, ...this.#allowances.keys()]) if (!connected.has(peer)) this.forget(peer)
+    for (const peer of this.#allowances.keys()) if (!connected.has(peer)) this.forget(peer)
   }
 
   /**
@@ -192,7 +188,8 @@ export class SuspicionGossip {
     const late = (): Error =>
       new MosaikError('ERR_TIMEOUT', `${peer} did not acknowledge a message about unreachable peers within ${SEND_TIMEOUT_MS} ms`)
     try {
-      const stream = await deadline(endpoint.clock, SEND_TIMEOUT_MS, (inner) => this.#open(peer, inner), late, { signal })
+      const open = (inner: AbortSignal): Promise<ByteStream> => endpoint.open(peer, LOSS_PROTOCOL, { signal: inner })
+      const stream = await deadline(endpoint.clock, SEND_TIMEOUT_MS, open, late, { signal })
       const link = createLink(stream, { clock: endpoint.clock, maxMessageBytes: 0, firstMessageMs: SEND_TIMEOUT_MS })
       link.send(encodeSuspicions(suspicions))
       metrics.lossesTold.add()
@@ -207,16 +204,6 @@ export class SuspicionGossip {
         error instanceof Error ? error.message : error,
       )
       return false
-    }
-  }
-
-  async #open(peer: PeerId, signal: AbortSignal): Promise<ByteStream> {
-    const { endpoint } = this.#node
-    try {
-      return await endpoint.open(peer, LOSS_PROTOCOL, { signal })
-    } catch (error) {
-      if (MosaikError.is(error, 'ERR_UNREACHABLE') && endpoint.connections.value.has(peer)) this.#unsupported.add(peer)
-      throw error
     }
   }
 }
