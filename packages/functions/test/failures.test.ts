@@ -1,6 +1,5 @@
 import { createDiscovery } from '@mosaik/discovery'
 import { describe, expect, it } from 'vitest'
-import { release } from '../../raft/test/releases/released.ts'
 import { defineFunction, type FunctionDef } from '../src/index.ts'
 import { counts, never, ready, staged, type TestNode, times, withCode } from './support.ts'
 
@@ -212,20 +211,19 @@ it.each([1, 2, 3, 4])('under broken connections, no call starts twice and none t
   )(),
 )
 
-it.each(['0.1.0', '0.4.0'])('a node of release %s accepts an entry with 4096 functions, and passes it on', (version) =>
+it('a node accepts an entry with 4096 functions, and passes it on', () =>
   staged(async ({ world }) => {
     const [first, second, third] = [await world.endpoint('test'), await world.endpoint('test'), await world.endpoint('test')]
     world.partition(first, third)
     const server = await createDiscovery(first)
     const ids = times(4096, (i) => i.toString(16).padStart(64, '0') as typeof Once.id)
     for (const id of ids) server.advertiseFunction?.(id)
-    const old = await release(version).createDiscovery(second, { bootstrap: first.addresses })
-    await old.catalog.until((catalog) => catalog.has(first.id))
+    const middle = await createDiscovery(second, { bootstrap: first.addresses })
+    await middle.catalog.until((catalog) => catalog.has(first.id))
     const client = await createDiscovery(third, { bootstrap: second.addresses })
     const catalog = await client.catalog.until((now) => now.has(first.id))
     expect([...(catalog.get(first.id)?.functions ?? [])]).toEqual(ids)
-  })(),
-)
+  })())
 
 it(
   "while the functions close, running calls still reach the node's own handlers, and other calls do not",

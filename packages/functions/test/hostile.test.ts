@@ -161,7 +161,7 @@ describe('a handler harms only the calls on its link', () => {
 })
 
 it(
-  'a malformed list of functions leaves the entry valid, as it is for older nodes',
+  'a malformed list of functions leaves the entry valid',
   staged(async ({ nodes }) => {
     const [hostile, honest] = await nodes(2)
     hostile.discovery.addTicket(createTicket('mosaik/functions', new Uint8Array(33)))

@@ -109,7 +109,7 @@ export interface EndpointOptions {
    */
   quic?: 'own' | 'stock'
   /**
-   * Encryption of Unix-socket and memory connections, and of TCP connections to nodes of release 0.1.0. Both ends
+   * Encryption of Unix-socket and memory connections, and of connections over libp2p's own TCP. Both ends
    * must use the same value. Default `'noise'`.
    */
   encryption?: 'noise' | 'tls'

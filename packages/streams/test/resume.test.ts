@@ -1,9 +1,5 @@
-import { createLink, networkProof } from '@mosaik/core'
-import type { Link } from '@mosaik/core'
 import { describe, expect, test } from 'vitest'
 import { defineStream } from '../src/index.ts'
-import { encodeCredit, encodeStart, encodeSubscribe } from '../src/wire/messages.ts'
-import { STREAMS_PROTOCOL } from '../src/wire/protocol.ts'
 import { collect, range, scenario, take } from './support/world.ts'
 import type { Node, Scene } from './support/world.ts'
 
@@ -285,70 +281,5 @@ describe('while its connection is down', () => {
       expect(await inlet?.closed).toMatchObject({ code: 103 })
       await producer.send(1)
       expect(await consumer.receive()).toBe(1)
-    }))
-})
-
-describe('with a node of the first release, which cannot resume, a lost connection ends the subscription at once', () => {
-  test('a consumer of it is sent nothing that it does not know', () =>
-    scenario(async ({ world, a, c }) => {
-      const producer = a.streams.produce(Numbers)
-      await world.pass('100ms')
-      const link = createLink(await c.endpoint.open(a.endpoint.id, STREAMS_PROTOCOL), { clock: c.endpoint.clock })
-      const got: number[][] = []
-      link.onMessage((message) => got.push([...message]))
-      link.send(
-        encodeSubscribe({
-          proof: networkProof(c.endpoint.networkId, c.endpoint.id, a.endpoint.id),
-          stream: Numbers.id,
-          version: 0,
-          credit: { items: 4, bytes: 1000 },
-          criteria: new Uint8Array(0),
-        }),
-      )
-      await producer.when.online()
-      for (const n of range(0, 6)) await producer.send(n)
-      await world.pass('100ms')
-      link.send(encodeCredit({ items: 2, bytes: 2 }))
-      await world.pass('100ms')
-      expect(got).toEqual([[2, 2], [0], [1], [2], [3], [4], [5]])
-      const [downstream] = producer.consumers
-      world.sim.breakConnection(a.endpoint, c.endpoint)
-      expect(await downstream?.closed).toMatchObject({ code: 103 })
-      expect(producer.isOnline).toBe(false)
-    }))
-
-  test('a producer of it gets nothing that it refuses', () =>
-    scenario(async ({ world, a, b }) => {
-      await a.streams.close()
-      const links: Link[] = []
-      const got: number[][] = []
-      a.endpoint.handle(STREAMS_PROTOCOL, (stream) => {
-        const link = createLink(stream, { clock: a.endpoint.clock })
-        links.push(link)
-        link.onMessage((message) => {
-          got.push([message[0] ?? 0, message.length])
-          if (message[0] !== 1) return
-          link.send(encodeStart('wait'))
-          for (const n of range(0, 3)) link.send(Uint8Array.of(n))
-        })
-      })
-      a.discovery.advertise({ stream: Numbers.id })
-      const consumer = b.streams.consume(Numbers, { bufferSize: 4 })
-      expect(await take(consumer, 3)).toEqual(range(0, 3))
-      await world.pass('100ms')
-      const [inlet] = consumer.producers
-      world.sim.breakConnection(a.endpoint, b.endpoint)
-      expect(await inlet?.closed).toMatchObject({ code: 103 })
-      expect(await take(consumer, 3)).toEqual(range(0, 3))
-      await world.pass('100ms')
-      // The consumer sends a subscribe, a zero credit and a credit for the items read, each in a length that the first
-      // release knows.
-      const conversation = [
-        [1, 81],
-        [3, 9],
-        [3, 9],
-      ]
-      expect(got.slice(0, 6)).toEqual([...conversation, ...conversation])
-      expect(links.length).toBe(2)
     }))
 })

@@ -9,12 +9,8 @@ import { createPunchPlan, type PunchPlan, COOLDOWN_MS } from './logic/punch-plan
 import { MAX_OFFERED, type UpgradeOffer, offerFrame, readPunchedPort, readOffer } from './logic/upgrade-offer.ts'
 import { publicUdpAddress } from './public-ip-ranges.ts'
 
-/**
- * Protocol in which two peers on a relayed connection exchange their direct addresses. Version 1.0 has no hole
- * punching.
- */
+/** Protocol in which two peers on a relayed connection exchange their direct addresses. */
 export const UPGRADE_PROTOCOL = '/mosaik/upgrade/1.1'
-export const OLD_UPGRADE_PROTOCOL = '/mosaik/upgrade/1.0'
 /** Timeout of one attempt to replace a relayed connection with a direct one, including the dials of both sides, ms. */
 const EXCHANGE_TIMEOUT = 15_000
 const DIAL_TIMEOUT = 2_000
@@ -87,7 +83,7 @@ class DirectUpgrades {
     const { registrar } = componentsOf(host.libp2p)
     const answer = (stream: Stream, connection: Connection): void => this.#track(this.#answer(stream, connection))
     const limits = { maxInboundStreams: MAX_STREAMS, maxOutboundStreams: MAX_STREAMS, runOnLimitedConnection: true }
-    for (const protocol of [UPGRADE_PROTOCOL, OLD_UPGRADE_PROTOCOL]) await registrar.handle(protocol, answer, limits)
+    await registrar.handle(UPGRADE_PROTOCOL, answer, limits)
     this.#removals = [
       host.onVerified((peer, connection) => this.#consider(peer, connection)),
       host.onLost((peer) => {
@@ -111,7 +107,7 @@ class DirectUpgrades {
     await Promise.all(this.#running)
     this.#holePuncher.close()
     const { registrar } = componentsOf(this.#host.libp2p)
-    await Promise.all([UPGRADE_PROTOCOL, OLD_UPGRADE_PROTOCOL].map((protocol) => registrar.unhandle(protocol)))
+    await registrar.unhandle(UPGRADE_PROTOCOL)
   }
 
   #track(work: Promise<void>): void {
@@ -195,21 +191,19 @@ class DirectUpgrades {
     const { peer, relayed } = attempt
     const signal = this.#within(EXCHANGE_TIMEOUT)
     const { from, why } = await this.#holePuncher.origin(relayed, signal)
-    const protocols = [UPGRADE_PROTOCOL, OLD_UPGRADE_PROTOCOL]
-    const stream = await relayed.newStream(protocols, { signal, maxOutboundStreams: MAX_STREAMS, runOnLimitedConnection: true })
-    const isOld = stream.protocol === OLD_UPGRADE_PROTOCOL
+    const stream = await relayed.newStream(UPGRADE_PROTOCOL, { signal, maxOutboundStreams: MAX_STREAMS, runOnLimitedConnection: true })
     try {
       const frames = framed(stream)
-      await frames.write(offerFrame({ addresses: direct(this.#host), from }, isOld), signal)
+      await frames.write(offerFrame({ addresses: direct(this.#host), from }), signal)
       const theirs = readOffer(await frames.read(signal), peer)
-      attempt.why = isOld ? 'the peer runs an older version without hole punching' : whyRelayed(why, theirs)
+      attempt.why = whyRelayed(why, theirs)
       if (await this.#dial(attempt, theirs)) {
         // Best effort: the relayed connection, and this stream with it, may already be closed.
         await frames.write(true, signal).catch(() => {})
         return
       }
       attempt.ownPort = await this.#holePuncher.punch(peer, relayed, theirs.from, signal)
-      await frames.write(isOld ? false : attempt.ownPort === undefined ? {} : { door: attempt.ownPort.address }, signal)
+      await frames.write(attempt.ownPort === undefined ? {} : { door: attempt.ownPort.address }, signal)
       await frames.read(signal)
       await stream.close({ signal })
     } catch (error) {
@@ -236,15 +230,15 @@ class DirectUpgrades {
     const attempt: Attempt = { peer, relayed }
     this.#answering.add(peer)
     try {
-      const isOld = stream.protocol === OLD_UPGRADE_PROTOCOL
       const frames = framed(stream)
       const theirs = readOffer(await frames.read(signal), peer)
-      const [{ from, why }, ownPort] = isOld
-        ? [{ why: 'the peer runs an older version without hole punching' }]
-        : await Promise.all([this.#holePuncher.origin(relayed, signal), this.#holePuncher.punch(peer, relayed, theirs.from, signal)])
+      const [{ from, why }, ownPort] = await Promise.all([
+        this.#holePuncher.origin(relayed, signal),
+        this.#holePuncher.punch(peer, relayed, theirs.from, signal),
+      ])
       attempt.ownPort = ownPort
       attempt.why = whyRelayed(why, theirs)
-      await frames.write(offerFrame({ addresses: direct(this.#host), from, door: ownPort?.address }, isOld), signal)
+      await frames.write(offerFrame({ addresses: direct(this.#host), from, door: ownPort?.address }), signal)
       const answer = await frames.read(signal)
       if (answer !== true) await frames.write(await this.#dial(attempt, { ...theirs, door: readPunchedPort(answer) }), signal)
       await stream.close({ signal })

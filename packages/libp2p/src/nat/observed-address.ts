@@ -85,7 +85,7 @@ export async function observedAddressAt(quic: OwnQuic, udpAddress: UdpAddress, p
     return await raceSignal(ask(connection), signal)
   } catch (error) {
     if (MosaikError.is(error) || signal.aborted) throw error
-    throw new MosaikError('ERR_UNREACHABLE', `${peer} did not report this node's observed address; does it run an older version?`, {
+    throw new MosaikError('ERR_UNREACHABLE', `${peer} did not report this node's observed address`, {
       cause: error,
     })
   } finally {

@@ -9,12 +9,10 @@ const other = peerIdOf(generateSecretKey())
 const at = (n: number, id = peer): string => `/ip4/203.0.113.7/udp/${n}/quic-v1/p2p/${id}`
 
 describe('the offers of a direct upgrade', () => {
-  it('is read as it was written, by old nodes too', () => {
+  it('is read as it was written', () => {
     const offer = { addresses: [at(1)], from: '/ip4/203.0.113.7/udp/2', door: '/ip4/203.0.113.7/udp/3' }
-    expect(readOffer(offerFrame(offer, false), peer)).toEqual(offer)
-    expect(offerFrame(offer, true)).toEqual(offer.addresses)
-    expect(readOffer(offerFrame(offer, true), peer)).toEqual({ addresses: offer.addresses })
-    expect(offerFrame({ addresses: [], from: undefined, door: undefined }, false)).toEqual({ addresses: [] })
+    expect(readOffer(offerFrame(offer), peer)).toEqual(offer)
+    expect(offerFrame({ addresses: [], from: undefined, door: undefined })).toEqual({ addresses: [] })
   })
 
   it('has only addresses of the peer itself, without relays, and sixteen at most', () => {

@@ -7,7 +7,6 @@ import { afterEach, expect, test } from 'vitest'
 import { TIME_FACTOR } from '../../../../tools/test/time.ts'
 import { createPunchPlan } from '../../src/nat/logic/punch-plan.ts'
 import { createNode, type Libp2pNode } from '../../src/node.ts'
-import { componentsOf } from '../../src/host.ts'
 import { resolveOptions } from '../../src/options.ts'
 import { circuitTransport } from '../../src/relay/transport.ts'
 import { createRelayClient } from '../../src/relay/client.ts'
@@ -15,7 +14,7 @@ import { HolePuncher } from '../../src/nat/hole-punch.ts'
 import { framed } from '../../src/nat/frames.ts'
 import { quicOf } from '../../src/nat/observed-address.ts'
 import { createRelayServer } from '../../src/relay/server.ts'
-import { createDirectUpgrades, OLD_UPGRADE_PROTOCOL, UPGRADE_PROTOCOL } from '../../src/nat/direct-upgrade.ts'
+import { createDirectUpgrades, UPGRADE_PROTOCOL } from '../../src/nat/direct-upgrade.ts'
 import { countingMetrics, eventually, rawHost, type RawHost } from '../support/raw-host.ts'
 
 const cleanups: (() => Promise<void>)[] = []
@@ -97,25 +96,15 @@ async function upgrades(host: RawHost): Promise<void> {
   cleanups.push(() => made.close())
 }
 
-test('a node asks one that knows only the old upgrade', async () => {
-  const { a, b, address, metrics } = await acrossRelay()
-  await upgrades(a)
-  await upgrades(b)
-  await componentsOf(b.libp2p).registrar.unhandle(UPGRADE_PROTOCOL)
-  await a.libp2p.dial(multiaddr(address))
-  await eventually('a direct connection', () => metrics.counts.get('mosaik.relay.upgrades["direct"]') === 1)
-  expect(a.connection(b.id)?.remoteAddr.toString()).not.toContain('p2p-circuit')
-})
-
-test('a node answers one that knows only the old upgrade', async () => {
+test('a node dials a peer whose own dials have failed', async () => {
   const { a, b, address } = await acrossRelay()
   await upgrades(b)
   const relayed = await a.libp2p.dial(multiaddr(address))
   const signal = AbortSignal.timeout(10_000 * TIME_FACTOR)
-  const frames = framed(await relayed.newStream(OLD_UPGRADE_PROTOCOL, { signal, runOnLimitedConnection: true }))
-  await frames.write([...a.addresses.value], signal)
-  expect(await frames.read(signal)).toEqual(b.addresses.value.filter((each) => !each.includes('p2p-circuit')))
-  await frames.write(false, signal)
+  const frames = framed(await relayed.newStream(UPGRADE_PROTOCOL, { signal, runOnLimitedConnection: true }))
+  await frames.write({ addresses: [...a.addresses.value] }, signal)
+  expect(await frames.read(signal)).toMatchObject({ addresses: b.addresses.value.filter((each) => !each.includes('p2p-circuit')) })
+  await frames.write({}, signal)
   expect(await frames.read(signal)).toBe(true)
 })
 

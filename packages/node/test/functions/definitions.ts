@@ -11,9 +11,4 @@ export interface HandlerArguments {
   readonly bootstrap: readonly string[]
   /** The file to which the process appends the number of each call before it runs the call. */
   readonly journal: string
-  /**
-   * Number of further functions to serve, named `extra 0`, `extra 1` and so on. With any, the process also writes the
-   * Map `greetings`.
-   */
-  readonly extras: number
 }

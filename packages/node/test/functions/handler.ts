@@ -4,10 +4,10 @@
  */
 import { openSync, writeSync } from 'node:fs'
 import { setTimeout as delay } from 'node:timers/promises'
-import { createNetwork, defineFunction, defineMap } from '../../src/index.ts'
+import { createNetwork } from '../../src/index.ts'
 import { type HandlerArguments, Pay, Quote } from './definitions.ts'
 
-const { network: name, listen, bootstrap, journal, extras } = JSON.parse(process.argv[2] as string) as HandlerArguments
+const { network: name, listen, bootstrap, journal } = JSON.parse(process.argv[2] as string) as HandlerArguments
 // The input closes when the test's process ends, even if that process is killed.
 process.stdin.on('end', () => process.exit(1)).resume()
 const file = openSync(journal, 'a')
@@ -22,8 +22,5 @@ async function run(call: number): Promise<number> {
 
 network.functions.serve(Pay, run)
 network.functions.serve(Quote, run)
-for (let i = 0; i < extras; i++) network.functions.serve(defineFunction<void, number>(`extra ${i}`), () => i)
-if (extras > 0)
-  await network.collections.writer(defineMap<string, string>('greetings', undefined, { consensus: 'fast' })).insert('new', 'hi')
 await network.ready()
 console.log(network.local.id)

@@ -16,17 +16,17 @@ export interface HandlerProcess {
 
 /** Starts processes of `handler.ts`. Disposing of it kills them and deletes their journals. */
 export class HandlerProcesses implements AsyncDisposable {
-  readonly #common: Omit<HandlerArguments, 'journal' | 'extras'>
+  readonly #common: Omit<HandlerArguments, 'journal'>
   readonly #directory = mkdtempSync(join(tmpdir(), 'functions-'))
   readonly #stops: HandlerProcess['stop'][] = []
 
-  constructor(common: Omit<HandlerArguments, 'journal' | 'extras'>) {
+  constructor(common: Omit<HandlerArguments, 'journal'>) {
     this.#common = common
   }
 
-  async start(extras = 0): Promise<HandlerProcess> {
+  async start(): Promise<HandlerProcess> {
     const journal = join(this.#directory, String(this.#stops.length))
-    const argument = JSON.stringify({ ...this.#common, journal, extras } satisfies HandlerArguments)
+    const argument = JSON.stringify({ ...this.#common, journal } satisfies HandlerArguments)
     const child = spawn(process.execPath, ['--conditions=@mosaik/source', join(import.meta.dirname, 'handler.ts'), argument])
     let stderr = ''
     child.stderr.on('data', (text) => (stderr += text))

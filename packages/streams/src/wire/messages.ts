@@ -43,9 +43,7 @@ export interface Credit {
 /**
  * The message with which a consumer node announces that it can resume after a lost connection. The node sends it right
  * after receiving the producer's Start message, if the producer uses `lagging: 'wait'`.
- *
- * The message is a grant of credit for zero items and bytes, which keeps it compatible with release 0.1.0. Producers of
- * that release treat it as an ordinary grant with no effect. Consumers of that release never send it.
+ * A consumer on the producer's own node does not send it.
  */
 export const CAN_RESUME: Credit = Object.freeze({ items: 0, bytes: 0 })
 

@@ -20,12 +20,9 @@ export interface UpgradeOffer {
   readonly door?: string | undefined
 }
 
-/**
- * Returns the frame with which this node offers a peer a direct connection. Pass true for `isOld` if the peer speaks
- * protocol version 1.0, in which the frame is only the list of addresses.
- */
-export function offerFrame({ addresses, from, door }: UpgradeOffer, isOld: boolean): CanonicalValue {
-  return isOld ? addresses : { addresses, ...(from !== undefined && { from }), ...(door !== undefined && { door }) }
+/** Returns the frame with which this node offers a peer a direct connection. */
+export function offerFrame({ addresses, from, door }: UpgradeOffer): CanonicalValue {
+  return { addresses, ...(from !== undefined && { from }), ...(door !== undefined && { door }) }
 }
 
 /**
@@ -33,7 +30,7 @@ export function offerFrame({ addresses, from, door }: UpgradeOffer, isOld: boole
  * addresses that do not end in that peer's id. Throws `ERR_PROTOCOL` if the frame is not an offer.
  */
 export function readOffer(frame: CanonicalValue, peer: PeerId): UpgradeOffer {
-  const { addresses, from, door } = (Array.isArray(frame) ? { addresses: frame } : (frame ?? {})) as Readonly<Record<string, unknown>>
+  const { addresses, from, door } = (frame ?? {}) as Readonly<Record<string, unknown>>
   if (!Array.isArray(addresses))
     throw new MosaikError('ERR_PROTOCOL', "a peer's offer of a direct connection must contain a list of addresses")
   const own = addresses.slice(0, MAX_OFFERED).filter((text) => isAddress(text))
@@ -46,7 +43,7 @@ export function readOffer(frame: CanonicalValue, peer: PeerId): UpgradeOffer {
 
 /**
  * Parses the frame that the peer sends after its own direct dials have failed. Returns the address of the peer's
- * hole-punched port, or undefined if there is none. In protocol version 1.0, that frame is just `false`.
+ * hole-punched port, or undefined if there is none.
  */
 export function readPunchedPort(frame: CanonicalValue): string | undefined {
   const door = typeof frame === 'object' && frame !== null && 'door' in frame ? frame['door'] : undefined

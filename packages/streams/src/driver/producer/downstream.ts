@@ -304,7 +304,7 @@ export class Downstream implements Countable {
       this.#backlog.confirm(received)
     } else if (this.#backlog.keeps && this.#id === undefined) {
       if (items === 0 && bytes === 0) this.#keep()
-      else this.#backlog.stopKeeping() // the consumer node runs release 0.1.0, which cannot resume
+      else this.#backlog.stopKeeping() // a consumer on this node never resumes
     }
     this.#grant(credit)
   }
