@@ -52,8 +52,6 @@ export type Messages = VecWriter<ChatMessage>
 export interface Definitions {
   /** The member list. Each entry is leased, so it ends with its member. */
   readonly present: Definition<MapReader<PeerId, string>, People>
-  /** The member list of chats before release 0.5.0, which cannot open a Map that has leased entries. */
-  readonly people: Definition<MapReader<PeerId, string>, People>
   readonly messages: Definition<VecReader<ChatMessage>, Messages>
 }
 
@@ -76,7 +74,6 @@ export function definitionsOf(room: string): Definitions {
   const options = { version: 1, secret: `mosaik-chat/${room}`, consensus: CONSENSUS }
   return {
     present: defineMap<PeerId, string>('chat.present', undefined, options),
-    people: defineMap<PeerId, string>('chat.people', undefined, options),
     messages: defineVec<ChatMessage>('chat.messages', undefined, options),
   }
 }

@@ -32,8 +32,8 @@ export interface ChatRoom {
 /** Enters a room without waiting, and calls `notify` for each event from then on. */
 export function enterRoom(network: Network, room: string, name: string, notify: (event: RoomEvent) => void): ChatRoom {
   const definitions = definitionsOf(room)
-  // The member list is opened first. A node that has only the messages open would count as a chat of an earlier release.
-  const presence = new Presence(network, definitions, name)
+  // The member list is opened first. A chat of 0.5 opens a second list if it sees a node with only the messages open.
+  const presence = new Presence(network, definitions.present, name)
   const messages = network.collections.writer(definitions.messages)
   const { clock } = network.discovery.endpoint
   const me = network.local.id
@@ -54,7 +54,7 @@ export function enterRoom(network: Network, room: string, name: string, notify: 
     for await (const _ of messages.changes({ signal })) notifier.look()
   }
   const work = [
-    presence.run(messages, () => notifier.look(), signal),
+    presence.run(() => notifier.look(), signal),
     watchMessages(),
     messages.when.online({ signal }).then(() => notifier.look()),
     again(() => notifier.look()),

@@ -1,6 +1,5 @@
 import { CommanderError, parseProgram } from '@mosaik/cli'
 import { describe, expect, it } from 'vitest'
-import { AbsenceTracker } from '../src/released-list.ts'
 import type { ChatMessage } from '../src/definitions.ts'
 import { SeenMessages } from '../src/room.ts'
 import { chatCommand } from '../src/options.ts'
@@ -43,18 +42,6 @@ it('distinguishes members with the same name', () => {
   expect(Array.from(people, ([peer, name]) => labelOf(peer, name, people))).toEqual(['ann (…111111)', 'ann (…222222)', 'bob'])
   expect(labelOf('peer-444444', 'bob', people)).toBe('bob (…444444)')
   expect(labelOf('peer-444444', 'b\u0007b', [['peer-333333', 'b\u0008b']])).toBe('b�b (…444444)')
-})
-
-it('measures an absence from its start, and restarts after a return', () => {
-  const absences = new AbsenceTracker()
-  const gone = (there: readonly string[], now: number): readonly string[] =>
-    absences.gone(['a', 'b'], (peer) => there.includes(peer), now, 3_000)
-  expect(gone(['a'], 0)).toEqual([])
-  expect(gone(['a'], 2_999)).toEqual([])
-  expect(gone(['a'], 3_000)).toEqual(['b'])
-  expect(gone(['a', 'b'], 3_100)).toEqual([])
-  expect(gone([], 5_000)).toEqual([])
-  expect(gone([], 8_000)).toEqual(['a', 'b'])
 })
 
 describe('the history', () => {

@@ -1,11 +1,9 @@
-import { sleep } from '@mosaik/core'
 import type { Network, PeerId } from '@mosaik/node'
 import { simWorld } from '@mosaik/node/testing'
 import { describe, expect, it, vi } from 'vitest'
 import { release } from '../../../packages/raft/test/releases/released.ts'
 import { type ChatMessage, definitionsOf } from '../src/definitions.ts'
 import { MessageSender } from '../src/outbox.ts'
-import { PresencePruner, stayListed } from '../src/released-list.ts'
 import { type ChatRoom, enterRoom, type RoomEvent } from '../src/room.ts'
 
 interface Person extends ChatRoom {
@@ -45,9 +43,9 @@ async function play(
   await world.run(() => test(world, enter), { within: '10m' })
 }
 
-/** Enters the kitchen as the chat of release 0.4.0 does, on that release's library and with its definitions. */
+/** Enters the kitchen as the chat of release 0.5.1 does, on that release's library and with its definitions. */
 async function enterReleased(world: ReturnType<typeof simWorld>, name: string, through: Person) {
-  const old = release('0.4.0')
+  const old = release('0.5.1')
   const endpoint = await world.endpoint('chat')
   const collections = old.createCollections(
     old.createGroups(await old.createDiscovery(endpoint, { bootstrap: through.network.local.addresses })),
@@ -55,14 +53,9 @@ async function enterReleased(world: ReturnType<typeof simWorld>, name: string, t
   const timing = { heartbeatInterval: 200, electionTimeout: 1_000, electionJitter: 250, bootstrapDelay: 2_000 }
   const consensus = { preset: 'fast', ...timing, memberGrace: 5_000, recoveryTimeout: 5_000 } as const
   const options = { version: 1, secret: 'mosaik-chat/kitchen', consensus }
-  const people = collections.writer(old.defineMap<PeerId, string>('chat.people', undefined, options))
+  const people = collections.writer(old.defineMap<PeerId, string>('chat.present', undefined, options), { leaseTimeout: 5_000 })
   const messages = collections.writer(old.defineVec<ChatMessage>('chat.messages', undefined, options))
-  const { signal } = new AbortController()
-  const prune = async (): Promise<void> => {
-    const pruner = new PresencePruner(people, endpoint.id, endpoint.clock)
-    for (;;) await sleep(endpoint.clock, 500).then(() => pruner.look(signal))
-  }
-  Promise.all([stayListed(people, endpoint.id, name, endpoint.clock, signal), prune()]).catch(() => {}) // they end with the node
+  await people.insert(endpoint.id, name, { lease: true })
   return { endpoint, messages, here: () => [...people.values()].toSorted().join(' ') }
 }
 
@@ -136,7 +129,7 @@ describe.each([1, 2, 3])('a room, seed %i', (seed) => {
       expect(reported()).toEqual(otherSides)
     }))
 
-  it('shares the room with a chat of release 0.4.0', () =>
+  it('shares the room with a chat of release 0.5.1', () =>
     play(seed, async (world, enter) => {
       const [ann, bob] = [await enter('ann'), await enter('bob')]
       await world.run('10s')
@@ -182,19 +175,6 @@ it('removes a crashed member even while the history cannot be trimmed', () =>
     world.crash(people[2]!.network)
     await world.run('8s')
     expect(people.slice(0, 2).map(({ here }) => here())).toEqual(['ann bob', 'ann bob'])
-  }))
-
-it('does not open the list of earlier releases in a room without them, even while a member closes', () =>
-  play(1, async (world, enter) => {
-    const ann = await enter('ann')
-    const { collections } = await world.node('chat', { discovery: { bootstrap: ann.network.local.addresses } })
-    const { present, messages } = definitionsOf('kitchen')
-    const list = collections.writer(present)
-    collections.writer(messages)
-    await world.run('5s')
-    await list.close()
-    await world.run('5s')
-    expect(ann.network.collections.describe().map(({ name }) => name)).toEqual(['chat.present', 'chat.messages'])
   }))
 
 it('keeps rooms apart', () =>

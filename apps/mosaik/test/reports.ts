@@ -17,7 +17,7 @@ export const traffic = (items: number, dropped = 0): Traffic => ({ items, bytes:
 /** Builds a node whose report is empty apart from the given parts. */
 export function observedNode(name: string, parts: Partial<NodeReport> = {}, facts: Partial<ObservedNode> = {}): ObservedNode {
   const peerId = peer(name)
-  const node = { peerId, label: name, version: '1.0.0', mosaik: '0.1.0', startedAt: NOW - 60_000, platform: undefined, addresses: [] }
+  const node = { peerId, label: name, version: '1.0.0', mosaik: '0.5.1', startedAt: NOW - 60_000, platform: undefined, addresses: [] }
   return {
     ...node,
     names: new Map(),

@@ -82,7 +82,15 @@ function clocks(nodes: readonly NodeState[]): Finding {
 }
 
 function versions(nodes: readonly NodeState[]): Finding {
-  const found = Map.groupBy(nodes, ({ mosaik }) => mosaik ?? 'older')
+  const found = Map.groupBy(nodes, ({ mosaik }) => mosaik ?? 'unknown')
+  const unsupported = found.get('0.1.0') // the version that releases 0.2.0 to 0.4.0 announce
+  if (unsupported !== undefined)
+    return {
+      check: 'versions',
+      verdict: 'problem',
+      text: `a release of Mosaik before 0.5 on ${formatList(unsupported.map(({ name }) => name))}`,
+      help: 'upgrade to 0.5.1 first, or stop all nodes and start them with this release',
+    }
   const text = Array.from(
     found,
     ([version, those]) => `${version} on ${those.length === nodes.length ? 'all' : formatList(those.map(({ name }) => name))}`,
@@ -92,7 +100,9 @@ function versions(nodes: readonly NodeState[]): Finding {
     check: 'versions',
     verdict: 'warning',
     text: `Mosaik ${text.join('; ')}`,
-    help: 'these versions are compatible, but finish the upgrade',
+    help: found.has('unknown')
+      ? 'a node without a version has `about: false`, or runs 0.1.0 and must be upgraded to 0.5.1 first'
+      : 'finish the upgrade',
   }
 }
 
@@ -146,7 +156,7 @@ function linkRoutes(nodes: readonly NodeState[]): Finding {
       check: 'links',
       verdict: 'warning',
       text: `${plural(tcp, 'link')} over libp2p's own TCP`,
-      help: 'upgrade the older node, or let UDP through: TLS and QUIC are faster under load',
+      help: 'let UDP through: TLS and QUIC are faster under load',
     }
   return { check: 'links', verdict: 'ok', text: `${plural(links.length, 'link')}, all direct` }
 }

@@ -164,20 +164,6 @@ it('continues an interrupted restore, never hides an entry that stays, and repor
     expect(wasHidden).toBe(false)
   }))
 
-it('saves a collection whose members cannot send their state', () =>
-  inWorld(async ({ node, save, restore }) => {
-    const ann = await node()
-    const map = ann.collections.writer(defineMap<unknown, unknown>('map', undefined, FAST))
-    for (const key of KEYS) await map.insert(key, key)
-    const items = (await save()).collections[0]?.items
-    ann.discovery.endpoint.unhandle('/mosaik/steer/1.0')
-    const backup = await save()
-    expect(backup.collections).toMatchObject([{ items }])
-    await map.clear()
-    await restore(backup)
-    expect(map.size).toBe(KEYS.length)
-  }))
-
 it('fails when the replicas have a codec that refuses the saved bytes', () =>
   inWorld(async ({ node, save, restore }) => {
     await (await node()).collections.writer(Stock).insert('bolts', 1)

@@ -3,10 +3,6 @@ import { groupKey, MosaikError } from '@mosaik/node'
 import { type GroupStateCopy, readGroupState } from '@mosaik/raft'
 import type { NetworkClient } from '../../connect.ts'
 import type { CollectionState, ReplicaState } from '../../monitor/index.ts'
-import { definitionFor } from './find.ts'
-import { pack } from './items.ts'
-import { type CollectionKindName, KIND_ADAPTERS } from './kinds.ts'
-import { openCollection } from './open.ts'
 import { type SplitSnapshot, splitSnapshot } from './sections.ts'
 
 /**
@@ -75,7 +71,6 @@ async function copyWith(
       const current = replicas.toSorted((a, b) => Number(b.isCurrent) - Number(a.isCurrent))
       return { ...(await firstOf(current, signal, (replica) => read(replica, false))), secret }
     } catch (error) {
-      if (MosaikError.is(error, 'ERR_NOT_SERVED')) return { ...(await observe(client, collection, secret, signal)), secret }
       if (!options.stale || signal.aborted || MosaikError.is(error, 'ERR_NOT_ALLOWED')) throw error
     }
   }
@@ -105,28 +100,4 @@ async function firstOf<T>(replicas: readonly ReplicaState[], signal: AbortSignal
     }
   }
   throw errors[0]
-}
-
-/**
- * Copies a collection by joining its group as an observer. This is a fallback for older releases of Mosaik, which send
- * their state only to members of the group.
- */
-async function observe(
-  client: NetworkClient,
-  collection: CollectionState,
-  secret: string | undefined,
-  signal: AbortSignal,
-): Promise<GroupStateCopy> {
-  await using handle = await openCollection(client, definitionFor(collection, secret, collection.name), { signal })
-  const kind = collection.kind as CollectionKindName
-  const entries = [...KIND_ADAPTERS[kind].entries(handle as never)]
-  // Fail if the queue is empty on this node, although the other replicas report entries. This happens if the
-  // application encodes priorities with its own codec. This program lacks that codec, so it cannot sort the priorities
-  // and drops every entry.
-  if (kind === 'priority-queue' && entries.length === 0 && collection.size > 0)
-    throw new MosaikError(
-      'ERR_NOT_SERVED',
-      'the queue seems to use a custom priority codec, and its replicas run a release that is too old to send encoded priorities; upgrade them',
-    )
-  return { ...handle.version, count: entries.length, items: pack(kind, entries) }
 }
