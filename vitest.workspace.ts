@@ -1,7 +1,9 @@
 import { fileURLToPath } from 'node:url'
 import { defineConfig } from 'vitest/config'
+import { recycledForks } from './tools/test/pool.ts'
 import { SlowestFirst } from './tools/test/sequencer.ts'
-import { filesWithLatencyBounds, PROJECTS } from './tools/test/tiers.ts'
+import { slowestFiles } from './tools/test/slowest-files.ts'
+import { filesWithLatencyBounds, PROJECTS, sizedFiles } from './tools/test/tiers.ts'
 import { TIME_FACTOR } from './tools/test/time.ts'
 
 // Node loads the tests and the sources itself, as it does for programs. That is faster than Vite's module runner.
@@ -22,15 +24,18 @@ const env = {
   MOSAIK_ZERO_CONFIG: 'machine',
 }
 
-/** Returns a project that runs one file at a time, after the projects with a lower `groupOrder`. */
-function serial(name: string, include: string[], groupOrder: number, variables: Record<string, string> = {}) {
-  return { test: { ...shared, name, include, env: { ...env, ...variables }, maxWorkers: 1, sequence: { groupOrder } } }
+/** Returns a project that runs `maxWorkers` files at a time, after the projects with a lower `groupOrder`. */
+function project(name: string, include: string[], groupOrder: number, maxWorkers: number, variables: Record<string, string> = {}) {
+  return { test: { ...shared, name, include, env: { ...env, ...variables }, maxWorkers, sequence: { groupOrder } } }
 }
+
+const isAskedFor = (name: string): boolean => process.argv.some((word) => word === name || word === `--project=${name}`)
 
 export default defineConfig({
   test: {
     globalSetup: ['tools/test/bundle.ts'],
     sequence: { sequencer: SlowestFirst },
+    ...(process.env['CI'] ? { reporters: ['default', slowestFiles] } : {}),
     projects: [
       {
         test: {
@@ -40,6 +45,7 @@ export default defineConfig({
           env,
           setupFiles: [...shared.setupFiles, 'tools/test/setup-shared.ts'],
           isolate: false,
+          pool: recycledForks,
           maxWorkers: '100%',
         },
       },
@@ -48,14 +54,14 @@ export default defineConfig({
         ssr: { resolve: { conditions: ['@mosaik/source'] } },
         test: { ...shared, name: 'isolated', include: PROJECTS.isolated, experimental: {}, maxWorkers: '100%' },
       },
-      serial('smoke', PROJECTS.smoke, 1),
-      serial('demo', PROJECTS.demo, 2),
-      serial('system', PROJECTS.system, 3),
-      serial('campaign', PROJECTS.campaign, 4),
-      // This project repeats files of the others, so it exists only when it is asked for.
-      ...(process.argv.some((word) => /^(?:--project=)?latency$/.test(word))
-        ? [serial('latency', filesWithLatencyBounds(), 5, { LATENCY_BOUNDS: '1' })]
-        : []),
+      // Tests on real sockets spend much of their time waiting. More than two at a time could starve their heartbeats.
+      project('smoke', PROJECTS.smoke, 1, 2),
+      project('demo', PROJECTS.demo, 2, 1),
+      project('system', PROJECTS.system, 3, 2),
+      project('campaign', PROJECTS.campaign, 4, 1),
+      // These projects repeat files of the others, so they exist only when they are asked for.
+      ...(isAskedFor('full-size') ? [project('full-size', sizedFiles(), 5, 1, { FULL_SIZE: '1' })] : []),
+      ...(isAskedFor('latency') ? [project('latency', filesWithLatencyBounds(), 6, 1, { FULL_SIZE: '1', LATENCY_BOUNDS: '1' })] : []),
     ],
   },
 })

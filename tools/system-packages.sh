@@ -1,18 +1,25 @@
 #!/bin/sh
-# Provides what `pnpm test:system` needs on Debian. As root, it installs the tools for NATs, an emulator, a TPM and a browser.
-# It also downloads the shell, kernel and firmware from which the boot test builds its image, and other runtimes and bundlers.
+# Provides what `pnpm test:system` needs on Debian: Deno, bundlers and promtool, and as root the tools for NATs and a browser.
+# `--campaign` adds more runtimes, and the emulator, TPM, shell, kernel and firmware of the boot test.
 set -eu
+case "$*" in
+  '') emulator= ;;
+  --campaign) emulator='qemu-system-x86 swtpm' ;;
+  *) echo "usage: $0 [--campaign]" >&2 && exit 2 ;;
+esac
 if [ "$(id -u)" = 0 ]; then
   apt-get update -qq
-  DEBIAN_FRONTEND=noninteractive apt-get install -qq --no-install-recommends iproute2 nftables qemu-system-x86 swtpm chromium >/dev/null
+  DEBIAN_FRONTEND=noninteractive apt-get install -qq --no-install-recommends iproute2 nftables chromium $emulator >/dev/null
 fi
-"$(dirname "$0")/toolchains.sh"
+"$(dirname "$0")/toolchains.sh" "$@"
 directory=$(dirname "$0")/../node_modules/.cache/boot
 mkdir -p "$directory"
 cd "$directory"
-kernel=$(apt-cache depends linux-image-cloud-amd64 | sed -n 's/.*Depends: \(linux-image-[0-9][^ ]*\).*/\1/p' | head -n 1)
-rm -f ./*.deb
-apt-get download -qq busybox-static ovmf "$kernel"
+if [ -n "$emulator" ]; then
+  kernel=$(apt-cache depends linux-image-cloud-amd64 | sed -n 's/.*Depends: \(linux-image-[0-9][^ ]*\).*/\1/p' | head -n 1)
+  rm -f ./*.deb
+  apt-get download -qq busybox-static ovmf "$kernel"
+fi
 
 # promtool checks the metrics and the alert rules. Its package is only unpacked, because installing it would start a Prometheus server.
 mkdir -p ../promtool

@@ -5,6 +5,7 @@ import { createMetrics, defineMap } from '@mosaik/node'
 import type { MapWriter, Metrics, Network } from '@mosaik/node'
 import { simWorld } from '@mosaik/node/testing'
 import { describe, expect, it } from 'vitest'
+import { sized } from 'time.ts'
 import { canRun } from './prerequisite.ts'
 import { missingPromtool, promtoolProblems } from './promtool.ts'
 import { read, root } from './workspace.ts'
@@ -100,14 +101,17 @@ describe.runIf(canRun('alert rules', missingPromtool))('alert rules', () => {
       expect(rules[i]).toMatch(new RegExp(String.raw`summary: .*\$labels\.${name ? 'name' : 'instance'} .*\n +description: \w`))
   })
 
-  it.each(Object.entries(CASES))('%s fires for a problem, and not for a harmless episode', (alert, { series, bad, harmless, name }) => {
-    const others = { ...BACKGROUND, ...(alert === 'MosaikCommitsSlow' && COMMITS) }
-    const tests = [
-      ...inBothTexts({ ...others, [series]: bad }, fired('60m', '30s', [alert, name])),
-      ...inBothTexts({ ...others, [series]: harmless }, fired('70m', '70m')),
-    ]
-    expect(problemsOf(tests)).toBeUndefined()
-  })
+  it.each(Object.entries(CASES).slice(0, sized(3, Infinity)))(
+    '%s fires for a problem, and not for a harmless episode',
+    (alert, { series, bad, harmless, name }) => {
+      const others = { ...BACKGROUND, ...(alert === 'MosaikCommitsSlow' && COMMITS) }
+      const tests = [
+        ...inBothTexts({ ...others, [series]: bad }, fired('60m', '30s', [alert, name])),
+        ...inBothTexts({ ...others, [series]: harmless }, fired('70m', '70m')),
+      ]
+      expect(problemsOf(tests)).toBeUndefined()
+    },
+  )
 
   it.each([
     ['before the first scrape of a process', '_x55 1x65', '_x55 1x65'],

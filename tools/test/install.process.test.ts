@@ -3,7 +3,7 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { afterAll, beforeAll, expect, it, vi } from 'vitest'
-import { TIME_FACTOR } from './time.ts'
+import { sized, TIME_FACTOR } from './time.ts'
 import { createProjects } from '../projects.ts'
 import { describeToolchains } from './toolchains.ts'
 import { manifest, root } from './workspace.ts'
@@ -59,4 +59,4 @@ it.each(['functions', 'coordination'])('a program that uses every declaration of
   expect(await fromArchive.run(join(root, 'node_modules/.bin/tsc'), '--project', `${name}.json`)).toBe('')
 })
 
-describeToolchains(projects, fromArchive)
+describeToolchains(projects, fromArchive, sized('documented', 'all'))

@@ -5,13 +5,15 @@ import type { TestSpecification } from 'vitest/node'
  * The files that take longest. Vitest would start them late, because it starts with the largest files and these are
  * small.
  */
-const SLOW =
-  /\/(?:sim\/test\/(?:coordination|groups|collections|network)|group\/(?:large|chaos)|storage\/crash|releases\/rolling)\.test\.ts$/
+const SLOW = [
+  /\/(?:sim\/test\/(?:groups|collections|network|operations)|group\/(?:large|chaos)|storage\/(?:crash|suite))\.test\.ts$/,
+  /(?:\.long|\.nat|\/(?:faults|commands|install|programs|restarts|kills|upgrade)\.process)\.test\.ts$/,
+]
 
 /** Starts the slowest files first, so that no core waits for one of them at the end of the run. */
 export class SlowestFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
-    const rank = ({ moduleId }: TestSpecification): number => (SLOW.test(moduleId) ? 0 : 1)
+    const rank = ({ moduleId }: TestSpecification): number => (SLOW.some((pattern) => pattern.test(moduleId)) ? 0 : 1)
     return (await super.sort(files)).toSorted((a, b) => rank(a) - rank(b))
   }
 }

@@ -35,6 +35,11 @@ describe('the tiers', () => {
     expect(matching(others(tests), bound), 'use latencyBound()').toEqual([])
   })
 
+  it('scale every timeout of a test', () => {
+    const literal = /^ {0,4}\}, \d+_\d{3}[\d_]*\)$|, \{ timeout: [\d_]+ \}, (?:async )?\(/m
+    expect(matching(others(tests), literal), 'use the default timeout, or multiply by TIME_FACTOR').toEqual([])
+  })
+
   it('skip a test only through canRun(), which fails in CI', () => {
     const sources = others(files('**/test/**/*.ts', 'examples/*.test.ts'))
     expect(matching(sources, /\b(?:it|test|describe)\.(?:skipIf\(|fails\(|runIf\((?!\s*canRun))/)).toEqual([])

@@ -9,11 +9,16 @@ export const PROJECTS: Readonly<Record<'deterministic' | 'isolated' | 'smoke' | 
   isolated: named(/\.isolated\.test\.ts$/),
   smoke: named(/(?<!\/demo)\.smoke\.test\.ts$/),
   demo: named(/\/demo\.smoke\.test\.ts$/),
-  system: named(/\.(?:net|process|nat)\.test\.ts$/),
+  system: named(/\.(?:net|process|nat|long)\.test\.ts$/),
   campaign: named(/\.campaign\.test\.ts$/),
 }
 
 /** Returns the test files that contain bounds on real time. The campaign runs them again, with the bounds checked. */
 export function filesWithLatencyBounds(): string[] {
   return tests.filter((path) => /^import .*\b(?:latencyBound|CHECKS_LATENCY)\b/m.test(read(path)))
+}
+
+/** Returns the test files that have a quick and a full size. The campaign runs them again at full size. */
+export function sizedFiles(): string[] {
+  return tests.filter((path) => /^import .*\bsized\b.*\/time\.ts'$/m.test(read(path)))
 }

@@ -11,3 +11,8 @@ export function latencyBound(ms: number, limit: number): void {
   assert.ok(Number.isFinite(ms), `the measured time is ${ms}`)
   if (CHECKS_LATENCY) assert.ok(ms < limit * TIME_FACTOR, `took ${Math.round(ms)} ms; the bound is ${limit * TIME_FACTOR} ms`)
 }
+
+/** Chooses a test's number of runs, or its variants: `full` in the campaign, which sets `FULL_SIZE`, and otherwise `quick`. */
+export function sized<T>(quick: T, full: T): T {
+  return process.env['FULL_SIZE'] === undefined ? quick : full
+}

@@ -36,18 +36,21 @@ async function share(createNode, part = '') {
 const MAIN = `${IMPORTS}${SHARE}
 share(createNetwork, '/127.0.0.1/').then(({ price, transports }) => console.log(price.cents + ' ' + transports))`
 
-/** Defines the tests. `project` has the package `mosaik` by the time they run. */
-export function describeToolchains(projects: Projects, project: Project): void {
+/** Defines the tests of all tools, or of those that the docs' code blocks use. `project` has `mosaik` by the time they run. */
+export function describeToolchains(projects: Projects, project: Project, which: 'documented' | 'all'): void {
   if (!canRun('toolchains', existsSync(TOOLS) ? undefined : 'other runtimes and bundlers; run tools/toolchains.sh on Linux x64')) return
   describe('toolchains', () => {
     beforeAll(() => {
       for (const [name, path] of Object.entries(BINS)) symlinkSync(join(TOOLS, path), join(project.path, 'node_modules/.bin', name))
     })
     itBundles(projects, project)
-    itRefusesRuntimes(project)
     itRunsOnDeno(project)
     itRunsInJest(project)
     itReloads(project)
+    if (which === 'documented') return
+    if (!canRun('more toolchains', existsSync(join(TOOLS, 'node-18')) ? undefined : 'run tools/toolchains.sh --campaign')) return
+    itRefusesRuntimes(project)
+    itRestarts(project)
   })
 }
 
@@ -140,7 +143,7 @@ test('simulated nodes', async () => {
   })
 }
 
-function itReloads(project: Project): void {
+function itRestarts(project: Project): void {
   it.each([
     ['node --watch', ['--watch']],
     ['tsx watch', [join(TOOLS, 'tsx/dist/cli.mjs'), 'watch']],
@@ -162,7 +165,9 @@ function itReloads(project: Project): void {
     }
     expect(ports).toEqual([expect.any(String), ports[0]])
   })
+}
 
+function itReloads(project: Project): void {
   it('Vite evaluates the module of the docs again, and it keeps its node', async () => {
     cpSync(join(root, 'examples/reload/network.ts'), join(project.path, 'network.ts'))
     const program = `

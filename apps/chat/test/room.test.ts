@@ -1,6 +1,7 @@
 import type { Network, PeerId } from '@mosaik/node'
 import { simWorld } from '@mosaik/node/testing'
 import { describe, expect, it, vi } from 'vitest'
+import { sized } from '../../../tools/test/time.ts'
 import { release } from '../../../packages/raft/test/releases/released.ts'
 import { type ChatMessage, definitionsOf } from '../src/definitions.ts'
 import { MessageSender } from '../src/outbox.ts'
@@ -62,7 +63,7 @@ async function enterReleased(world: ReturnType<typeof simWorld>, name: string, t
 /** Returns the names that a member has reported as having left, in order. */
 const leavers = ({ told }: Person): string[] => told.flatMap((event) => (event.type === 'left' ? [event.name] : []))
 
-describe.each([1, 2, 3])('a room, seed %i', (seed) => {
+describe.each(sized([1], [1, 2, 3]))('a room, seed %i', (seed) => {
   it('shows members and messages, also to late joiners, and removes members that leave', () =>
     play(seed, async (world, enter) => {
       const [ann, bob] = [await enter('ann'), await enter('bob')]
@@ -210,15 +211,14 @@ it('keeps the last thousand messages', () =>
     expect([texts.length, texts[0], texts.at(-1)]).toEqual([1_000, '(100)', '(1099)'])
   }))
 
-it('reports each message once and stays bounded under fast writes', { timeout: 60_000 }, () =>
+it('reports each message once and stays bounded under fast writes', () =>
   play(1, async (world, enter) => {
     const [ann, bob] = [await enter('ann'), await enter('bob')]
     await world.run('10s')
-    const said = Array.from({ length: 2_500 }, (_, n) => String(n))
+    const said = Array.from({ length: sized(1_200, 2_500) }, (_, n) => String(n))
     await Promise.all(said.map((text) => ann.say(text)))
     await world.run('3s')
     const { messages } = definitionsOf('kitchen')
     expect([ann, bob].map(({ network }) => network.collections.reader(messages).length)).toEqual([1_000, 1_000])
     expect([ann, bob].map((person) => person.texts() === said.join(' '))).toEqual([true, true])
-  }),
-)
+  }))

@@ -1,5 +1,6 @@
 import { stateMachineSuite } from '@mosaik/raft/testing'
 import { describe, it } from 'vitest'
+import { sized } from '../../../tools/test/time.ts'
 import { LIMITS } from '../src/market/limits.ts'
 import { createOrderBook } from '../src/market/order-book.ts'
 import type { OrderBook } from '../src/market/order-book.ts'
@@ -38,7 +39,7 @@ function suite(name: string, create: () => OrderBook): void {
       }
     },
     { describe, it },
-    { histories: 5 },
+    { histories: sized(2, 5) },
   )
 }
 

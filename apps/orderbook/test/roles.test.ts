@@ -4,6 +4,7 @@ import type { Network } from '@mosaik/node'
 import { simWorld } from '@mosaik/node/testing'
 import type { SimWorld } from '@mosaik/node/testing'
 import { expect, it } from 'vitest'
+import { sized } from '../../../tools/test/time.ts'
 import { createOrderBook } from '../src/market/order-book.ts'
 import type { Fill, TraderInstruction } from '../src/market/types.ts'
 import { runMatcher } from '../src/roles/matcher.ts'
@@ -136,7 +137,7 @@ function sorted<T>(entries: readonly (readonly [string, T])[]): readonly (readon
   return entries.toSorted(([a], [b]) => (a < b ? -1 : 1))
 }
 
-it.each([1, 2, 3, 4])('nothing is lost or taken twice when the leader crashes at full flow: seed %i', { timeout: 60_000 }, async (seed) => {
+it.each(sized([1], [1, 2, 3, 4]))('nothing is lost or taken twice when the leader crashes at full flow: seed %i', async (seed) => {
   const market = new Market(seed)
   await using world = market.world
   await world.run(async () => {
@@ -178,7 +179,7 @@ it.each([1, 2, 3, 4])('nothing is lost or taken twice when the leader crashes at
   })
 })
 
-it('a trader that resends old instructions learns their number, and its new ones are taken', { timeout: 60_000 }, async () => {
+it('a trader that resends old instructions learns their number, and its new ones are taken', async () => {
   const market = new Market(5)
   await using world = market.world
   await world.run(async () => {
@@ -193,7 +194,7 @@ it('a trader that resends old instructions learns their number, and its new ones
   })
 })
 
-it('a trader gives up when nobody takes its orders, before the first and in between', { timeout: 60_000 }, async () => {
+it('a trader gives up when nobody takes its orders, before the first and in between', async () => {
   const market = new Market(6)
   await using world = market.world
   await world.run(async () => {
@@ -222,7 +223,7 @@ it('an unreadable source fails at once, even without a market', async () => {
   })
 })
 
-it('a trader resends while its source stalls, and can be stopped meanwhile', { timeout: 60_000 }, async () => {
+it('a trader resends while its source stalls, and can be stopped meanwhile', async () => {
   const market = new Market(9)
   await using world = market.world
   await world.run(async () => {
@@ -249,7 +250,7 @@ it('a trader resends while its source stalls, and can be stopped meanwhile', { t
   })
 })
 
-it('instructions read before a source fails are still taken', { timeout: 60_000 }, async () => {
+it('instructions read before a source fails are still taken', async () => {
   const market = new Market(10)
   await using world = market.world
   await world.run(async () => {
@@ -265,7 +266,7 @@ it('instructions read before a source fails are still taken', { timeout: 60_000 
   })
 })
 
-it('an invalid request for fills is ignored, and other observers still get theirs', { timeout: 60_000 }, async () => {
+it('an invalid request for fills is ignored, and other observers still get theirs', async () => {
   const market = new Market(8)
   await using world = market.world
   await world.run(async () => {

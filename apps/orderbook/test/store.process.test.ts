@@ -2,6 +2,7 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, expect, it, vi } from 'vitest'
+import { sized } from '../../../tools/test/time.ts'
 import type { DemoCluster } from '../src/demo/cluster.ts'
 import { createCluster, sameState, WITHIN } from './clusters.ts'
 
@@ -31,13 +32,17 @@ async function market(count: number) {
   return { cluster, totals: trader.lastEvent('totals'), state: await sameState(cluster, count) }
 }
 
-it.each(['SIGTERM', 'SIGKILL'])('the stored book survives when all matchers end by %s', { timeout: 2 * WITHIN }, async (signal) => {
-  vi.stubEnv('NODE_OPTIONS', `${process.env['NODE_OPTIONS']} --conditions=@mosaik/source`)
-  room = await mkdtemp(join(tmpdir(), 'orderbook-'))
-  const first = await market(600)
-  expect(first.totals).toMatchObject({ sent: 600, takenBefore: 0 })
-  await (signal === 'SIGTERM' ? first.cluster.leave() : first.cluster.kill())
-  const second = await market(900)
-  expect(second.totals).toMatchObject({ sent: 300, acknowledged: 300, takenBefore: 600 })
-  expect(second.state).toMatchObject({ broken: [], instructions: 900 })
-})
+it.each(sized(['SIGKILL'], ['SIGTERM', 'SIGKILL']))(
+  'the stored book survives when all matchers end by %s',
+  { timeout: 2 * WITHIN },
+  async (signal) => {
+    vi.stubEnv('NODE_OPTIONS', `${process.env['NODE_OPTIONS']} --conditions=@mosaik/source`)
+    room = await mkdtemp(join(tmpdir(), 'orderbook-'))
+    const first = await market(600)
+    expect(first.totals).toMatchObject({ sent: 600, takenBefore: 0 })
+    await (signal === 'SIGTERM' ? first.cluster.leave() : first.cluster.kill())
+    const second = await market(900)
+    expect(second.totals).toMatchObject({ sent: 300, acknowledged: 300, takenBefore: 600 })
+    expect(second.state).toMatchObject({ broken: [], instructions: 900 })
+  },
+)

@@ -1,6 +1,7 @@
 import { createLink, type Endpoint, type PeerId, secretKey, seededPrng } from '@mosaik/core'
 import { simWorld, type SimWorld } from '@mosaik/core/testing'
 import { describe, expect, test } from 'vitest'
+import { sized } from '../../../tools/test/time.ts'
 import { createDiscovery } from '../src/index.ts'
 import { keyOf } from '../src/logic/catalog/statement.ts'
 import type { ReportedSuspicion } from '../src/logic/suspicions.ts'
@@ -53,7 +54,7 @@ async function network(world: SimWorld, size: number): Promise<Node[]> {
 }
 
 describe('a process that is killed', () => {
-  test.each(Array.from({ length: 8 }, (_, seed) => seed))(
+  test.each(Array.from({ length: sized(3, 8) }, (_, seed) => seed))(
     'is shown as unreachable by all within 10 s, and nobody else is (seed %d)',
     async (seed) => {
       await using world = simWorld({ seed: `kill ${seed}`, loss: 0.01 })

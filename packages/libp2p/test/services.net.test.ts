@@ -43,7 +43,7 @@ test('thirty endpoints on one hub hear an announcement within two seconds', asyn
     Array.from({ length: sent }, (_, i) => `hello ${i}`).some((text) => [hub, ...others].every((each) => heard.get(each)?.includes(text)))
   const timer = setInterval(() => topics.get(sender)?.publish(new TextEncoder().encode(`hello ${sent++}`)), 100)
   await eventually('everyone has heard', everyone, 2_000).finally(() => clearInterval(timer))
-}, 30_000)
+})
 
 test('ten endpoints that know one bootstrap address of the DHT find each other', async () => {
   const boot = await endpoint()
@@ -67,7 +67,7 @@ test('ten endpoints that know one bootstrap address of the DHT find each other',
       )
     }),
   )
-}, 30_000)
+})
 
 test('a DHT is shared by networks that otherwise refuse each other', async () => {
   const boot = await endpoint('another network')
@@ -85,4 +85,4 @@ test('a DHT is shared by networks that otherwise refuse each other', async () =>
   expect(await b.connect(found[0] as string)).toBe(a.id)
   expect(boot.connections.value.size).toBe(0)
   await expect(a.connect(boot.addresses[0] as string)).rejects.toMatchObject({ code: 'ERR_DIFFERENT_NETWORK' })
-}, 20_000)
+})

@@ -18,5 +18,5 @@ describeInLab('where no DNS server answers', () => {
       const ms = Number(execFileSync(command!, args, { encoding: 'utf8', stdio: ['ignore', 'pipe', 'ignore'] }))
       latencyBound(ms, 500)
     }
-  }, 60_000)
+  })
 })

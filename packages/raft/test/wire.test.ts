@@ -2,6 +2,7 @@ import { canonical, decodeCanonical, generateSecretKey, MosaikError, peerIdOf, u
 import type { CanonicalValue } from '@mosaik/core'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
+import { sized } from '../../../tools/test/time.ts'
 import type { EntryData } from '../src/logic/entry.ts'
 import type { Message } from '../src/logic/messages.ts'
 import { Log } from '../src/logic/log.ts'
@@ -114,7 +115,7 @@ describe('messages on the wire', () => {
         bytes[at % bytes.length] = value
         refusals(() => decodeMessage(bytes))
       }),
-      { numRuns: 1_000 },
+      { numRuns: sized(300, 1_000) },
     )
   })
 

@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest'
 import { TIME_FACTOR } from '../../../tools/test/time.ts'
+import { MUTATIONS } from '../src/mutations/list.ts'
 import { failureReport } from '../src/report.ts'
 import type { WorldName } from '../src/outcome.ts'
 import { WORLDS } from '../src/worlds.ts'
@@ -23,4 +24,11 @@ export function campaign(world: WorldName, from: number, to: number, reaches: re
       expect([...missing], 'what none of these seeds has reached').toEqual([])
     })
   }
+}
+
+/** Defines tests that play the first `count` seeds, and each later seed that is recorded as catching a mutation. */
+export function firstSeeds(world: WorldName, count: number, reaches: readonly string[] = []): void {
+  campaign(world, 1, count, reaches)
+  const later = MUTATIONS.filter((mutation) => mutation.world === world && mutation.seed > count)
+  for (const seed of new Set(later.map((mutation) => mutation.seed))) campaign(world, seed, seed)
 }

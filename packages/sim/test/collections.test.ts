@@ -1,5 +1,5 @@
-import { campaign } from './campaign.ts'
+import { campaign, firstSeeds } from './campaign.ts'
 
-campaign('collections', 1, 130, ['bursts', 'calls gathered', 'reads gathered'])
+firstSeeds('collections', 20, ['bursts', 'calls gathered', 'reads gathered'])
 // A member follows its lineage into a child while it is fetching that child's state.
 campaign('collections', 966, 966)

@@ -8,12 +8,12 @@ import { failureReport } from '../src/report.ts'
 
 it('plays the same run twice for one seed, and different runs for different seeds', { timeout: 60_000 * TIME_FACTOR }, async () => {
   const hashes = new Set<string>()
-  for (const seed of ['1', '2', '3', '4', 'words work too']) {
+  for (const seed of ['1', 'words work too']) {
     const { hash, events, counts } = await runGroupsSeed(seed)
     expect(await runGroupsSeed(seed)).toMatchObject({ hash, events, counts })
     hashes.add(hash)
   }
-  expect(hashes.size).toBe(5)
+  expect(hashes.size).toBe(2)
 })
 
 it('draws plans that cover every fault and option', () => {

@@ -1,6 +1,6 @@
-import { campaign } from './campaign.ts'
+import { campaign, firstSeeds } from './campaign.ts'
 
-campaign('groups', 1, 130, ['bursts', 'calls gathered', 'reads gathered'])
+firstSeeds('groups', 20, ['bursts', 'calls gathered', 'reads gathered'])
 // A snapshot names the parent for entries that only the child has committed.
 campaign('groups', 161, 161)
 // A new leader and a snapshot overtake a member's first call.

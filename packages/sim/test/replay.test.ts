@@ -8,13 +8,13 @@ import type { NetworkInvariant } from '../src/network/world/network-sim.ts'
 
 it('plays the same run twice for one seed, and different runs for different seeds', { timeout: 60_000 * TIME_FACTOR }, async () => {
   const hashes = new Set<string>()
-  for (const seed of ['1', '2', '3', 'words work too']) {
+  for (const seed of ['1', 'words work too']) {
     const { violation, hash, events, counts } = await runNetworkSeed(seed, { nodes: 6 })
     expect(violation).toBeUndefined()
     expect(await runNetworkSeed(seed, { nodes: 6 })).toMatchObject({ hash, events, counts })
     hashes.add(hash)
   }
-  expect(hashes.size).toBe(4)
+  expect(hashes.size).toBe(2)
 })
 
 it('draws plans that cover every fault and option', () => {

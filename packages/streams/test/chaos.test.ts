@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest'
+import { sized } from '../../../tools/test/time.ts'
 import { defineStream } from '../src/index.ts'
 import type { Consumer, Lagging, Producer } from '../src/index.ts'
 import { range, TestWorld } from './support/world.ts'
@@ -11,7 +12,7 @@ interface Item {
 }
 
 const Items = defineStream<Item>('items')
-const RUNS = range(1, 7)
+const RUNS = range(1, sized(4, 7))
 
 /** Checks that a consumer receives the items of each producer run once and in order. */
 class Watcher {

@@ -14,7 +14,7 @@ import { readEventLog } from '../../tee/src/wire/event-log.ts'
 import type { TcgEvent } from '../../tee/src/wire/event-log.ts'
 
 // An image of Debian's own packages boots in software emulation, with Debian's firmware and a TPM. Where a TDX guest has registers of its own, the firmware logs
-// the same events for the TPM. `tools/system-packages.sh` downloads the packages.
+// the same events for the TPM. `tools/system-packages.sh --campaign` downloads the packages.
 
 const PACKAGES = fileURLToPath(new URL('../../../node_modules/.cache/boot', import.meta.url))
 const TIMEOUT = 300_000 * TIME_FACTOR
@@ -92,7 +92,7 @@ function whatIsMissing(): string | undefined {
   const program = ['qemu-system-x86_64', 'swtpm'].find((name) => versionOf(name) === undefined)
   if (program !== undefined) return `${program} is not installed`
   const packages = existsSync(PACKAGES) ? readdirSync(PACKAGES) : []
-  return packages.some((name) => name.endsWith('.deb')) ? undefined : 'tools/system-packages.sh has downloaded no packages'
+  return packages.some((name) => name.endsWith('.deb')) ? undefined : 'tools/system-packages.sh --campaign has downloaded no packages'
 }
 
 /** Returns a program's major version, or undefined if it is not installed. */

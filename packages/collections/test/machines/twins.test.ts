@@ -1,5 +1,6 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
+import { sized } from '../../../../tools/test/time.ts'
 import { cellMachine, mapMachine, onceMachine, priorityQueueMachine, setMachine, vecMachine } from '../../src/machines/index.ts'
 import type { CellState, CollectionMachine, MapState, PriorityQueueState, SetState, VecState } from '../../src/machines/index.ts'
 import { checkMap, checkQueue, checkSet, checkSingle, checkVec, KEYS, shown } from './checks.ts'
@@ -83,7 +84,7 @@ function stepsOf(methods: Subject<unknown>['methods']): fc.Arbitrary<Step[]> {
 
 function compare<State>(subject: Subject<State>): void {
   test(`${subject.name}: as its twin, whatever way led there`, () => {
-    fc.assert(fc.property(stepsOf(subject.methods), (steps) => play(subject, steps)), { numRuns: 60 }) // prettier-ignore
+    fc.assert(fc.property(stepsOf(subject.methods), (steps) => play(subject, steps)), { numRuns: sized(20, 60) }) // prettier-ignore
   })
 }
 

@@ -117,7 +117,7 @@ describe('the same seed', () => {
 describe('after any faults', () => {
   it('both sides agree on their connections, and everyone can be connected to everyone again (15 seeds)', async () => {
     for (let seed = 100; seed < 115; seed++) await campaign(seed)
-  }, 60_000)
+  })
 })
 
 describe('the event queue', () => {

@@ -56,7 +56,7 @@ describeInLab('two machines of one network', () => {
       await near.echo(far.id)
       await far.kill()
     }
-  }, 60_000)
+  })
 
   test('are connected over QUIC when TCP answers but loses the large packets of the handshake', async () => {
     await using lab = await makeLab({ near: 'home' }, { far: 'near' })
@@ -65,7 +65,7 @@ describeInLab('two machines of one network', () => {
     const { at, ms } = await connect(near, far, [QUIC, TLS])
     expect(at).toBe(QUIC)
     latencyBound(ms, 2000)
-  }, 60_000)
+  })
 
   test('move to the other transport within seconds when theirs fails', async () => {
     await using lab = await makeLab({ near: 'home' }, { far: 'near' })
@@ -77,7 +77,7 @@ describeInLab('two machines of one network', () => {
     await near.echo(far.id)
     latencyBound(performance.now() - began, 7_000)
     expect(near.lines.findLast((line) => line.startsWith(`connected to ${far.id} at `))).toContain(QUIC)
-  }, 60_000)
+  })
 })
 
 describeInLab('a busy connection over TLS', () => {
@@ -98,7 +98,7 @@ describeInLab('a busy connection over TLS', () => {
     // About 30 packets are lost, and TCP alone waits 200 ms for each.
     expect(times.length).toBeGreaterThan(0)
     if (CHECKS_LATENCY) expect(times.filter((ms) => ms >= 200).length).toBeLessThan(10)
-  }, 60_000)
+  })
 
   test('outlasts a stopped peer and a short outage, and moves to QUIC within a second when TCP is blocked', async () => {
     await using lab = await makeLab({ near: 'home' }, { far: 'near' })
@@ -118,7 +118,7 @@ describeInLab('a busy connection over TLS', () => {
     const [times] = await Promise.all([roundTrips(near, 8), near.until('the move', ({ lines }) => lines.includes(moved))])
     latencyBound(Math.max(...times), 1000)
     expect(near.lines.findLast((line) => line.startsWith(`connected to ${far.id} at `))).toContain(QUIC)
-  }, 60_000)
+  })
 })
 
 describeInLab('a silent connection over TLS', () => {
@@ -131,7 +131,7 @@ describeInLab('a silent connection over TLS', () => {
 
   const transports = ({ lines }: Peer): string[] => lines.flatMap((line) => /^connected to \S+ at (\S+)\/p2p\//.exec(line)?.[1] ?? [])
 
-  test.concurrent.each(['near', 'far'])('is replaced by QUIC when large packets to %s are lost', { timeout: 90_000 }, async (host) => {
+  test.concurrent.each(['near', 'far'])('is replaced by QUIC when large packets to %s are lost', async (host) => {
     await using lab = await makeLab({ near: 'home' }, { far: 'near' })
     const [near, far] = await connectedPair(lab)
     drop(lab, 'meta l4proto tcp meta length gt 900', host)
@@ -141,7 +141,7 @@ describeInLab('a silent connection over TLS', () => {
     expect(transports(near)).toEqual([TLS, QUIC])
   })
 
-  test.concurrent("is kept when the peer's event loop is blocked", { timeout: 90_000 }, async () => {
+  test.concurrent("is kept when the peer's event loop is blocked", async () => {
     await using lab = await makeLab({ near: 'home' }, { far: 'near' })
     using directory = mkdtempDisposableSync(join(tmpdir(), 'mosaik-'))
     const [near, far] = await connectedPair(lab)

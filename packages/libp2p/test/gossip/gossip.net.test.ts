@@ -79,7 +79,7 @@ test('thirty leaves of one hub hear an announcement within two seconds', async (
     sender.topic.publish(bytes(`round ${round}`))
     await eventually(`all leaves have round ${round}`, () => others.every((leaf) => leaf.got.includes(`round ${round}`)), 2_000)
   }
-}, 30_000)
+})
 
 test('the same content is delivered once, regardless of its sender', async () => {
   const { leaves } = await star(3, {})

@@ -1,6 +1,6 @@
 import { setTimeout } from 'node:timers/promises'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { latencyBound } from '../../../../tools/test/time.ts'
+import { latencyBound, TIME_FACTOR } from '../../../../tools/test/time.ts'
 import { describeInLab } from './in-lab.ts'
 import { makeLab, type Lab } from './lab.ts'
 import { meet, startBehind, startRelay, ROUTES, type Peer } from './peers.ts'
@@ -16,7 +16,7 @@ describeInLab('nodes behind NATs', () => {
     lab = await makeLab({ relay: 'public', home1: 'home', home2: 'home', bare: 'bare' }, { beside1: 'home1' })
     relay = await startRelay(lab)
     ;[home1, home2, beside1, bare] = (await startBehind(lab, relay, ['home1', 'home2', 'beside1', 'bare'])) as [Peer, Peer, Peer, Peer]
-  }, 120_000)
+  }, 60_000 * TIME_FACTOR)
   afterAll(() => lab[Symbol.asyncDispose]())
 
   const punched = async (from: Peer, to: Peer, before = 0): Promise<void> =>
@@ -67,7 +67,7 @@ describeInLab('nodes behind NATs', () => {
     await home1.until('a rest on the relay', ({ lines }) =>
       lines.includes(`the connection to ${home2.id} stays on the relay: direct connections to the peer keep breaking`),
     )
-  }, 60_000)
+  })
 
   test('do not miss the relay when it dies', async () => {
     const before = bare.lines.length

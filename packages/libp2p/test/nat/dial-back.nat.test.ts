@@ -1,10 +1,11 @@
 import { expect, test } from 'vitest'
+import { TIME_FACTOR } from '../../../../tools/test/time.ts'
 import { describeInLab } from './in-lab.ts'
 import { makeLab, publicAddress } from './lab.ts'
 import { startBehind, startRelay } from './peers.ts'
 
 describeInLab('public addresses', () => {
-  test('a node in a cloud or behind a port let through finds its own, others find none', async () => {
+  test('a node in a cloud or behind a port let through finds its own, others find none', { timeout: 60_000 * TIME_FACTOR }, async () => {
     await using lab = await makeLab({ relay: 'public', cloud: 'cloud', docker: 'docker', home: 'home', bare: 'bare', sym: 'symmetric' })
     const relay = await startRelay(lab)
     const peers = await startBehind(lab, relay, ['cloud', 'docker', 'home', 'bare', 'sym'])
@@ -20,5 +21,5 @@ describeInLab('public addresses', () => {
     const isGone = (address: string): boolean => !address.startsWith(`/ip4/${publicAddress(2)}/`)
     await cloud.until('the end of its old addresses', ({ addresses }) => addresses.every(isGone), 30_000)
     expect(relay.lines.filter((line) => line.startsWith('this node is reachable at'))).toEqual([])
-  }, 120_000)
+  })
 })

@@ -1,4 +1,5 @@
 import { test } from 'vitest'
+import { TIME_FACTOR } from '../../../../tools/test/time.ts'
 import { describeInLab } from './in-lab.ts'
 import { makeLab, type Lab } from './lab.ts'
 import { isRelayed, meet, startPeer, ROUTES } from './peers.ts'
@@ -27,7 +28,7 @@ function addIp6(lab: Lab): void {
 }
 
 describeInLab('two nodes behind firewalls of IPv6', () => {
-  test('talk directly, also when one of them knows the relay by IPv4', async () => {
+  test('talk directly, also when one of them knows the relay by IPv4', { timeout: 60_000 * TIME_FACTOR }, async () => {
     await using lab = await makeLab({ relay: 'public', home1: 'home', home2: 'home' })
     addIp6(lab)
     const listen = ['/ip6/::/udp/4001/quic-v1', '/ip4/0.0.0.0/udp/4001/quic-v1']
@@ -42,5 +43,5 @@ describeInLab('two nodes behind firewalls of IPv6', () => {
     await meet(a, b)
     await a.until('a way through both firewalls', ({ lines }) => lines.some(ROUTES.punched(b.id)))
     await a.until('IPv6', ({ lines }) => lines.some((line) => line.startsWith(`connected to ${b.id} at /ip6/${network(3)}2/udp/`)))
-  }, 120_000)
+  })
 })

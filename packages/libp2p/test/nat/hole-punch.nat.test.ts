@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest'
+import { TIME_FACTOR } from '../../../../tools/test/time.ts'
 import { describeInLab } from './in-lab.ts'
 import { makeLab, type Site } from './lab.ts'
 import { meet, startBehind, startPeer, startRelay, ROUTES, type Peer } from './peers.ts'
@@ -15,7 +16,7 @@ const TABLE: readonly (readonly (keyof typeof ROUTES)[])[] = [
 ]
 
 describeInLab('two nodes that connect through a relay', () => {
-  test('talk directly wherever their NATs allow it, and say so where not', async () => {
+  test('talk directly wherever their NATs allow it, and say so where not', { timeout: 90_000 * TIME_FACTOR }, async () => {
     const sites = Object.fromEntries([1, 2].flatMap((n) => KINDS.map((kind) => [`${kind}${n}`, kind])))
     await using lab = await makeLab({ relay: 'public', ...sites })
     const relay = await startRelay(lab)
@@ -37,9 +38,9 @@ describeInLab('two nodes that connect through a relay', () => {
         }),
       )
     }
-  }, 180_000)
+  })
 
-  test('connect at the punched port of the dialer if only that port is reachable', async () => {
+  test('connect at the punched port of the dialer if only that port is reachable', { timeout: 60_000 * TIME_FACTOR }, async () => {
     await using lab = await makeLab({ relay: 'public', cloud: 'cloud', sym: 'symmetric' })
     const relay = await startRelay(lab)
     const [sym] = (await startBehind(lab, relay, ['sym'])) as [Peer]
@@ -47,5 +48,5 @@ describeInLab('two nodes that connect through a relay', () => {
     await meet(cloud, sym)
     await cloud.until('a way through both NATs', ({ lines }) => lines.some(ROUTES.punched(sym.id)))
     await sym.until('the same', ({ lines }) => lines.some(ROUTES.punched(cloud.id)))
-  }, 120_000)
+  })
 })

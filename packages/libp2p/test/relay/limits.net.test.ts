@@ -46,7 +46,7 @@ test('one node has more than 64 connections through one relay', async () => {
   const signal = AbortSignal.timeout(20_000 * TIME_FACTOR)
   await Promise.all(Array.from({ length: 70 }, () => node.dial(`${relay}/p2p-circuit/p2p/${holder.id}`, signal)))
   expect(node.libp2p.getConnections(holder.libp2p.peerId)).toHaveLength(70)
-}, 30_000)
+})
 
 test('a relay refuses the slot and the connection beyond its limits, and gives them when there is room', async () => {
   const { relay, holder } = await relayed({ slots: 1, connections: 1 })
@@ -64,7 +64,7 @@ test('a relay refuses the slot and the connection beyond its limits, and gives t
 
   await holder.libp2p.stop()
   await late.held.until((held) => held.size === 1, { signal: AbortSignal.timeout(10_000 * TIME_FACTOR) })
-}, 20_000)
+})
 
 test('a slot is held at a relay whose clock is far behind', async () => {
   const relay = await start()

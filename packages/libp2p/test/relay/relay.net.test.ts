@@ -80,7 +80,7 @@ test('a relay that is killed and comes back on its port is used again', async ()
   const other = await endpoint({ listen: [] })
   expect(await other.connect(node.addresses.find(relayed) as string)).toBe(node.id)
   expect(again.id).toBe(first.id)
-}, 40_000)
+})
 
 test('two relays hold a slot each, and one of them is enough to start with', async () => {
   const one = await endpoint({ listen: [QUIC], relay: { serve: true } })
@@ -95,7 +95,7 @@ test('two relays hold a slot each, and one of them is enough to start with', asy
   await node.addressesWatch.until(hasRelays(1), { signal: AbortSignal.timeout(5_000 * TIME_FACTOR) })
   await endpoint({ listen, relay: { serve: true }, secretKey })
   await node.addressesWatch.until(hasRelays(2), { signal: AbortSignal.timeout(20_000 * TIME_FACTOR) })
-}, 40_000)
+})
 
 test('a relay serves its own network only', async () => {
   const relay = await endpoint({ listen: [QUIC], relay: { serve: true } })
@@ -110,7 +110,7 @@ test('a relay serves its own network only', async () => {
   await expect.poll(() => warnings.length, { timeout: 10_000 }).toBeGreaterThan(0)
   expect(stranger.online.value).toBe(false)
   await expect(stranger.connect(node.addresses[0] as string)).rejects.toMatchObject({ code: 'ERR_UNREACHABLE' })
-}, 30_000)
+})
 
 test('peers that met through a relay connect directly', async () => {
   const relay = await endpoint({ listen: [QUIC], relay: { serve: true } })

@@ -68,7 +68,7 @@ test('ten nodes that know one bootstrap address find each other', async () => {
     }),
   )
   latencyBound(performance.now() - began, 15_000)
-}, 30_000)
+})
 
 test('nodes that only ask are found as well as those that serve', async () => {
   const boot = await node()
@@ -99,7 +99,7 @@ test('a bootstrap node that comes up later is found', async () => {
   await eventually('the late node is in the table', () => late.host.libp2p.getConnections(again.host.libp2p.peerId).length > 0)
   await session.provide(key)
   await finds(hub, [late.host.id])
-}, 30_000)
+})
 
 test('a record that is not renewed runs out', async () => {
   const boot = await node()

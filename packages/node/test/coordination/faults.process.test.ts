@@ -1,5 +1,5 @@
 import { it } from 'vitest'
-import { TIME_FACTOR } from '../../../../tools/test/time.ts'
+import { sized, TIME_FACTOR } from '../../../../tools/test/time.ts'
 import { LOOPBACK } from '../../../../tools/test/transports.ts'
 import { playJobs } from './jobs.ts'
 import { playLocks } from './locks.ts'
@@ -20,7 +20,7 @@ it.concurrent(
   90_000 * TIME_FACTOR,
 )
 
-it.for(['release', 'threads'] as const)(
+it.for(sized<('release' | 'threads')[]>(['threads'], ['release', 'threads']))(
   'a job that outlasts its lease starts once (%s)',
   { timeout: 60_000 * TIME_FACTOR },
   async (part, { expect }) => {

@@ -1,10 +1,12 @@
 import { describe, expect, it } from 'vitest'
+import { sized } from '../../../../tools/test/time.ts'
 import { LOOPBACK } from '../../../../tools/test/transports.ts'
 import { createNetwork, MosaikError, type Network } from '../../src/index.ts'
 import { Pay, Quote } from './definitions.ts'
 import { type HandlerProcess, HandlerProcesses } from './processes.ts'
 
 const CALLS_PER_MS = 2
+const TRANSPORTS = Object.entries(sized<Record<string, string>>({ quic: LOOPBACK.quic }, LOOPBACK))
 
 /** What became of one call. `error` is undefined if the call returned its own number. */
 interface Fate {
@@ -60,7 +62,7 @@ async function replaceAll(listen: string, signal: NodeJS.Signals, ended: number 
   return fates.map((fate) => ({ ...fate, starts: starts.get(fate.call) ?? 0 }))
 }
 
-describe.each(Object.entries(LOOPBACK))('three handlers under 2 000 calls a second over %s', (_, listen) => {
+describe.each(TRANSPORTS)('three handlers under 2 000 calls a second over %s', (_, listen) => {
   it('are replaced one at a time with SIGTERM, and every call succeeds and runs once', async () => {
     const fates = await replaceAll(listen, 'SIGTERM', 0)
     expect(fates.filter(({ error, starts }) => error !== undefined || starts !== 1)).toEqual([])

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { TIME_FACTOR } from '../../../../tools/test/time.ts'
+import { sized, TIME_FACTOR } from '../../../../tools/test/time.ts'
 import { BondWorld, bytesOf, frames, metric } from './support/world.ts'
 import type { TestGroup } from './support/world.ts'
 
@@ -82,7 +82,7 @@ function isOrderly({ happened }: TestGroup): boolean {
   })
 }
 
-test.each(Array.from({ length: Number(process.env['CHAOS_SEEDS'] ?? 8) }, (_, i) => i))(
+test.each(Array.from({ length: Number(process.env['CHAOS_SEEDS'] ?? sized(3, 8)) }, (_, i) => i))(
   'faults come and go, and everyone is bonded again; seed %i',
   { timeout: 60_000 * TIME_FACTOR },
   async (seed) => {

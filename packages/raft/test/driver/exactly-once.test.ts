@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest'
+import { sized } from '../../../../tools/test/time.ts'
 import { MAX_SESSIONS } from '../../src/logic/client-sessions.ts'
 import type { Packet } from '../logic/cluster.ts'
 import { type Called, type Callers, type Group, groupOf } from './callers.ts'
@@ -52,7 +53,7 @@ async function rest(cluster: Callers, ms: number): Promise<void> {
   }
 }
 
-test.each(Array.from({ length: 24 }, (_, i) => i))(
+test.each(Array.from({ length: sized(12, 24) }, (_, i) => i))(
   'whatever is late, lost or sent twice, a command is applied as often as its caller is told: seed %i',
   async (seed) => {
     const group = groupOf(`once ${seed}`, VOTERS, { limits: LIMITS })

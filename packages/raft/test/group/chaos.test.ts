@@ -1,10 +1,11 @@
 import { seededPrng } from '@mosaik/core'
 import type { Prng } from '@mosaik/core'
 import { expect, it } from 'vitest'
+import { sized } from '../../../../tools/test/time.ts'
 import { GroupWorld } from './world.ts'
 import type { Node } from './world.ts'
 
-const SEEDS = Number(process.env['GROUP_SEEDS'] ?? 20)
+const SEEDS = Number(process.env['GROUP_SEEDS'] ?? sized(6, 20))
 const FIRST = Number(process.env['GROUP_FROM'] ?? 1)
 const ROUNDS = 12
 const WRITES = 12
@@ -166,4 +167,4 @@ function told({ id, group }: Node): string {
   return `${id.slice(-4)} ${role} in ${at}; bonds ${bonds}; members ${members.join(', ')}`
 }
 
-for (let seed = FIRST; seed < FIRST + SEEDS; seed++) it(`seed ${seed}`, { timeout: 60_000 }, () => play(seed))
+for (let seed = FIRST; seed < FIRST + SEEDS; seed++) it(`seed ${seed}`, () => play(seed))

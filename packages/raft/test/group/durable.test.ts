@@ -1,12 +1,13 @@
 import { mapWatch, seededPrng } from '@mosaik/core'
 import { expect, it } from 'vitest'
+import { sized } from '../../../../tools/test/time.ts'
 import { fileLog } from '../../src/storage/file-log.ts'
 import type { LogStore } from '../../src/storage/types.ts'
 import { simGroup } from '../../src/testing/sim-group.ts'
 import type { SimMember, SimPlace } from '../../src/testing/sim-group/types.ts'
 import { Journal } from './world.ts'
 
-const SEEDS = Number(process.env['GROUP_SEEDS'] ?? 12)
+const SEEDS = Number(process.env['GROUP_SEEDS'] ?? sized(4, 12))
 const FIRST = Number(process.env['GROUP_FROM'] ?? 1)
 const ROUNDS = 8
 const MEMBERS = 3
@@ -80,7 +81,7 @@ async function play(seed: number): Promise<void> {
   for (const { events } of cluster.members) expect(events.map(({ type }) => type)).not.toContain('superseded')
 }
 
-for (let seed = FIRST; seed < FIRST + SEEDS; seed++) it(`seed ${seed}`, { timeout: 60_000 }, () => play(seed))
+for (let seed = FIRST; seed < FIRST + SEEDS; seed++) it(`seed ${seed}`, () => play(seed))
 
 it('a member that restarts from a snapshot reports its lineage no later than its position', async () => {
   const machine = (): Journal => new Journal()

@@ -80,4 +80,4 @@ async function play(seed: number): Promise<void> {
   expect(world.nodes.some(({ shelf }) => shelf.installed.length > 0)).toBe(true)
 }
 
-for (let seed = FIRST; seed < FIRST + SEEDS; seed++) it(`seed ${seed}`, { timeout: 60_000 }, () => play(seed))
+for (let seed = FIRST; seed < FIRST + SEEDS; seed++) it(`seed ${seed}`, () => play(seed))

@@ -1,6 +1,6 @@
 import { systemClock } from '@mosaik/core/system'
 import { expect, it } from 'vitest'
-import { CHECKS_LATENCY } from '../../../../tools/test/time.ts'
+import { CHECKS_LATENCY, TIME_FACTOR } from '../../../../tools/test/time.ts'
 import { chunkState } from '../../src/driver/snapshot/chunked-state.ts'
 import { SnapshotInstaller } from '../../src/driver/snapshot/installer.ts'
 import { BackgroundQueue } from '../../src/driver/background-queue.ts'
@@ -47,7 +47,7 @@ function expectSmall({ count, usual, largest }: ReturnType<MeteredTurns['shares'
   expect(largest).toBeLessThan(0.3)
 }
 
-it('200 000 items are hashed, made again and installed without blocking the event loop', { timeout: 120_000 }, async () => {
+it('200 000 items are hashed, made again and installed without blocking the event loop', { timeout: 60_000 * TIME_FACTOR }, async () => {
   const shelf = new Shelf()
   for (let from = 0; from < ITEMS; from += 5_000) shelf.apply({ from, count: 5_000, text: 'x'.repeat(90) })
   const background = new MeteredTurns(systemClock)

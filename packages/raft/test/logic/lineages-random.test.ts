@@ -1,9 +1,10 @@
 import { seededPrng } from '@mosaik/core'
 import { expect, test } from 'vitest'
+import { sized, TIME_FACTOR } from '../../../../tools/test/time.ts'
 import { Cluster, textOf } from './cluster.ts'
 import type { Node, NodeOptions } from './cluster.ts'
 
-const seeds = Number(process.env['RAFT_SEEDS'] ?? 60)
+const seeds = Number(process.env['RAFT_SEEDS'] ?? sized(30, 60))
 const first = Number(process.env['RAFT_FIRST_SEED'] ?? 1)
 const NAMES = ['a', 'b', 'c', 'd', 'e', 'f']
 
@@ -134,7 +135,7 @@ function settle(cluster: Cluster, histories: Histories, isDeadly: boolean): void
   if (lost.length > 0) throw new Error(`committed and lost: ${lost.join(' ')} (${histories.breaches} breaches): ${status.join('; ')}`)
 }
 
-test(`${seeds} random runs with many lineages end in one lineage`, { timeout: 20_000 + seeds * 2_000 }, () => {
+test(`${seeds} random runs with many lineages end in one lineage`, { timeout: (20_000 + seeds * 2_000) * TIME_FACTOR }, () => {
   const failures: string[] = []
   let commands = 0
   let breaches = 0

@@ -1,11 +1,12 @@
 import { expect, test } from 'vitest'
+import { TIME_FACTOR } from '../../../../tools/test/time.ts'
 import { campaignOf } from './random.ts'
 
 // To play more seeds, set for example RAFT_SEEDS=5000 RAFT_FIRST_SEED=1000.
 const seeds = Number(process.env['RAFT_SEEDS'] ?? 100)
 const first = Number(process.env['RAFT_FIRST_SEED'] ?? 1)
 
-test(`${seeds} random runs keep every invariant`, { timeout: 20_000 + seeds * 1_000 }, () => {
+test(`${seeds} random runs keep every invariant`, { timeout: (20_000 + seeds * 1_000) * TIME_FACTOR }, () => {
   const failures: string[] = []
   let acknowledged = 0
   for (let seed = first; seed < first + seeds; seed++) {

@@ -78,7 +78,7 @@ describe('a late joiner', () => {
 })
 
 describe('bounds', () => {
-  it('many idle groups cost a pair of nodes no more heartbeats than one, and stay up', { timeout: 60_000 }, async () => {
+  it('many idle groups cost a pair of nodes no more heartbeats than one, and stay up', async () => {
     const traffic = async (groups: number): Promise<number> => {
       await using world = new GroupWorld('idle')
       const metrics = createMetrics()

@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest'
+import { sized } from '../../../../tools/test/time.ts'
 import type { JoinOptions } from '../../src/types.ts'
 import { GroupWorld } from '../group/world.ts'
 import type { Node } from '../group/world.ts'
@@ -29,7 +30,7 @@ async function writeAll(world: GroupWorld, nodes: readonly Node[], prefix: strin
   return lines
 }
 
-it.each([1, 2, 3, 4, 5])(
+it.each(sized([1, 2], [1, 2, 3, 4, 5]))(
   'what a child wrote is proposed to its parent, in order and once, though both its members do: seed %i',
   async (seed) => {
     await using world = new GroupWorld(`resubmit ${seed}`)
@@ -82,7 +83,7 @@ it('without resubmit nothing is proposed again', async () => {
   expect(await atRest(world)).toEqual(kept)
 })
 
-it.each([1, 2, 3, 4, 5])(
+it.each(sized([1, 2], [1, 2, 3, 4, 5]))(
   'who writes while two histories become one is not disturbed: each line is there once, in the order of its writer: seed %i',
   async (seed) => {
     await using world = new GroupWorld(`writers ${seed}`)

@@ -163,7 +163,7 @@ describe('corruption is detected', () => {
       }
       expect(seen.refused).toBeGreaterThan(5_000)
       if (clean) expect(seen.whole).toBe(0) // In a killed store, the flipped bit may have been in preallocated space.
-    }, 60_000)
+    })
 
     it(`any cut in the last 4 KiB of the log of a store that was ${kind}`, async () => {
       const { disk, history } = await small(clean)
@@ -176,7 +176,7 @@ describe('corruption is detected', () => {
         const found = await probe(copy, history)
         if (found !== undefined && found.moment < last) assert.ok(!found.opened.clean || found.opened.fresh, `cut at ${size}`)
       }
-    }, 60_000)
+    })
   }
 
   it('a segment that is missing', async () => {

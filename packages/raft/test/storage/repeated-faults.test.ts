@@ -1,6 +1,7 @@
 import { simDisk, type DiskFault } from '@mosaik/core/testing'
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
+import { sized } from '../../../../tools/test/time.ts'
 import { fileLog } from '../../src/storage/file-log.ts'
 import { makeEntry } from '../../src/testing/log-store/plain-log.ts'
 import { History, work } from './history.ts'
@@ -50,7 +51,7 @@ it('a store that is reopened many times, each time with a fault, keeps every ack
         else disk.killAll()
       }
     }),
-    { numRuns: 150 },
+    { numRuns: sized(60, 150) },
   )
 })
 

@@ -1,0 +1,28 @@
+import { ForksPoolWorker } from 'vitest/node'
+import type { PoolRunnerInitializer } from 'vitest/node'
+
+const NAME = 'recycled-forks'
+const MAX_HEAP_BYTES = 400e6
+
+class RecycledWorker extends ForksPoolWorker {
+  override readonly name = NAME
+  readonly reportMemory = true
+  #heapBytes = 0
+
+  override async start(): Promise<void> {
+    await super.start()
+    this.on('message', ({ usedMemory }: { usedMemory?: number }) => {
+      this.#heapBytes = usedMemory ?? this.#heapBytes
+    })
+  }
+
+  canReuse(): boolean {
+    return this.#heapBytes < MAX_HEAP_BYTES
+  }
+}
+
+/**
+ * A pool that replaces a process between two files once its heap is large. A simulated node that crashed never removes
+ * its abort listeners, so Node keeps its whole world alive, and each garbage collection takes longer than the last.
+ */
+export const recycledForks: PoolRunnerInitializer = { name: NAME, createPoolWorker: (options) => new RecycledWorker(options) }
