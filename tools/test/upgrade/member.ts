@@ -1,0 +1,104 @@
+/**
+ * A replica of a service, on the release that its argument names. It uses a stream, a function and four collections
+ * until SIGTERM, and reports to its parent. Any failed call ends it with an error.
+ */
+import { equal } from 'node:assert/strict'
+import { rmSync, writeFileSync } from 'node:fs'
+import { setTimeout as delay } from 'node:timers/promises'
+import type * as Mosaik from '../../../packages/node/src/index.ts'
+
+export interface MemberArguments {
+  /** URL of the release's entry point. */
+  readonly library: string
+  /** Name of this process, unique in the test. */
+  readonly name: string
+  readonly options: { readonly listen: string[]; readonly bootstrap: string[]; readonly dataDir: string }
+  /** The file that exists while a process holds the lock. */
+  readonly lockFile: string
+  /** Whether the process only reports the stored data. */
+  readonly onlyReads: boolean
+}
+
+export type Feature = 'stream' | 'function' | 'map' | 'queue' | 'topic' | 'lock'
+
+/** An id is the name of the process that made it, a colon, and a number that counts from 0 for each feature. */
+export type Report =
+  | { readonly type: 'listening'; readonly addresses: readonly string[] }
+  | { readonly type: 'acknowledged' | 'received'; readonly feature: Feature; readonly id: string }
+  | { readonly type: 'stored'; readonly map: string[]; readonly topic: string[]; readonly counter: number | undefined }
+
+const PACE_MS = 75
+const { library, name, options, lockFile, onlyReads } = JSON.parse(process.argv[2] as string) as MemberArguments
+const mosaik = (await import(library)) as typeof Mosaik
+process.on('disconnect', () => process.exit(1))
+
+function report(message: Report): void {
+  process.send?.(message)
+}
+
+function received(feature: Feature, id: string): void {
+  report({ type: 'received', feature, id })
+}
+
+const loops: Promise<void>[] = []
+const stopping = new AbortController()
+
+async function repeat(feature: Feature, use: (id: string) => PromiseLike<unknown>): Promise<void> {
+  for (let n = 0; !stopping.signal.aborted; n++) {
+    const id = `${name}:${n}`
+    await use(id)
+    report({ type: 'acknowledged', feature, id })
+    await delay(PACE_MS)
+  }
+}
+
+async function drain(): Promise<void> {
+  stopping.abort()
+  await Promise.all(loops)
+}
+
+const network = await mosaik.createNetwork('upgrade', { ...options, closeOnSignal: { drain, timeout: '1m' } })
+report({ type: 'listening', addresses: network.local.addresses })
+const { collections, functions, streams } = network
+// These options prevent forks as `quorum` does, but without its wait of 20 s for the first lock.
+const unforked = { consensus: { minMembers: 3, recoveryTimeout: 'never' } } as const
+const map = collections.writer(mosaik.defineMap<string, number>('map', undefined, unforked))
+const queue = collections.writer(mosaik.defineWorkQueue<string>('queue', undefined, unforked))
+const topic = collections.writer(mosaik.defineTopic<string>('topic', undefined, unforked))
+const locks = collections.writer(mosaik.defineLocks('locks', unforked))
+queue.work(({ data }) => received('queue', data))
+topic.consume('cursor', ({ value }) => received('topic', value))
+await network.ready()
+
+async function countUnderLock(): Promise<void> {
+  await using _lock = await locks.acquire('lock')
+  writeFileSync(lockFile, name, { flag: 'wx' }) // throws if another process holds the lock too
+  await map.increment('counter')
+  rmSync(lockFile)
+}
+
+if (onlyReads) {
+  // A write returns after this replica has applied all earlier ones.
+  await Promise.all([map.insert(name, 0), topic.append(name)])
+  const entries: string[] = []
+  for await (const { value } of topic.read({ from: 0, to: topic.end })) entries.push(value)
+  report({ type: 'stored', map: [...map.keys()], topic: entries, counter: map.get('counter') })
+} else {
+  const Items = mosaik.defineStream<string>('stream', undefined, { producer: { lagging: 'wait' } })
+  const Echo = mosaik.defineFunction<string, string>('function')
+  functions.serve(Echo, (id) => {
+    received('function', id)
+    return id
+  })
+  const producer = streams.produce(Items)
+  const caller = functions.caller(Echo)
+  loops.push(
+    repeat('stream', (id) => producer.send(id)),
+    repeat('function', async (id) => equal(await caller.call(id, { key: id }), id)),
+    repeat('map', (id) => map.insert(id, 0, { ttl: '1h' })),
+    repeat('queue', (id) => queue.add(id)),
+    repeat('topic', (id) => topic.append(id)),
+    repeat('lock', countUnderLock),
+  )
+  for await (const id of streams.consume(Items)) received('stream', id)
+}

@@ -1,0 +1,162 @@
+import { deepEqual } from 'node:assert/strict'
+import { type ChildProcess, fork } from 'node:child_process'
+import { once } from 'node:events'
+import { mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { setTimeout as delay } from 'node:timers/promises'
+import { pathToFileURL } from 'node:url'
+import { brotliDecompressSync } from 'node:zlib'
+import { expect, it } from 'vitest'
+import { TIME_FACTOR } from '../time.ts'
+import { LOOPBACK } from '../transports.ts'
+import { root } from '../workspace.ts'
+import type { Feature, MemberArguments, Report } from './member.ts'
+
+const FEATURES: readonly Feature[] = ['stream', 'function', 'map', 'queue', 'topic', 'lock']
+const PLACES = [0, 1, 2]
+
+interface Member {
+  readonly name: string
+  readonly child: ChildProcess
+  readonly closed: Promise<unknown[]>
+  readonly reports: Report[]
+  stderr: string
+}
+
+/** Three places with a directory each, and the processes that have run in them. */
+class Service implements AsyncDisposable {
+  readonly all: Member[] = []
+  readonly running = new Map<number, Member>()
+  readonly #directory = mkdtempSync(join(tmpdir(), 'upgrade-'))
+  readonly #libraries = { previous: join(this.#directory, 'previous.mjs'), current: join(root, 'packages/node/src/index.ts') }
+
+  constructor() {
+    writeFileSync(this.#libraries.previous, brotliDecompressSync(readFileSync(join(import.meta.dirname, 'previous.mjs.br'))))
+    symlinkSync(join(root, 'node_modules'), join(this.#directory, 'node_modules'), 'junction') // for QUIC's binary
+  }
+
+  async start(place: number, release: 'previous' | 'current', onlyReads = false): Promise<void> {
+    const name = `${release} ${this.all.length}`
+    const reports = [...this.running.values()].flatMap((member) => member.reports)
+    const bootstrap = reports.flatMap((report) => (report.type === 'listening' ? report.addresses : []))
+    const argument: MemberArguments = {
+      library: pathToFileURL(this.#libraries[release]).href,
+      name,
+      options: { listen: [place === 1 ? LOOPBACK.quic : LOOPBACK.tls], bootstrap, dataDir: join(this.#directory, String(place)) },
+      lockFile: join(this.#directory, 'lock'),
+      onlyReads,
+    }
+    const execArgv = ['--conditions=@mosaik/source']
+    const child = fork(join(import.meta.dirname, 'member.ts'), [JSON.stringify(argument)], { execArgv, silent: true })
+    const member: Member = { name, child, closed: once(child, 'close'), reports: [], stderr: '' }
+    child.on('message', (report: Report) => member.reports.push(report))
+    child.stderr?.on('data', (text) => (member.stderr += text))
+    this.all.push(member)
+    this.running.set(place, member)
+    await this.until(() => (member.reports.length > 0 ? [] : [`the addresses of ${name}`]))
+  }
+
+  async stop(place: number, signal: 'SIGTERM' | 'SIGKILL'): Promise<void> {
+    const member = this.running.get(place) as Member
+    this.running.delete(place)
+    member.child.kill(signal)
+    deepEqual(await member.closed, signal === 'SIGTERM' ? [0, null] : [null, signal], `${member.name} failed: ${member.stderr}`)
+  }
+
+  /** Waits until nothing is missing. Fails at once if a process ends. */
+  async until(missing: () => readonly string[]): Promise<void> {
+    const deadline = performance.now() + 15_000 * TIME_FACTOR
+    while (missing().length > 0) {
+      if (performance.now() > deadline || this.running.values().some(({ child }) => child.exitCode !== null))
+        throw new Error([`missing: ${missing().join(', ')}`, ...this.all.map(({ name, stderr }) => `${name}: ${stderr}`)].join('\n'))
+      await delay(50)
+    }
+  }
+
+  /** Waits until each process has used every feature again, and has received items, calls and jobs from both others. */
+  async works(): Promise<void> {
+    const members = [...this.running.values()]
+    const before = members.map(({ reports }) => reports.length)
+    await this.until(() =>
+      members.flatMap(({ name, reports }, i) => {
+        const recent = [{ reports: reports.slice(before[i]) }]
+        const unused = FEATURES.filter((feature) => ids(recent, 'acknowledged', feature).length < 3)
+        const others = members.filter((other) => other.name !== name)
+        const unheard = (['stream', 'function', 'queue'] as const).flatMap((feature) =>
+          others
+            .filter((other) => madeBy(other, ids(recent, 'received', feature)).length === 0)
+            .map((other) => `${feature} from ${other.name}`),
+        )
+        return [...unused, ...unheard].map((what) => `${what} on ${name}`)
+      }),
+    )
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    for (const { child } of this.all) child.kill('SIGKILL')
+    await Promise.all(this.all.map(({ closed }) => closed))
+    rmSync(this.#directory, { recursive: true })
+  }
+}
+
+function ids(members: readonly Pick<Member, 'reports'>[], type: 'acknowledged' | 'received', feature: Feature): string[] {
+  return members
+    .flatMap(({ reports }) => reports)
+    .flatMap((report) => (report.type === type && report.feature === feature ? [report.id] : []))
+}
+
+function madeBy({ name }: Member, all: readonly string[]): string[] {
+  return all.filter((id) => id.startsWith(`${name}:`))
+}
+
+/** Returns the acknowledged ids of a feature that `found` lacks. By default, those that no process has received. */
+function lost({ all }: Service, feature: Feature, found = ids(all, 'received', feature)): string[] {
+  return [...new Set(ids(all, 'acknowledged', feature)).difference(new Set(found))].map((id) => `${feature} ${id}`)
+}
+
+it('a service is upgraded from the previous release and rolled back under load, over TLS and QUIC', async () => {
+  await using service = new Service()
+  const { all, running } = service
+  for (const place of PLACES) await service.start(place, 'previous')
+  await service.works()
+  for (const release of ['current', 'previous'] as const) {
+    for (const place of PLACES) {
+      const stopped = running.get(place) as Member
+      await service.stop(place, 'SIGTERM')
+      const last = ids([stopped], 'acknowledged', 'stream').at(-1) as string
+      await service.until(() =>
+        running.values().every((other) => ids([other], 'received', 'stream').includes(last)) ? [] : [`item ${last}`],
+      )
+      await service.start(place, release)
+      await service.works()
+    }
+  }
+
+  const undelivered = (): string[] => [...lost(service, 'queue'), ...lost(service, 'topic')]
+  const pending = new Set(undelivered())
+  await service.until(() => undelivered().filter((id) => pending.has(id)))
+
+  // After a crash of all processes, the data can only come from the disks.
+  await Promise.all(PLACES.map((place) => service.stop(place, 'SIGKILL')))
+  for (const place of PLACES) await service.start(place, 'previous', true)
+  const stored = () => all.flatMap(({ reports }) => reports).filter((report) => report.type === 'stored')
+  await service.until(() => (stored().length < PLACES.length ? ['the stored data'] : []))
+  const locked = ids(all, 'acknowledged', 'lock').length
+  for (const { map, topic, counter } of stored()) {
+    expect([...lost(service, 'map', map), ...lost(service, 'topic', topic)]).toEqual([])
+    expect(topic).toEqual([...new Set(topic)])
+    // Each killed process may have counted once without reporting it.
+    expect(counter).toBeGreaterThanOrEqual(locked)
+    expect(counter).toBeLessThanOrEqual(locked + PLACES.length)
+  }
+  const calls = ids(all, 'received', 'function')
+  expect(calls).toEqual([...new Set(calls)])
+  for (const consumer of all) {
+    for (const producer of all) {
+      const numbers = madeBy(producer, ids([consumer], 'received', 'stream')).map((id) => Number(id.split(':')[1]))
+      expect(numbers, `items from ${producer.name} on ${consumer.name}`).toEqual(numbers.map((_, i) => (numbers[0] as number) + i))
+    }
+  }
+  for (const { name, stderr } of all) expect(stderr, name).not.toContain(':error')
+})
