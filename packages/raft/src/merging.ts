@@ -158,11 +158,7 @@ export interface StateMerging<Command, Reply> {
  */
 export interface MergingStateMachine<Command, Query, Result, Reply> extends KeyedStateMachine<Command, Query, Result, Reply> {
   readonly merging: StateMerging<Command, Reply>
-  /**
-   * Whether releases up to 0.4.0 do not know this command. The group proposes such a command only behind an `upgrade`
-   * entry, at which members of those releases stop. Until that entry is in the log, a call with such a command rejects
-   * with `ERR_UNSUPPORTED` if the group has such a member.
-   */
+  /** Whether the command needs level 1. Releases up to 0.4.0 refuse a store from that level's `upgrade` entry on. */
   needsUpgrade?(command: Command): boolean
   /**
    * Returns the level that the group needs for this command: 0 if every release knows it, 1 from 0.5 on (the same as

@@ -121,7 +121,6 @@ const content = fc.oneof(
   fc.record({ type: fc.constant('founding' as const), lineageToBe: ids, parent: maybe(ids), last: cursors }),
   fc.record({ type: fc.constant('founding-answer' as const), lineageToBe: ids, granted: fc.boolean(), committed: cursors, last: cursors }),
   fc.record({ type: fc.constant('audit' as const), index: counts, hash: counts, answer: fc.boolean() }),
-  fc.record({ type: fc.constant('meet' as const), other: ids, facts }),
 ) as fc.Arbitrary<MessageBody>
 const envelope = { lineage: ids, term: counts, incarnation: lives }
 /** Generates messages of every type except `fetched`. */

@@ -54,14 +54,6 @@ const QUIET: ApplyListener = { opened: () => {}, applied: () => {}, expired: () 
 
 type ApplierEnvironment = Pick<MemberEnvironment, 'host' | 'groupId' | 'networkId'>
 
-export interface ApplyOptions {
-  /**
-   * Whether to apply without notifying the listener. Used for entries that are not known to be committed, or that were
-   * applied before. Default false.
-   */
-  readonly isQuiet?: boolean
-}
-
 const SESSIONS = 0
 const MACHINE = 1
 
@@ -86,8 +78,7 @@ export class Applier {
    * Applies entries synchronously. Entries that take long to apply (see `isLongWork`) must be passed to `applyLong`
    * instead. Throws `ERR_GROUP_FAILED`.
    */
-  apply(entries: readonly Span[], options?: ApplyOptions): void {
-    const listener = options?.isQuiet === true ? QUIET : this.#listener
+  apply(entries: readonly Span[], listener: ApplyListener = this.#listener): void {
     for (const { index, term, data } of entries) {
       if (data.kind === 'commands') this.#applyBatch(index, term, data, listener)
       else if (data.kind === 'run')
@@ -127,7 +118,7 @@ export class Applier {
   *applyTail(entries: readonly Entry[]): Steps<void> {
     for (const [i, entry] of entries.entries()) {
       if (isLongWork(entry.data)) yield* this.applyLong(entry)
-      else this.apply([entry], { isQuiet: true })
+      else this.apply([entry], QUIET)
       if (i % 1_024 === 1_023) yield
     }
   }
@@ -160,7 +151,7 @@ export class Applier {
    * state is untouched until the receiver's `commit` is called. Throws `ERR_GROUP_FAILED`, and `ERR_PROTOCOL` for items
    * that do not form a valid state.
    */
-  receiver(annex?: ReceivedAnnex, options?: ApplyOptions): StateReceiver {
+  receiver(annex?: ReceivedAnnex): StateReceiver {
     const { host } = this.#env
     const sessions = new SessionReceiver(host)
     const machine = host.receiver(annex?.stamps)
@@ -175,7 +166,7 @@ export class Applier {
         machine.commit()
         this.#level = level
         this.merger.restore(annex)
-        this.#restore(sessions.sessions, options?.isQuiet === true ? QUIET : this.#listener)
+        this.#restore(sessions.sessions, this.#listener)
         return this.view()
       },
     }

@@ -3,6 +3,7 @@ import type { Bonds, GroupLabel, GroupTransport } from '../bond/types.ts'
 import type { GroupKey } from '../group-key.ts'
 import type { Core } from '../logic/core.ts'
 import type { RestoredState } from '../logic/effects.ts'
+import type { Readiness } from '../logic/lineage/readiness.ts'
 import type { Holdings } from '../logic/lineage/state.ts'
 import type { UpgradeCause } from '../logic/messages.ts'
 import type { Preference } from '../logic/options.ts'
@@ -76,11 +77,6 @@ export interface Incarnation {
   readonly writer: LogWriter
   readonly membership: GroupTransport
   /**
-   * Peers that still have writes from another lineage to merge into this one. Each connected member of the group
-   * announces whether it has such writes.
-   */
-  readonly handingOver: ReadonlySet<PeerId>
-  /**
    * Advances the Raft core's clock. The member calls this twice per heartbeat interval. While the group is idle, most
    * of these ticks are skipped. `heard` maps each connected peer to the ms since its last contact.
    */
@@ -93,13 +89,9 @@ export interface Incarnation {
    */
   canQuiesce(heard: ReadonlyMap<PeerId, number>): boolean
   /**
-   * Tells the Raft core and the peers how this member could carry its writes over if its lineage were merged into
-   * another one. They are notified only if the information has changed.
-   *
-   * @param holdings describes the state and log that this member could contribute
-   * @param isHandingOver whether this member still has writes from another lineage to add to this one
+   * Tells the core and the peers about changes of this member's {@link Holdings}, and of `PeerStatus.mayLackWrites`.
    */
-  report(holdings: Holdings, isHandingOver: boolean): void
+  report(holdings: Holdings, mayLackWrites: boolean): void
   /** Sets how willing this member is to vote and to lead. Callers only ever make it more willing. */
   prefer(preference: Preference): void
   /**
@@ -130,6 +122,7 @@ export interface DriverContext {
   readonly env: MemberEnvironment
   readonly view: MemberView
   readonly gate: Gate
+  readonly readiness: Readiness
   /**
    * The member's current incarnation: its running Raft core, with that core's log writer, links to peers and timers. A
    * member gets a new incarnation when it starts over with a new log. Undefined until the store is open, and while one

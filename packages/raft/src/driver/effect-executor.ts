@@ -33,8 +33,6 @@ interface ExecutorContext extends DriverContext {
 const STALLED =
   'the store has not completed a write for %d ms; check the disk. If this member is the leader, it steps down, unless the other voters cannot continue without it'
 const ENDED = 'this Raft log (lineage %s) has ended and merges into another log of the group (lineage %s)'
-const POSTPONED =
-  'the group has two separate Raft logs: lineages %s and %s are not merged, since some voters run an earlier release that would lose writes in the merge; upgrade all members'
 
 /** Executes the effects that a member's Raft core returns, by dispatching them to the driver's components. */
 export class EffectExecutor {
@@ -112,8 +110,6 @@ export class EffectExecutor {
         return this.#enterLineage(effect.lineage, incarnation)
       case 'ended':
         return env.logger.info(ENDED, view.lineage, effect.by)
-      case 'merge-postponed':
-        return env.logger.warn(POSTPONED, view.lineage, effect.other)
       case 'upgrade-refused':
         context.gate.refused(effect.level, effect.older)
         return calls.unsupported(effect.level, effect.older)
@@ -181,9 +177,9 @@ export class EffectExecutor {
   }
 
   #applied(last: Span): void {
-    const [term, index] = [last.term, lastIndexOf(last)]
+    const index = lastIndexOf(last)
     const { view, contributor } = this.#context
-    view.position.set({ term, index })
+    view.position.set({ term: last.term, index })
     this.#context.incarnation?.runner.submit({ type: 'applied', index })
     if (contributor.pending !== undefined) contributor.wake()
   }

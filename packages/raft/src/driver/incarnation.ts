@@ -4,7 +4,7 @@ import type { GroupTransport } from '../bond/types.ts'
 import { type Core, createCore } from '../logic/core.ts'
 import type { RestoredState, SendEffect } from '../logic/effects.ts'
 import { lastIndexOf } from '../logic/entry.ts'
-import { versionOfLevel } from '../logic/level.ts'
+import { explainRefusal, versionOfLevel } from '../logic/level.ts'
 import type { Holdings } from '../logic/lineage/state.ts'
 import type { AppendRequest, ForwardRequest, Message } from '../logic/messages.ts'
 import type { Preference } from '../logic/options.ts'
@@ -16,6 +16,7 @@ import { encodeMessage, isBulk, readMessage } from '../wire/message-codec.ts'
 import { incarnationShape, struct } from '../wire/shape.ts'
 import { isSnapshotFrame } from '../wire/snapshot-frames.ts'
 import { decodeStatus, encodeStatus } from '../wire/status.ts'
+import { Admission } from './admission.ts'
 import type { PendingProposals } from './calls/pending-proposals.ts'
 import type { DriverContext, Incarnation } from './context.ts'
 import type { EffectExecutor } from './effect-executor.ts'
@@ -61,6 +62,7 @@ interface IncarnationContext extends DriverContext {
   readonly calls: PendingProposals
   readonly contributor: Contributor
   readonly snapshots: SnapshotManager
+  onStep(state: Core['state']): void
   /** Called when a peer has announced its `quorum` option. */
   compareQuorum(peer: PeerId, quorum: number): void
 }
@@ -84,8 +86,11 @@ class RunningIncarnation implements Incarnation {
   readonly #gaps = new LostProposals()
   #holdings: Holdings | undefined
   #isObserver: boolean
-  #isHandingOver = false
-  readonly handingOver: Set<PeerId> = new Set()
+  #mayLackWrites = false
+  readonly #admission = new Admission((peerId) => {
+    this.#context.env.logger.error('%s', explainRefusal([peerId]))
+    this.runner.submit({ type: 'peer-refused', peerId })
+  })
   readonly #processes: ProcessWatch
   #lastAppend: { readonly message: Message & AppendRequest; readonly bytes: Uint8Array } | undefined
   #tickedAt: number
@@ -132,6 +137,7 @@ class RunningIncarnation implements Incarnation {
       afterSends: context.env.afterSends,
       calls: context.calls,
       perform: (effect) => executor.execute(effect, this),
+      onStep: () => context.onStep(this.core.state),
       onActivity: () => context.wake(),
       onError: (error) => context.fail(fault(error)),
     })
@@ -149,9 +155,9 @@ class RunningIncarnation implements Incarnation {
     await this.membership.leave(reason)
   }
 
-  report(holdings: Holdings, isHandingOver: boolean): void {
-    if (isHandingOver !== this.#isHandingOver) {
-      this.#isHandingOver = isHandingOver
+  report(holdings: Holdings, mayLackWrites: boolean): void {
+    if (mayLackWrites !== this.#mayLackWrites) {
+      this.#mayLackWrites = mayLackWrites
       this.#announce()
     }
     const before = this.#holdings
@@ -162,17 +168,16 @@ class RunningIncarnation implements Incarnation {
     if (before?.hasStamps !== holdings.hasStamps) this.#announce()
   }
 
-  /**
-   * Sends this member's status to its peers. An observer announces a `quorum` of 0, since an observer's `quorum` option
-   * has no effect.
-   */
   #announce(): void {
-    const quorum = this.#isObserver ? 0 : this.#context.env.settings.quorum
-    const [hasStamps, isHandingOver] = [this.#holdings?.hasStamps === true, this.#isHandingOver]
     const { processes, settings } = this.#context.env
-    this.membership.setStatus(
-      encodeStatus({ hasStamps, isHandingOver, quorum, process: processes?.self }, versionOfLevel(settings.maxLevel)),
-    )
+    const status = encodeStatus({
+      version: versionOfLevel(settings.maxLevel),
+      hasStamps: this.#holdings?.hasStamps === true,
+      mayLackWrites: this.#mayLackWrites,
+      quorum: this.#isObserver ? 0 : settings.quorum,
+      process: processes?.self,
+    })
+    this.membership.setStatus(status)
   }
 
   close(force: boolean): void {
@@ -190,6 +195,7 @@ class RunningIncarnation implements Incarnation {
   tick(now: number, heard: ReadonlyMap<PeerId, number>): void {
     const elapsed = now - this.#tickedAt
     this.#lastAppend = undefined
+    this.#admission.tick(now, heard)
     const { state } = this.core
     for (const member of this.#processes.takeEnded(state, heard)) this.runner.submit({ type: 'process-ended', member })
     if (state.isQuiescent) {
@@ -314,6 +320,7 @@ class RunningIncarnation implements Incarnation {
       hello: () => canonical({ incarnation: this.id }),
       onUp: (peerId, hello) => {
         const { incarnation } = helloShape(decodeCanonical(hello), 'hello')
+        this.#admission.onBondUp(peerId, context.env.clock.monotonic())
         this.#processes.onBondUp({ peerId, incarnation })
         this.runner.submit({ type: 'bond-up', member: { peerId, incarnation } })
         this.#pollBootstrap(GATHER_MS)
@@ -326,27 +333,32 @@ class RunningIncarnation implements Incarnation {
           this.#passNow()
         }
         this.runner.submit({ type: 'bond-down', peerId, broken: reason.code === CloseReasons.UnexpectedClose.code })
-        this.handingOver.delete(peerId)
+        this.#admission.onBondDown(peerId)
         context.snapshots.disconnected(peerId)
         this.#updateView()
       },
       onStatus: (peerId, status) => {
         const announced = decodeStatus(status)
-        if (announced === undefined) return
-        if (announced.isHandingOver) this.handingOver.add(peerId)
-        else this.handingOver.delete(peerId)
-        this.runner.submit({ type: 'peer-version', peerId, ...announced })
+        const held = this.#admission.admit(peerId, announced.version)
+        if (held === undefined) return
+        this.runner.submit({ type: 'peer-status', peerId, ...announced })
         context.compareQuorum(peerId, announced.quorum)
         if (announced.process !== undefined) this.#processes.onAnnounced(peerId, announced.process)
+        for (const frame of held) this.#receive(peerId, frame)
       },
       onFrame: (from, bytes) => {
-        if (isSnapshotFrame(bytes)) return context.snapshots.receive(from, bytes)
-        if (bytes[0] === NOTE_FRAME && context.office.onNote !== undefined) return context.office.onNote(from, bytes.subarray(1))
-        const message = readMessage(bytes)
-        if (message?.type === 'departure' || message?.type === 'absences') this.#passNow()
-        this.runner.submit(message === undefined ? { type: 'unknown-message' } : { type: 'message', from, message })
+        if (this.#admission.passes(from, bytes)) this.#receive(from, bytes)
       },
     })
+  }
+
+  #receive(from: PeerId, bytes: Uint8Array): void {
+    const context = this.#context
+    if (isSnapshotFrame(bytes)) return context.snapshots.receive(from, bytes)
+    if (bytes[0] === NOTE_FRAME && context.office.onNote !== undefined) return context.office.onNote(from, bytes.subarray(1))
+    const message = readMessage(bytes)
+    if (message?.type === 'departure' || message?.type === 'absences') this.#passNow()
+    this.runner.submit(message === undefined ? { type: 'unknown-message' } : { type: 'message', from, message })
   }
 
   #updateView(): void {
@@ -404,7 +416,8 @@ class RunningIncarnation implements Incarnation {
  * to compare the index ranges.
  */
 function isSameAppend(a: Message & AppendRequest, b: Message & AppendRequest): boolean {
-  const [lastOfA, lastOfB] = [a.entries.at(-1), b.entries.at(-1)]
+  const lastOfA = a.entries.at(-1)
+  const lastOfB = b.entries.at(-1)
   if (lastOfA === undefined || lastOfB === undefined || a.lineage !== b.lineage || a.term !== b.term || a.commit !== b.commit) return false
   return a.previous.index === b.previous.index && lastIndexOf(lastOfA) === lastIndexOf(lastOfB)
 }

@@ -76,6 +76,8 @@ export interface RunnerInit {
    * After one call, further activity does not trigger this callback until `takeActivity` has been called.
    */
   readonly onActivity?: () => void
+  /** Called after each step of the core, before its effects are executed. */
+  readonly onStep?: () => void
   /** Called when a step or an effect throws, which fails the group on this node. */
   readonly onError: (error: unknown) => void
 }
@@ -132,7 +134,8 @@ export class Runner {
    */
   propose(proposals: readonly Proposal[]): void {
     for (const proposal of proposals) {
-      const [bytes, entries] = [sizeOf(proposal.data), entryCountOf(proposal.data)]
+      const bytes = sizeOf(proposal.data)
+      const entries = entryCountOf(proposal.data)
       const last = this.#events.at(-1)
       const gathered = last?.type === 'propose' ? (last.proposals as Proposal[]) : undefined
       this.#proposedBytes += bytes
@@ -243,6 +246,7 @@ export class Runner {
   #step(event: Event): readonly Effect[] {
     if (event.type === 'stored') this.#release()
     const effects = this.#init.core.step(event)
+    this.#init.onStep?.()
     if (!this.#hasActivity && (event.type !== 'tick' || effects.length > 0)) {
       this.#hasActivity = true
       this.#init.onActivity?.()

@@ -1,4 +1,4 @@
-import type { Prng } from '@mosaik/core'
+import { assert, type Prng } from '@mosaik/core'
 import { advanceCommit, applyCommitted } from './commit.ts'
 import type { Effect, RestoredState } from './effects.ts'
 import type { Event } from './events.ts'
@@ -7,7 +7,6 @@ import { sendHellos } from './hello.ts'
 import { advanceTransfer, transferLeadership } from './leader-transfer.ts'
 import { onAllMet } from './lineage/bootstrap.ts'
 import { onSuccessorFailed } from './lineage/merge-handoff.ts'
-import { greetLineage } from './lineage/merge.ts'
 import { recoverNow } from './lineage/recovery.ts'
 import { beginStamps } from './lineage/stamps.ts'
 import { initialBootstrapState, initialMergeState, initialRecoveryState } from './lineage/state.ts'
@@ -17,7 +16,7 @@ import { beginClosing, advanceDeparture, releaseLeavers } from './membership/dep
 import { isInTransition, reviewMembership } from './membership/reconfiguration.ts'
 import type { CoreOptions } from './options.ts'
 import { EffectCollector } from './effect-collector.ts'
-import { onBondDown, onBondUp, onPeerGone, prefer } from './peer-events.ts'
+import { onBondDown, onBondUp, onPeerGone, onPeerStatus, prefer } from './peer-events.ts'
 import { onOffice, propose } from './proposals.ts'
 import { cancelRead, advanceReads, onRead } from './read-index.ts'
 import { receive } from './receive.ts'
@@ -27,7 +26,6 @@ import { onSnapshotTaken } from './snapshot.ts'
 import { initialReadState, type State } from './state.ts'
 import { onTick } from './tick.ts'
 import { beginAtPreferredLevel, requestUpgrade } from './upgrade.ts'
-import { onPeerVersion } from './versions.ts'
 
 // This folder implements Raft as described in Ongaro's thesis. Start with `election.ts`, `replication.ts` and
 // `follower.ts`. `membership/` decides who votes, and how members leave. `lineage/` goes beyond Raft: it bootstraps a
@@ -65,9 +63,15 @@ export function createCore(options: CoreOptions, prng: Prng, restored?: Restored
         if (state.halted !== undefined) broadcastAppend(state)
         else finishStep(state)
       }
+      assertIndexOrder(state)
       return state.out.flush()
     },
   }
+}
+
+function assertIndexOrder({ applied, applying, commit, log }: State): void {
+  if (applied <= applying && applying <= commit && commit <= log.lastIndex) return
+  assert(false, `log indexes must satisfy applied ${applied} ≤ applying ${applying} ≤ committed ${commit} ≤ last ${log.lastIndex}`)
 }
 
 function dispatch(s: State, event: Event): void {
@@ -93,10 +97,12 @@ function dispatch(s: State, event: Event): void {
       return onBondDown(s, event.peerId, event.broken === true)
     case 'process-ended':
       return onPeerGone(s, event.member, false)
-    case 'peer-version':
-      onPeerVersion(s, event.peerId, event)
-      if (s.absences.size > 0) sendAbsences(s, event.peerId)
-      return greetLineage(s, event.peerId)
+    case 'peer-status':
+      return onPeerStatus(s, event.peerId, event)
+    case 'peer-refused':
+      onBondDown(s, event.peerId, false)
+      s.refused.add(event.peerId)
+      return
     case 'snapshot-taken':
       return onSnapshotTaken(s, event.index, event.root, event.chunks)
     case 'snapshot-installed':
@@ -214,6 +220,7 @@ function initialState(options: CoreOptions, prng: Prng): State {
     leading: undefined,
     votes: new Map(),
     peers: new Map(),
+    refused: new Set(),
     absences: new Map(),
     mustSendAbsences: false,
     vacancy: undefined,

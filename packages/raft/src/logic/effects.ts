@@ -66,11 +66,6 @@ export type Effect =
    */
   | { readonly type: 'ended'; readonly by: LineageId }
   /**
-   * The leader has postponed the merge with lineage `other`. The members of both lineages must first be upgraded to a
-   * version that can merge states.
-   */
-  | { readonly type: 'merge-postponed'; readonly other: LineageId }
-  /**
    * Move this member to another lineage, because its own has ended in a merge or lost its majority. `by` describes the
    * other lineage's log.
    *

@@ -46,7 +46,9 @@ export type Event =
   /** The operating system reports that the process that ran `member` has ended. */
   | { readonly type: 'process-ended'; readonly member: MemberId }
   /** A connected peer has announced the protocol version that it speaks, together with its status in the group. */
-  | ({ readonly type: 'peer-version'; readonly peerId: PeerId } & PeerStatus)
+  | ({ readonly type: 'peer-status'; readonly peerId: PeerId } & PeerStatus)
+  /** A connected peer's release is too old. None of its messages has reached the core, or will. */
+  | { readonly type: 'peer-refused'; readonly peerId: PeerId }
   /**
    * The driver has finished the snapshot that a `take-snapshot` effect requested. `root` is its root hash, and `chunks`
    * is its size in chunks. Larger snapshots are taken less often.

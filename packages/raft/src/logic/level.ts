@@ -1,3 +1,5 @@
+import type { PeerId } from '@mosaik/core'
+
 /**
  * The highest level that this release can apply. A group's level says which commands its log may hold: 0 for those of
  * the releases up to 0.4.0, 1 for those of 0.5, and 2 for those of 0.6.
@@ -13,4 +15,13 @@ export const LEVELS: readonly number[] = Array.from({ length: MAX_LEVEL }, (_, i
 /** Returns the first protocol version that can apply `level`, which is at least 1. */
 export function versionOfLevel(level: number): number {
   return 3 + level
+}
+
+/** The protocol version of the previous release, which is the oldest that a member admits. */
+export const OLDEST_VERSION = 4
+
+/** Says what to do about the first of the members that are below `OLDEST_VERSION`. Returns undefined if there is none. */
+export function explainRefusal([peerId]: Iterable<PeerId>): string | undefined {
+  if (peerId === undefined) return undefined
+  return `the member ${peerId} is refused, because it runs a release of Mosaik before 0.5; upgrade it to 0.5.1 first, or stop all members and start them with this release`
 }

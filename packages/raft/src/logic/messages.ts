@@ -45,7 +45,6 @@ export type MessageBody =
   | BootstrapRequest
   | BootstrapResponse
   | AuditMessage
-  | MeetMessage
   | MergeMessage
   | SightingMessage
   | UpgradeRequest
@@ -228,12 +227,12 @@ export interface DepartureMessage {
   readonly isLeaving: boolean
 }
 
-/** The leader's confirmation that a leaving member may now shut down. Added in protocol version 3. */
+/** The leader's confirmation that a leaving member may now shut down. */
 export interface DepartureResponse {
   readonly type: 'departure-answer'
 }
 
-/** Lists the voters that the sender knows to be absent. Added in protocol version 3. */
+/** Lists the voters that the sender knows to be absent. */
 export interface AbsencesMessage {
   readonly type: 'absences'
   readonly voters: readonly AbsenceReport[]
@@ -300,16 +299,6 @@ export interface AuditMessage {
   readonly index: Index
   readonly hash: number
   readonly answer: boolean
-}
-
-/**
- * The message with which protocol version 1 requested a merge of lineages. It is ignored, because that version's merge
- * rules can lose data.
- */
-export interface MeetMessage {
-  readonly type: 'meet'
-  readonly other: LineageId
-  readonly facts: LineageFacts
 }
 
 /**

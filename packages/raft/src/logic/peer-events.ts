@@ -4,11 +4,11 @@ import { sendHello } from './hello.ts'
 import { followChild, joinKnownLineage } from './lineage/join.ts'
 import { greetLineage } from './lineage/merge.ts'
 import { abandonFetch } from './lineage/recovery-fetch.ts'
-import { forgetAbsence, noteAbsences, witnessAbsence } from './membership/absence.ts'
+import { forgetAbsence, noteAbsences, sendAbsences, witnessAbsence } from './membership/absence.ts'
 import { probeFollowers } from './membership/follower-health.ts'
 import type { Envelope, HelloMessage } from './messages.ts'
 import { electionDelayFactor, type Preference } from './options.ts'
-import { Peer } from './peer.ts'
+import { Peer, type PeerStatus } from './peer.ts'
 import { unquiesce } from './quiescence.ts'
 import { forgetReadsOf } from './read-index.ts'
 import { startReplication } from './replication.ts'
@@ -27,10 +27,19 @@ export function onBondUp(s: State, member: MemberId): void {
   if (s.recovery.ask?.asked.includes(member.peerId) === true) s.recovery.ask = undefined
   if (voter !== undefined && voter.incarnation !== member.incarnation) noteAbsences(s)
   sendHello(s, member.peerId)
+  if (s.absences.size > 0) sendAbsences(s, member.peerId)
   if (s.closing !== undefined) s.out.send(member.peerId, { type: 'departure', isLeaving: true }, 'nothing')
 }
 
+export function onPeerStatus(s: State, peerId: PeerId, { version, mayLackWrites }: PeerStatus): void {
+  const peer = s.peers.get(peerId)
+  if (peer === undefined) return
+  peer.version = version
+  peer.mayLackWrites = mayLackWrites
+}
+
 export function onBondDown(s: State, peerId: PeerId, isBroken: boolean): void {
+  s.refused.delete(peerId)
   const peer = s.peers.get(peerId)
   if (peer === undefined) return
   s.peers.delete(peerId)
@@ -44,8 +53,10 @@ export function onBondDown(s: State, peerId: PeerId, isBroken: boolean): void {
   forgetReadsOf(s, peerId)
   if (s.recovery.fetching?.peerId === peerId) abandonFetch(s)
   const absence = witnessAbsence(s, peer.id)
-  if (absence !== undefined && peer.version > 1) absence.version = peer.version
-  if (absence !== undefined) probeFollowers(s)
+  if (absence !== undefined) {
+    absence.version = peer.version
+    probeFollowers(s)
+  }
   noteAbsences(s)
 }
 

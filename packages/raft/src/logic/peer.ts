@@ -1,18 +1,17 @@
 import type { PeerId } from '@mosaik/core'
+import { versionOfLevel } from './level.ts'
 import type { HelloMessage } from './messages.ts'
 import { Progress, type WindowLimits } from './progress.ts'
 import type { LineageId, MemberId, Term } from './types.ts'
 
-/** The status that a member announces to a peer in the heartbeats on the link between them (their bond). */
+/** The part of a peer's announced status that the core needs. */
 export interface PeerStatus {
   readonly version: number
   /**
-   * Whether the member's state records, for each write, the id of the command that made it. These ids are called
-   * stamps. The states of two lineages cannot be merged without them. Default false.
+   * Whether the peer's lineage may still lack some of the group's writes: the peer holds unmerged writes, or has begun
+   * its lineage before it had met all members.
    */
-  readonly hasStamps?: boolean
-  /** The member's `quorum` option. Default 1. */
-  readonly quorum?: number
+  readonly mayLackWrites: boolean
 }
 
 /**
@@ -67,15 +66,9 @@ export class Peer {
   readonly reports: Map<PeerId, Pick<Absence, 'incarnation' | 'since' | 'isForGood'>> = new Map()
   /** When the peer began to report that it has no leader. Set only for a peer in this member's lineage. */
   leaderlessSince: number | undefined
-  /** The protocol version that the peer has announced, or 1 if it has announced none. */
-  version = 1
-  /** When an `upgrade` entry first had to wait for the peer to announce its version. */
-  versionAwaitedAt: number | undefined
-  /**
-   * Whether the peer has announced that its state records stamps: for each stored value, the id of the write that
-   * stored it. Stamps are needed to merge the states of two lineages.
-   */
-  hasStamps = false
+  /** The peer's protocol version. It is known before the peer's first message arrives. */
+  version: number | undefined
+  mayLackWrites = false
   /** When this leader last offered a snapshot to the peer. */
   offeredAt: number = -Infinity
 
@@ -126,5 +119,10 @@ export interface Absence {
   /** Whether the voter has told this member that it is leaving. */
   hasLeft: boolean
   /** The protocol version that the voter had announced, if any. */
-  version?: number
+  version?: number | undefined
+}
+
+/** Whether a member has announced a release that cannot apply `level`. */
+export function isOlder(member: Peer | Absence | undefined, level: number): boolean {
+  return member?.version !== undefined && member.version < versionOfLevel(level)
 }

@@ -2,9 +2,8 @@ import { appendOwn } from './append.ts'
 import { SessionOpenings } from './client-sessions.ts'
 import { advanceCommit } from './commit.ts'
 import type { RefusalReason } from './effects.ts'
-import { commandAt, entryCountOf, type RunData, sizeOf } from './entry.ts'
+import { beginsStamps, commandAt, entryCountOf, type RunData, sizeOf } from './entry.ts'
 import type { Event } from './events.ts'
-import { everyVoterHasStamps } from './lineage/stamps.ts'
 import { isShuttingDown } from './membership/successors.ts'
 import type { ForwardResponse, Proposal } from './messages.ts'
 import type { Peer } from './peer.ts'
@@ -62,32 +61,17 @@ function split({ id, again }: Proposal, run: RunData): Proposal[] {
 function admit(s: State, { data, again }: Proposal): Index | RefusalReason {
   const { leading } = s
   if (again === true) leading?.refusing.delete(data.session)
-  const reason = rejectionReason(s) ?? (leading?.refusing.has(data.session) === true || isPremature(s, data) ? 'busy' : undefined)
+  const reason = rejectionReason(s) ?? (leading?.refusing.has(data.session) === true ? 'busy' : undefined)
   if (reason === undefined) return appendOnce(s, data)
   refuseSession(leading, data.session)
   return reason
 }
 
-/**
- * Whether the leader must refuse a proposal for now, because it belongs to a merge and has come too early.
- *
- * A merge brings in the writes of another lineage (history of the group). They arrive as two kinds of proposal:
- * - A part of that lineage's state (`piece`). To merge states, a member must know which write stored each of its
- *   values. The proposal is too early until every voter keeps that information.
- * - A single batch of commands that is resubmitted from that lineage. It is too early while the leader is still waiting
- *   for that lineage's whole state, which must be applied first.
- */
-function isPremature(s: State, data: Proposal['data']): boolean {
-  if (data.kind === 'piece') return !everyVoterHasStamps(s)
-  return data.kind === 'commands' && data.caller !== undefined && s.now < s.merge.expectsStateUntil
-}
-
-/**
- * Appends a proposal to the log and returns its index. If the proposal opens a client session that an earlier entry has
- * already opened, it appends nothing and returns the index of that entry.
- */
+/** Appends a proposal and returns its index. A repeated opening of a session, or of stamps, gets the earlier index. */
 function appendOnce(s: State, data: Proposal['data']): Index {
-  const openings = ((s.leading as Leadership).openings ??= new SessionOpenings(s.log))
+  const leading = s.leading as Leadership
+  const openings = (leading.openings ??= new SessionOpenings(s.log))
+  if (beginsStamps(data)) return (leading.stampsIndex ??= appendOwn(s, data))
   if (data.kind !== 'session-open') return appendOwn(s, data)
   const openedAt = openings.of(data.session)
   if (openedAt !== undefined) return openedAt

@@ -19,12 +19,8 @@ export function isFullyReplicated(s: State): boolean {
   const { leading, log, commit, reads } = s
   if (leading === undefined || commit !== log.lastIndex || leading.transfer !== undefined || s.closing !== undefined) return false
   if (reads.round !== undefined || s.absences.size > 0 || s.writes.length > 0 || s.heard === undefined) return false
-  // Do not let the group become quiescent (idle, without heartbeats) during a merge. A quiescent group gets few timer
-  // ticks, and its clock advances only with ticks. The merge's timeouts would therefore fire late.
-  //
-  // A merge is under way while this lineage waits for the state of a lineage that it has absorbed, or while it has
-  // promised to absorb one (`bound`).
-  if (s.now < s.merge.expectsStateUntil || log.binding.bound !== undefined) return false
+  // A quiescent group gets few ticks, so the timeout of a promised merge would fire late.
+  if (log.binding.bound !== undefined) return false
   for (const peer of s.peers.values()) {
     const { progress, isLeaving } = peer
     if (progress === undefined || isLeaving || progress.state !== 'replicate') return false

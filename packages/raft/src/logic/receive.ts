@@ -76,8 +76,6 @@ function receiveAnyLineage(s: State, peer: Peer, m: Message): boolean {
     case 'state-request':
       onStateRequest(s, peer)
       return true
-    case 'meet':
-      return true
     case 'state-offer':
       onStateOffer(s, peer, m)
       return true
@@ -93,8 +91,7 @@ function receiveAnyLineage(s: State, peer: Peer, m: Message): boolean {
 function receiveWithoutLeader(s: State, peer: Peer, m: Message): boolean {
   if (m.type === 'fetch') onFetch(s, peer, m)
   else if (m.type === 'fetched') onFetched(s, peer, m)
-  else if (m.type === 'snapshot-offer' && (m.fetched === true || s.recovery.fetching?.peerId === peer.id.peerId))
-    onSurvivorSnapshot(s, peer, m.snapshot)
+  else if (m.type === 'snapshot-offer' && m.fetched === true) onSurvivorSnapshot(s, peer, m.snapshot)
   else return false
   return true
 }
@@ -153,7 +150,6 @@ function isStale(s: State, peer: Peer, m: Message): boolean {
     case 'absences':
     case 'founding':
     case 'founding-answer':
-    case 'meet':
     case 'fetch':
     case 'fetched':
     case 'merge':
@@ -221,7 +217,6 @@ function handle(s: State, peer: Peer, m: Message): void {
     case 'absences':
     case 'founding':
     case 'founding-answer':
-    case 'meet':
     case 'fetch':
     case 'fetched':
     case 'merge':

@@ -4,7 +4,6 @@ import type { AppendResponse, HeartbeatResponse } from './messages.ts'
 import type { Peer } from './peer.ts'
 import type { Progress } from './progress.ts'
 import { confirmRound, currentRound } from './read-index.ts'
-import { offerableSnapshot } from './snapshot.ts'
 import type { State } from './state.ts'
 import type { Cursor } from './types.ts'
 
@@ -67,7 +66,7 @@ function sendProbe(s: State, peer: Peer, progress: Progress): void {
 
 /** Offers the snapshot to a follower whose next entry has been pruned. */
 function offerSnapshot(s: State, peer: Peer, progress: Progress): void {
-  const snapshot = offerableSnapshot(s, peer)
+  const { snapshot } = s
   if (snapshot === undefined) return
   progress.offered(snapshot.index)
   peer.offeredAt = s.now

@@ -9,7 +9,6 @@ import type { Peer } from './peer.ts'
 import type { SnapshotMeta } from './snapshot-meta.ts'
 import { isVoterPeer, type State } from './state.ts'
 import type { Index } from './types.ts'
-import { MERGE_VERSION } from './versions.ts'
 
 /**
  * Maximum number of snapshots that this member has taken and that still wait for confirmation. A snapshot is confirmed
@@ -60,16 +59,6 @@ interface LastSnapshot {
    * committed yet.
    */
   readonly isPending: boolean
-}
-
-/**
- * Returns the latest snapshot whose root hash is committed, if any. Fields that the peer's protocol version does not
- * understand are omitted.
- */
-export function offerableSnapshot({ snapshot }: State, peer: Peer): SnapshotMeta | undefined {
-  if (snapshot === undefined || peer.version >= MERGE_VERSION) return snapshot
-  const { ancestors: _, terms: __, ...known } = snapshot
-  return known
 }
 
 /** Handles a committed `snapshot-mark` entry, at which every member takes a snapshot. */

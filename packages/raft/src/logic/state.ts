@@ -43,11 +43,8 @@ export interface Leadership {
    * other members are better suited to be voters.
    */
   offeredAt?: number
-  /**
-   * Whether this leader has appended the log entry that tells all members to start recording stamps. A stamp is the id
-   * of the command that wrote an entry of the state. The states of two lineages can be merged only if they have stamps.
-   */
-  hasBegunStamps?: boolean
+  /** Index of the entry with which this leader has begun stamps. */
+  stampsIndex?: Index
   /** Level of the last `upgrade` entry that this leader has appended. */
   level?: number
   /** Whether an older member has kept this leader from appending an `upgrade` entry. */
@@ -107,6 +104,8 @@ export interface State {
   leading: Leadership | undefined
   readonly votes: Map<PeerId, VoteVerdict>
   readonly peers: Map<PeerId, Peer>
+  /** The running members whose release is too old. They may hold the group's data, so no lineage starts beside them. */
+  readonly refused: Set<PeerId>
   readonly absences: Map<PeerId, Absence>
   /** Whether the list of absent voters has changed and must be sent to the peers. */
   mustSendAbsences: boolean

@@ -7,6 +7,7 @@ import { tickBootstrap } from './lineage/bootstrap.ts'
 import { tickHandoff } from './lineage/merge-handoff.ts'
 import { tickMerge } from './lineage/merge.ts'
 import { tickRecovery } from './lineage/recovery.ts'
+import { requestStamps } from './lineage/stamps.ts'
 import { noteAbsences } from './membership/absence.ts'
 import { remindLeader } from './membership/departure.ts'
 import { isSettled, reviewMembership } from './membership/reconfiguration.ts'
@@ -71,6 +72,7 @@ function tickFollower(s: State): void {
   const silence = s.now - s.lastContactAt
   noteAbsences(s)
   tickBridgeTransfer(s)
+  requestStamps(s)
   if (s.leader !== undefined && silence >= s.options.timing.electionTimeout) setLeader(s, undefined)
   if (silence >= s.randomizedElectionTimeout && canCampaign(s)) preCampaign(s)
 }

@@ -2,18 +2,15 @@ import type { PeerId } from '@mosaik/core'
 import { appendOwn } from './append.ts'
 import { advanceCommit } from './commit.ts'
 import { isVoter } from './configuration.ts'
-import { MAX_LEVEL, versionOfLevel } from './level.ts'
+import { MAX_LEVEL } from './level.ts'
 import { isOfOtherLineage } from './membership/reachability.ts'
 import type { Upgrade, UpgradeRequest } from './messages.ts'
-import type { Peer } from './peer.ts'
+import { isOlder, type Peer } from './peer.ts'
 import type { State } from './state.ts'
 
 // A member of an older release skips a command that it does not know, so its state would diverge. The log therefore
 // gets an `upgrade` entry before the first such command, and older members stop at that entry. This file decides
 // whether the leader may append it. `driver/upgrade-gate.ts` holds the commands back until the entry is applied.
-
-/** Time for which a peer may send messages without announcing a version before it counts as version 1, in heartbeat intervals. */
-const SILENT_INTERVALS = 2
 
 interface Refusal {
   readonly older?: PeerId
@@ -22,19 +19,15 @@ interface Refusal {
 /** Asks the leader for an `upgrade` entry. The driver repeats the request until that entry is applied. */
 export function requestUpgrade(s: State, { cause, level }: Upgrade): void {
   const leader = s.leading === undefined && s.leader !== undefined ? s.peers.get(s.leader) : undefined
-  if (leader !== undefined && leader.version >= versionOfLevel(level))
-    return s.out.send(leader.id.peerId, { type: 'upgrade-request', cause, ...levelField(level) }, 'nothing')
-  const refusal = leader !== undefined && isOlder(s, leader) ? { older: leader.id.peerId } : appendUpgrade(s, { cause, level })
+  if (leader !== undefined && !isOlder(leader, level))
+    return s.out.send(leader.id.peerId, { type: 'upgrade-request', cause, level }, 'nothing')
+  const refusal = leader !== undefined ? { older: leader.id.peerId } : appendUpgrade(s, { cause, level })
   if (refusal !== undefined) s.out.emit({ type: 'upgrade-refused', older: refusal.older, level })
 }
 
 export function onUpgradeRequest(s: State, peer: Peer, { cause, level = 1 }: UpgradeRequest): void {
   const refusal = appendUpgrade(s, { cause, level })
-  if (refusal !== undefined) s.out.send(peer.id.peerId, { type: 'upgrade-refusal', ...refusal, ...levelField(level) }, 'nothing')
-}
-
-function levelField(level: number): { readonly level?: number } {
-  return level === 1 ? {} : { level }
+  if (refusal !== undefined) s.out.send(peer.id.peerId, { type: 'upgrade-refusal', ...refusal, level }, 'nothing')
 }
 
 /** Raises a group that this leader has just founded to its machine's preferred level, unless it has an older member. */
@@ -57,13 +50,13 @@ function appendUpgrade(s: State, { cause, level }: Upgrade): Refusal | undefined
   if (Math.max(leading.level ?? 0, s.holdings?.level ?? 0) >= level) return undefined
   // Entries of earlier terms that this leader has not applied yet may raise the level.
   if (cause === 'preference' && !isNewGroup(s)) return s.applied >= leading.start ? {} : undefined
-  const doubtful = [...s.peers.values()].filter((peer) => peer.version < versionOfLevel(level) && hasSay(s, peer, cause))
-  const older = doubtful.find((peer) => isOlder(s, peer))?.id.peerId ?? unbondedOlderMember(s, level)
+  const peers = [...s.peers.values()].filter((peer) => hasSay(s, peer, cause))
+  const older = peers.find((peer) => isOlder(peer, level))?.id.peerId ?? unbondedOlderMember(s, level)
   if (older !== undefined) {
     leading.hasMetOlder = true
     return { older }
   }
-  if (doubtful.length > 0) return undefined
+  if (level > 1 && peers.some(({ version }) => version === undefined)) return undefined
   leading.level = level
   appendOwn(s, { kind: 'upgrade', level })
   advanceCommit(s)
@@ -81,20 +74,7 @@ function hasSay(s: State, peer: Peer, cause: Upgrade['cause']): boolean {
 
 /** Whether this member knows a member of any lineage that has announced a level below `level`. */
 export function knowsOlderMember(s: Readonly<State>, level: number): boolean {
-  const isBelow = ({ version }: Peer): boolean => version > 1 && version < versionOfLevel(level)
-  return s.peers.values().some(isBelow) || unbondedOlderMember(s, level) !== undefined
-}
-
-/**
- * Whether a peer that has not announced the required version certainly runs an older release.
- *
- * Version 1 announces nothing. Silence alone does not identify that version, since a current peer may be slow or
- * paused. The peer must also have stayed in contact while its announcement was awaited.
- */
-function isOlder(s: State, peer: Peer): boolean {
-  if (peer.version > 1) return true
-  peer.versionAwaitedAt ??= s.now
-  return peer.lastContactAt - peer.versionAwaitedAt >= SILENT_INTERVALS * s.options.timing.heartbeatInterval
+  return s.peers.values().some((peer) => isOlder(peer, level)) || unbondedOlderMember(s, level) !== undefined
 }
 
 /**
@@ -103,7 +83,5 @@ function isOlder(s: State, peer: Peer): boolean {
  */
 function unbondedOlderMember({ absences, options }: Readonly<State>, level: number): PeerId | undefined {
   if ((options.maxLevel ?? MAX_LEVEL) < level) return options.me.peerId
-  return absences
-    .entries()
-    .find(([, { version = Infinity, hasLeft, isForGood }]) => version < versionOfLevel(level) && !hasLeft && !isForGood)?.[0]
+  return absences.entries().find(([, absence]) => isOlder(absence, level) && !absence.hasLeft && !absence.isForGood)?.[0]
 }

@@ -55,7 +55,7 @@ const summaryShape: Shape<LineageSummary> = struct<LineageSummary>({
   took: listOf(uniqueIdShape, MAX_LINEAGES),
   commands: count,
   durable: flag,
-  handover: optional(struct<Handover>({ mergesStates: flag, first: count, forks: listOf(count, MAX_LINEAGES) })),
+  handover: struct<Handover>({ mergesStates: flag, first: count, forks: listOf(count, MAX_LINEAGES) }),
   canUpgrade: optional(flag),
   maxLevel: optional(count),
 })
@@ -131,7 +131,6 @@ const SHAPES: { readonly [K in Exclude<MessageBody['type'], ReplicationType>]: S
     committed: cursorShape,
   }),
   audit: struct<Of<'audit'>>({ index: count, hash: count, answer: flag }),
-  meet: struct<Of<'meet'>>({ other: uniqueIdShape, facts: factsShape }),
   merge: struct<Of<'merge'>>({
     to: uniqueIdShape,
     claim: summaryShape,

@@ -1,6 +1,5 @@
 import type { Role } from '../../src/logic/effects.ts'
 import type { SnapshotMeta } from '../../src/logic/snapshot-meta.ts'
-import { MERGE_VERSION } from '../../src/logic/versions.ts'
 import { hashOf, textOfMember } from './canonical.ts'
 import { type MachineState, textsOf } from './disk.ts'
 import { type Input, Member, type Remains } from './member.ts'
@@ -13,8 +12,6 @@ const MAX_LIVE = 20_000
 export interface View {
   readonly isUp: boolean
   readonly incarnation: string
-  /** The protocol version that the member speaks. */
-  readonly version: number
   readonly peers: readonly string[]
   readonly lineage: string | undefined
   /** The ancestors of the member's lineage. */
@@ -187,13 +184,12 @@ export function nameOf({ index, hash }: SnapshotMeta): string {
 
 function viewOf(member: Member): View {
   const { core, disk, machine, calls, handing, incarnation, wanted, successor, toldOf } = member
-  const version = member.setup.isOld && member.lives <= 1 ? 1 : MERGE_VERSION
   const held = new Set([...machine.texts, ...(disk?.snapshot?.state.texts ?? []), ...textsOf(disk?.entries ?? [])])
   for (const text of textsOf([...calls, ...handing].map((data) => ({ data })))) held.add(text)
   for (const text of textsOf((disk?.ended ?? []).flatMap(({ entries }) => entries))) held.add(text)
   if (core === undefined) {
     return {
-      isUp: false, incarnation, version, peers: [], lineage: disk?.hardState.lineage?.id, ancestors: [], yieldsTo: undefined, role: 'follower', term: 0, leader: undefined, commit: 0,
+      isUp: false, incarnation, peers: [], lineage: disk?.hardState.lineage?.id, ancestors: [], yieldsTo: undefined, role: 'follower', term: 0, leader: undefined, commit: 0,
       base: 0, terms: [], hashes: [], applied: [], held, wanted: undefined, toldOf, serves: [], isWaiting: false,
     } // prettier-ignore
   }
@@ -207,7 +203,7 @@ function viewOf(member: Member): View {
   for (const text of textsOf(log.slice(log.first, log.lastIndex))) held.add(text)
   const end = log.yieldIndex === undefined ? undefined : log.spanAt(log.yieldIndex)?.data
   return {
-    isUp: true, incarnation, version, peers: [...peers.keys()], lineage: lineage?.id, ancestors: log.binding.line.slice(0, -1).map(({ id }) => id), yieldsTo: end?.kind === 'yield' ? end.to : undefined, role, term, leader, commit, base: log.base.index, terms, hashes,
+    isUp: true, incarnation, peers: [...peers.keys()], lineage: lineage?.id, ancestors: log.binding.line.slice(0, -1).map(({ id }) => id), yieldsTo: end?.kind === 'yield' ? end.to : undefined, role, term, leader, commit, base: log.base.index, terms, hashes,
     applied: machine.texts, held, toldOf,
     wanted: successor !== undefined ? { name: nameOf(successor.snapshot), lineage: successor.by.line.at(-1)?.id } : wanted && { name: nameOf(wanted), lineage: lineage?.id },
     serves: [...member.snapshots.values()].map(({ meta }) => nameOf(meta)), isWaiting: calls.length + handing.length > 0,

@@ -9,7 +9,7 @@ import { unmergedCommandsOf, containmentTestOf } from '../../src/logic/lineage/u
 import type { Message, Proposal } from '../../src/logic/messages.ts'
 import type { SnapshotMeta } from '../../src/logic/snapshot-meta.ts'
 import type { MemberId } from '../../src/logic/types.ts'
-import { validate } from '../../src/logic/validate.ts'
+import { validate } from '../logic/validate.ts'
 import {
   type Disk,
   emptyDisk,
@@ -44,7 +44,7 @@ export type Input =
   /** `heard` lists the peers whose bond was active just now. */
   | { readonly type: 'tick'; readonly heard: readonly string[] }
   | { readonly type: 'message'; readonly from: string; readonly message: Message }
-  | { readonly type: 'up'; readonly member: MemberId; readonly version: number }
+  | { readonly type: 'up'; readonly member: MemberId }
   | { readonly type: 'down'; readonly peer: string }
   | { readonly type: 'propose'; readonly text: string }
   /** The snapshot in `wanted` or `successor` has arrived, or could not be fetched. */
@@ -138,7 +138,6 @@ export class Member {
         break
       case 'up':
         this.#submit({ type: 'bond-up', member: input.member })
-        this.#submit({ type: 'peer-version', peerId: input.member.peerId, version: input.version })
         break
       case 'down':
         for (let i = this.held.length - 1; i >= 0; i--) if (this.held[i]?.to === input.peer) this.held.splice(i, 1)

@@ -5,17 +5,13 @@ const NAMES = 'abcde'
 /** Limits under which snapshots are very frequent, and replace all but one entry. */
 const SHORT = { snapshotEntries: 3, tailEntries: 1 }
 
-/**
- * Creates one member per letter: `D` is durable, `m` in memory, `o` an observer in memory, and `V` durable with
- * protocol version 1.
- */
+/** Creates one member per letter: `D` is durable, `m` in memory, and `o` an observer in memory. */
 function members(kinds: string, limits: MemberSetup['limits'] = {}): MemberSetup[] {
   return kinds.split('').map((kind, place) => ({
     name: NAMES[place] as string,
     place,
-    isDurable: kind === 'D' || kind === 'V',
+    isDurable: kind === 'D',
     isObserver: kind === 'o',
-    isOld: kind === 'V',
     limits,
   }))
 }
@@ -87,14 +83,6 @@ export const SCENES: readonly Scene[] = [
     members: members('DD'),
     before: [[tick, 15], [propose(0), 4], [{ type: 'stall', place: 0, ticks: 6 }, 0], [{ type: 'leave', place: 1, ticks: 20 }, 0]],
     faults: ['crash'],
-    commands: 0,
-  },
-  { name: 'one history, two versions', members: members('VDV'), before: [[tick, 15], [propose(0), 4]], faults: FAULTS, commands: 1 },
-  {
-    name: 'two histories meet before an upgrade',
-    members: members('VD'),
-    before: [[cut([0], 14), 12], [propose(0), 1], [propose(1), 8], [crash(0, 1), 0]],
-    faults: ['crash', 'hold', 'cut'],
     commands: 0,
   },
   {

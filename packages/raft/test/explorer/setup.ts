@@ -25,8 +25,6 @@ export interface MemberSetup {
   readonly place: number
   readonly isDurable: boolean
   readonly isObserver: boolean
-  /** Whether the member's first process speaks protocol version 1. Later processes are upgraded. */
-  readonly isOld: boolean
   readonly limits: Partial<Limits>
 }
 

@@ -1,4 +1,3 @@
-import { MERGE_VERSION } from '../../src/logic/versions.ts'
 import { Automata, type Known, type Local, type Output, type View } from './automaton.ts'
 import { hashOf } from './canonical.ts'
 import type { Input } from './member.ts'
@@ -52,9 +51,6 @@ export interface World {
   readonly owed: number
   readonly told: number
 }
-
-/** Message types that version 1 does not know. A member of that version ends the bond when it receives one. */
-const SINCE_MERGES = new Set<string>(['merge', 'sighting', 'state-request', 'state-offer'])
 
 /** Thrown when an invariant is violated. */
 export class Broken extends Error {}
@@ -226,8 +222,8 @@ export class Physics {
   }
 
   #up(draft: Draft, place: number): Known {
-    const { incarnation, version } = (draft.locals[place] as Local).view
-    return this.automata.know({ type: 'up', member: { peerId: this.#name(place), incarnation }, version } as Input)
+    const { incarnation } = (draft.locals[place] as Local).view
+    return this.automata.know({ type: 'up', member: { peerId: this.#name(place), incarnation } } as Input)
   }
 
   #name(place: number): string {
@@ -318,12 +314,7 @@ export class Physics {
 
   #send(draft: Draft, from: number, to: number, message: Output['input']): void {
     const pair = from * this.size + to
-    const [sender, receiver] = [from, to].map((place) => (draft.locals[place] as Local).view) as [View, View]
-    if (message.input.type === 'message' && SINCE_MERGES.has(message.input.message.type)) {
-      if (sender.version < MERGE_VERSION) return // the sender's version does not have these messages
-      if (receiver.isUp && receiver.version < MERGE_VERSION)
-        throw new Broken(`${this.#name(from)} sends ${message.input.message.type} to a member of version 1`)
-    }
+    const receiver = (draft.locals[to] as Local).view
     if (draft.cuts[pair] === 0 && receiver.isUp) draft.queues[pair] = [...(draft.queues[pair] as readonly Known[]), message]
   }
 

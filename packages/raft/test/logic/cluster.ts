@@ -9,7 +9,7 @@ import { unmergedCommandsOf, containmentTestOf } from '../../src/logic/lineage/u
 import type { CoreOptions, Timing } from '../../src/logic/options.ts'
 import type { SnapshotMeta } from '../../src/logic/snapshot-meta.ts'
 import type { LineageId, MemberId } from '../../src/logic/types.ts'
-import { validate } from '../../src/logic/validate.ts'
+import { validate } from './validate.ts'
 import {
   type Applied,
   apply,
@@ -101,8 +101,6 @@ export class Cluster {
   /** Pairs between which packets vanish. */
   readonly blocked = new Set<string>()
   readonly seed: string
-  /** The protocol version that each member announces, by name. Default: 2. */
-  versions = new Map<string, number>()
   /** Whether ticks report the activity of bonds that are not blocked, which allows quiescence. */
   tellsHeard = false
   /** Whether bonds end with a broken connection, as when the peer's process dies. */
@@ -149,8 +147,6 @@ export class Cluster {
     this.bonds.add(key(a, b))
     this.step(this.node(a), { type: 'bond-up', member: this.node(b).member })
     this.step(this.node(b), { type: 'bond-up', member: this.node(a).member })
-    this.step(this.node(a), { type: 'peer-version', peerId: b as PeerId, version: this.versions.get(b) ?? 2 })
-    this.step(this.node(b), { type: 'peer-version', peerId: a as PeerId, version: this.versions.get(a) ?? 2 })
   }
 
   /** Ends a bond. Packets in flight are lost, and both nodes notice. */

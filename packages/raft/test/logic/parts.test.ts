@@ -170,6 +170,7 @@ test('of two lineages exactly one prevails, whichever side compares them, and it
     took: fc.subarray(ids),
     commands: fc.nat({ max: 2 }),
     durable: fc.boolean(),
+    handover: fc.record({ mergesStates: fc.boolean(), first: fc.nat({ max: 3 }), forks: fc.array(fc.nat({ max: 3 })) }),
   })
   fc.assert(
     fc.property(claim, claim, (a, b) => {

@@ -47,7 +47,6 @@ test('a survivor whose log contradicts what others keep only as a snapshot takes
 test("a voter that fetches a leaver's older entries is no longer counted for those that it had acknowledged", () => {
   const cluster = new Cluster('1')
   const limits = { frameEntries: 2 }
-  for (const name of 'abco') cluster.versions.set(name, 3)
   cluster.found(['a', 'b', 'c'], { limits })
   cluster.add('o', { preference: 'observer', limits })
   cluster.tick(4_000)
@@ -86,7 +85,6 @@ test("a voter that fetches a leaver's older entries is no longer counted for tho
 
 test("a leaver's late response does not cut what a leader has committed since the request", () => {
   const cluster = new Cluster('1')
-  for (const name of 'abco') cluster.versions.set(name, 3)
   cluster.found(['a', 'b', 'c'])
   cluster.add('o', { preference: 'observer' })
   cluster.tick(4_000)

@@ -1,30 +1,7 @@
 import type { PeerId } from '@mosaik/core'
 import { expect, test } from 'vitest'
-import { everyVoterKnows } from '../../src/logic/versions.ts'
-import type { State } from '../../src/logic/state.ts'
 import type { Message } from '../../src/logic/messages.ts'
 import { Cluster, LINEAGE } from './cluster.ts'
-
-test('a new feature may be used once every voter is bonded and has announced a version that has it', () => {
-  const cluster = new Cluster('versions')
-  for (const name of ['a', 'b', 'c', 'learner']) cluster.versions.set(name, 1)
-  cluster.found(['a', 'b', 'c'])
-  cluster.add('learner')
-  const a = cluster.node('a')
-  const tell = (peer: string, version: number): void => cluster.step(a, { type: 'peer-version', peerId: peer as PeerId, version })
-  const knows = (version: number): boolean => everyVoterKnows(a.core.state as State, version)
-  expect([knows(1), knows(2)]).toEqual([true, false])
-  tell('b', 2)
-  tell('nobody', 2)
-  expect(knows(2)).toBe(false)
-  tell('c', 3)
-  expect([knows(2), knows(3)]).toEqual([true, false])
-  // A voter without a bond may return running an older version.
-  cluster.unbond('a', 'b')
-  expect([knows(1), knows(2)]).toEqual([true, false])
-  cluster.bond('a', 'b')
-  expect(knows(2)).toBe(false)
-})
 
 test('a member that receives an entry of a later version halts, and keeps its log', () => {
   const cluster = new Cluster('outgrown')

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import type { JournalGroup } from '../group/world.ts'
 import { KINDS } from './kinds.ts'
-import { current, journal, ungathered, upgrading } from './mixed.ts'
+import { current, journal, upgrading } from './mixed.ts'
 import type { Part, Place } from './mixed.ts'
 import { diverge, play, running } from './upgrade.ts'
 
@@ -24,8 +24,6 @@ async function burst(place: Place, round: string): Promise<number[]> {
 }
 
 describe.each([
-  ['0.4.0', ungathered, current],
-  ['this version', current, ungathered],
   ['0.5.0', upgrading, current],
   ['this version, beside 0.5.0,', current, upgrading],
 ])('a member of %s leads members of both versions', (what, leading, other) => {

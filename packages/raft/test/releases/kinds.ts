@@ -1,6 +1,6 @@
 import type { Collections, OpenOptions } from '@mosaik/collections'
 import type { Groups, JoinOptions } from '../../src/index.ts'
-import { RETAINED, unstamped } from './mixed.ts'
+import { released, RETAINED, unstamped } from './mixed.ts'
 import type { Join, Part } from './mixed.ts'
 import type { Release } from './released.ts'
 
@@ -18,7 +18,7 @@ const CALL = { timeout: '20s' } as const
 
 const retention = { entries: RETAINED }
 
-/** The collections of 0.2.0 have no option `retention`, but their groups have. Their stores keep 64 MiB of log all the same. */
+/** The collections up to 0.2.0 have no option `retention`, but their groups have. Their stores keep 64 MiB of log all the same. */
 function withRetention(groups: Groups): Groups {
   const join = (options: JoinOptions): unknown => groups.join({ ...options, retention })
   return { endpoint: groups.endpoint, join } as Groups
@@ -30,7 +30,7 @@ function kind(
   return (program, groups, storage, reads) => {
     const options = { storage, preference: reads ? 'observer' : 'normal' } as const
     const part =
-      program !== unstamped
+      program !== unstamped && program !== released
         ? open(program, program.createCollections(groups), { ...options, retention: { ...retention, resubmitBytes: 0 } })
         : open(program, program.createCollections(withRetention(groups)), options)
     const pop = async (): Promise<string | undefined> => {

@@ -70,19 +70,6 @@ export const journal: Join = (program, groups, storage, reads) => {
   }
 }
 
-/** Lines as keys of a replicated Map. */
-export const map: Join = (program, groups, storage, reads) => {
-  const definition = program.defineMap<string, number>('versions', undefined, { consensus: 'fast' })
-  const opener = program.createCollections(groups)
-  const writer = reads ? undefined : opener.writer(definition, { storage })
-  const handle = writer ?? opener.reader(definition, { storage })
-  return {
-    group: handle.group,
-    write: async (line) => (await writer?.compareExchange(line, undefined, 1, { timeout: '10s' }))?.result === true,
-    lines: () => [...handle.keys()],
-  }
-}
-
 /** One run of a program at a place. */
 export type Run<P extends Part = Part> = P & {
   readonly program: Release
@@ -100,7 +87,7 @@ export interface Place<P extends Part = Part> {
   readonly disk: SimDisk
   /** Its programs never vote. */
   readonly reads: boolean
-  /** Warnings of all its programs. */
+  /** Warnings and errors of all its programs. */
   readonly warnings: string[]
   endpoint: Endpoint
   run: Run<P> | undefined
@@ -135,6 +122,7 @@ export class MixedGroup<P extends Part = Part> implements AsyncDisposable {
       ...silentLogger,
       forComponent: () => logger,
       warn: (...args: unknown[]) => void warnings.push(format(...args)),
+      error: (...args: unknown[]) => void warnings.push(format(...args)),
     }
     const endpoint = await this.world.endpoint('versions', { label: name, logger, ...(secretKey !== undefined && { secretKey }) })
     const place: Place<P> = { name, reads, warnings, disk: this.world.disk(name), endpoint, run: undefined }
@@ -176,21 +164,20 @@ export class MixedGroup<P extends Part = Part> implements AsyncDisposable {
     place.endpoint = await this.world.restart(place.endpoint)
   }
 
-  /** Ends the program and starts another one in its place, with an empty disk if `isEmptied`. */
-  async replace(place: Place<P>, program: Release, how: Ending, isEmptied = false): Promise<Run<P>> {
+  /** Ends the program and starts another one in its place. */
+  async replace(place: Place<P>, program: Release, how: Ending): Promise<Run<P>> {
     this.replacedAt = this.world.now
     await this.world.run(80)
     await this.stop(place, how)
-    if (isEmptied) for (const path of place.disk.paths()) place.disk.put(path, undefined)
     return this.start(place, program)
   }
 
   /** Replaces the programs at these places one by one, in random order. */
-  async roll(places: readonly Place<P>[], program: Release, how: Ending, isEmptied = false): Promise<void> {
+  async roll(places: readonly Place<P>[], program: Release, how: Ending): Promise<void> {
     const order = places.map((place) => ({ place, at: this.world.prng.float() })).sort((a, b) => a.at - b.at)
     for (const { place } of order) {
       await this.world.run(220)
-      await this.replace(place, program, how, isEmptied)
+      await this.replace(place, program, how)
       await this.settled(places)
     }
   }

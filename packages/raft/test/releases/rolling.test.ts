@@ -1,20 +1,42 @@
-import { describe, it } from 'vitest'
-import { current, journal, released } from './mixed.ts'
-import { FIRST_RELEASE, roll } from './roll.ts'
+import { expect, it } from 'vitest'
+import { KINDS } from './kinds.ts'
+import { current, journal, levelOne, upgrading } from './mixed.ts'
+import { diverge, play } from './upgrade.ts'
+import { Writers } from './writers.ts'
 
-describe.each(FIRST_RELEASE)('members of 0.1.0 are replaced by current ones: $what', ({ what, ...scene }) => {
-  it.each([
-    [1, 'closed'],
-    [2, 'killed'],
-  ] as const)('seed %i, programs are %s', (seed, how) => roll({ ...scene, how, seed: `${what} ${seed}` }))
-})
+/** Longest pause between two writes, ms. A killed leader costs one election, and a closed one none. */
+const LONGEST = { closed: 250, killed: 1_000 }
 
 it.each([
-  { what: 'by current ones, in memory', storage: 'memory', to: current },
-  { what: 'by current ones, on disk', storage: 'disk', to: current },
-  { what: 'by those of c52e8b1, in memory', storage: 'memory', to: released },
-  { what: 'by those of c52e8b1, which begin with an empty disk', storage: 'disk', to: released },
-] as const)('current members are replaced $what', ({ what, ...scene }) =>
-  // `what` is also the seed, so it keeps naming release 0.1.0 by its commit.
-  roll({ ...scene, seed: what, join: journal, how: 'closed', from: current }),
+  ['a raw group of 0.5.1', 'memory', 'closed', journal, levelOne],
+  ['a raw group of 0.5.0', 'disk', 'killed', journal, upgrading],
+  ['a Vec of 0.5.0', 'memory', 'killed', KINDS.Vec, upgrading],
+  ['a Map of 0.5.1', 'disk', 'closed', KINDS.Map, levelOne],
+] as const)('%s is upgraded, rolled back and upgraded under writes: %s, %s', (what, storage, how, join, old) =>
+  play(what, storage, join, async (group) => {
+    await group.begin(old)
+    await group.add(old, true)
+    const writers = new Writers(group)
+    for (const program of [current, old, current]) {
+      await group.roll(group.places, program, how)
+      await group.pastSnapshot((await group.settled()).group.position.value.index)
+    }
+    await writers.finish([...group.expected])
+    expect(writers.acknowledged.size).toBeGreaterThan(100)
+    expect(writers.gap).toBeLessThan(LONGEST[how])
+  }),
+)
+
+it.each([
+  ['the parent', current, levelOne],
+  ['the child', levelOne, current],
+])('the sides of a fork merge their states when only %s is upgraded', (what, parent, child) =>
+  play(what, 'disk', KINDS.Vec, async (group) => {
+    const [a, , c] = await group.begin(parent)
+    await group.replace(c, child, 'closed')
+    const heal = await group.fork([c])
+    await diverge(group, [c, a])
+    heal()
+    await group.merged()
+  }),
 )

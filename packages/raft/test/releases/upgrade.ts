@@ -52,8 +52,8 @@ export class Upgrade<P extends Part = Lines> extends MixedGroup<P> {
     return heal
   }
 
-  /** Waits until these places are in one lineage and hold the expected lines, each once and all in the same order. Lines that match `mayRepeat` may be there twice. */
-  async merged(places: readonly Place<P>[] = this.places, mayRepeat?: RegExp): Promise<void> {
+  /** Waits until these places are in one lineage and hold the expected lines, each once and all in the same order. */
+  async merged(places: readonly Place<P>[] = this.places): Promise<void> {
     const runs = places.flatMap(({ run }) => run ?? [])
     await this.settled(places)
     // A member's write waits for that member's part of a merge, so nothing of the merge can come after these.
@@ -62,7 +62,7 @@ export class Upgrade<P extends Part = Lines> extends MixedGroup<P> {
     const wrong = {
       lost: [...this.expected].filter((line) => !lines.includes(line)),
       returned: lines.filter((line) => !this.expected.has(line)),
-      twice: lines.filter((line, at) => lines.indexOf(line) !== at && mayRepeat?.test(line) !== true),
+      twice: lines.filter((line, at) => lines.indexOf(line) !== at),
     }
     assert.deepEqual(wrong, { lost: [], returned: [], twice: [] })
     for (const run of runs) {

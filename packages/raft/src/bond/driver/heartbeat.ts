@@ -35,6 +35,8 @@ export class Heartbeat {
   /** Channels with a new status message from their group. The message waits for a heartbeat to carry it to the peer. */
   readonly #pendingStatuses = new Set<GroupChannel>()
   #isDue = false
+  /** Whether a new channel waits for its first status. The peer holds the group's frames until that arrives. */
+  #hasNewChannel = false
 
   constructor(context: BondContext, host: HeartbeatHost) {
     this.#context = context
@@ -47,11 +49,9 @@ export class Heartbeat {
     this.#timer.detector.restart(this.#context.clock.monotonic())
     if (channel.group.status !== undefined) this.#pendingStatuses.add(channel)
     this.retime()
-    // Exchange heartbeats immediately, because a heartbeat also carries the sender's status in the group. Each node
-    // needs the other's status to know which messages it may send to that node.
-    //
-    // Only one of the two nodes starts an exchange: the one for which `isPacer` is true. The other node replies.
-    if (this.#host.isPacer) this.#due()
+    this.#hasNewChannel = this.#pendingStatuses.size > 0
+    if (this.#host.isPacer) this.#isDue = true
+    this.#host.onDue()
   }
 
   leave(channel: GroupChannel): void {
@@ -112,7 +112,7 @@ export class Heartbeat {
    * handshake has finished, and the peer would close the link.
    */
   next(isCaughtUp: boolean): Beat | undefined {
-    if (!this.#isDue) return undefined
+    if (!this.#isDue && !(this.#hasNewChannel && isCaughtUp)) return undefined
     this.#isDue = false
     const statuses: BeatStatus[] = []
     for (const channel of this.#pendingStatuses) {
@@ -120,6 +120,7 @@ export class Heartbeat {
       this.#pendingStatuses.delete(channel)
       statuses.push({ n: channel.n, status: channel.group.status ?? new Uint8Array(0) })
     }
+    this.#hasNewChannel &&= this.#pendingStatuses.size > 0
     this.#context.metrics.heartbeats.add()
     return { type: 'beat', ...this.#timer.detector.next(this.#context.clock.monotonic()), statuses }
   }

@@ -65,9 +65,8 @@ export class CallLevels {
     this.#hasWarned = true
   }
 
-  unsupported({ commands, level }: AnyCall): MosaikError {
-    const option = level === 1 ? '' : '. The option compatibleWith makes a member count as older'
-    const message = `the member ${this.older} runs an older release of Mosaik that cannot apply this write, so nothing was sent; upgrade or stop that member${option}`
+  unsupported({ commands }: AnyCall): MosaikError {
+    const message = `the member ${this.older} runs an older release of Mosaik that cannot apply this write, so nothing was sent; upgrade or stop that member. The option compatibleWith makes a member count as older`
     return new MosaikError('ERR_UNSUPPORTED', message, { commands })
   }
 }

@@ -237,7 +237,7 @@ export class PendingProposals {
     if (this.#waiting.length > 0) this.#flushSoon()
   }
 
-  /** Called when the leader has refused `level`. Parks the calls that the member `older` prevents, or at level 1 rejects them. */
+  /** Called when the leader has refused `level`. Parks the calls that the member `older` prevents. */
   unsupported(level: number, older: PeerId | undefined): void {
     // While writes from another lineage are being merged, the refusal concerns those writes, and all calls wait.
     if (this.#context.isHandingOver) return
@@ -249,7 +249,6 @@ export class PendingProposals {
       if (awaited?.cause !== 'write' || awaited.level < level) continue
       this.#forget(call.data.number)
       if (call.sent) this.#reject(call, unknown('its Raft log (lineage) has ended', call))
-      else if (awaited.level === 1) this.#reject(call, this.#levels.unsupported(call))
       else this.#levels.park(call, awaited.level)
     }
     this.#waiting.clear()

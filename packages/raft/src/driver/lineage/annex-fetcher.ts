@@ -1,5 +1,4 @@
 import type { PeerId } from '@mosaik/core'
-import { annexSources } from '../../logic/lineage/stamps.ts'
 import { AnnexReceiver, type ReceivedAnnex } from '../../wire/annex.ts'
 import type { DriverContext } from '../context.ts'
 import { type SnapshotFetchOptions, SnapshotFetcher } from '../snapshot/fetcher.ts'
@@ -10,11 +9,6 @@ import { SnapshotInstaller } from '../snapshot/installer.ts'
  * another.
  */
 const MAX_SOURCES = 8
-/**
- * Interval between checks of whether every peer has announced its protocol version, ms. The fetcher needs those
- * versions before it can choose a member to ask.
- */
-const ANNOUNCEMENT_MS = 50
 
 export interface AnnexRequest extends Pick<SnapshotFetchOptions, 'meta' | 'onVerified'> {
   /** Returns the members that may have the snapshot. */
@@ -69,14 +63,12 @@ export class AnnexFetcher {
   }
 
   #tryNext(): void {
-    const { env, state } = this.#context
+    const { state } = this.#context
     const { peers, onDone, onGivenUp } = this.#request
-    const all = peers()
-    const sources = state === undefined ? [] : annexSources(state, all)
-    if (sources === undefined) return void (this.#cancel = env.clock.after(ANNOUNCEMENT_MS, () => this.#tryNext()))
-    const peer = sources.find((each) => !this.#tried.has(each))
+    const untried = peers().filter((each) => !this.#tried.has(each))
+    const peer = untried.find((each) => each === state?.leader) ?? untried[0]
     if (peer !== undefined && this.#tried.size < MAX_SOURCES) this.#ask(peer)
-    else if (this.#isAbsent || all.length > sources.length) onDone(undefined)
+    else if (this.#isAbsent) onDone(undefined)
     else onGivenUp()
   }
 

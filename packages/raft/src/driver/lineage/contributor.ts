@@ -1,5 +1,4 @@
 import { MosaikError, type PeerId } from '@mosaik/core'
-import { applyPositionOf } from '../../logic/apply-position.ts'
 import type { PieceData } from '../../logic/entry.ts'
 import { knowsOlderMember } from '../../logic/upgrade.ts'
 import { containmentTestOf } from '../../logic/lineage/unmerged.ts'
@@ -214,7 +213,8 @@ export class Contributor {
     const { env } = this.#context
     const merger = this.#merger
     const isDone = (): boolean => merger.isMerged(contribution.id)
-    await this.#catchUp(signal)
+    // Only a member that has caught up can tell what its lineage lacks.
+    await this.#until(() => this.#context.readiness.phase !== 'behind' && merger.hasStamps, signal)
     if (!isDone() && !this.#isInLog(contribution) && (await env.background.run(merger.isChangedBy(contribution), signal))) {
       env.logger.info(
         'this member is sending its state from an earlier Raft log (lineage %s) to be merged into the current one',
@@ -240,24 +240,6 @@ export class Contributor {
     const state = this.#context.state
     if (lastWrite === undefined || state === undefined || lastWrite.number > state.applied) return false
     return containmentTestOf({ line: state.log.binding.line, terms: state.log.termsUpTo(state.applied) })(lastWrite)
-  }
-
-  /**
-   * Waits until this member has caught up with its new lineage. That requires two things:
-   * - The member has applied all log entries that existed when it joined.
-   * - Its state has stamps (the write ids that merges need).
-   *
-   * Catching up before sending the state from a former lineage may save work. The new lineage's log may already include
-   * all writes of that state, and then nothing has to be sent.
-   */
-  async #catchUp(signal: AbortSignal): Promise<void> {
-    let target = Number.POSITIVE_INFINITY
-    await this.#until((s) => {
-      const { isCurrent, reached } = applyPositionOf(s)
-      if (s.leader === undefined || !isCurrent) return false
-      target = Math.min(target, reached)
-      return s.applied >= target && this.#merger.hasStamps
-    }, signal)
   }
 
   /**
@@ -348,7 +330,11 @@ export class Contributor {
     const due = window.pieces.slice(window.sent, this.#isProbing ? 1 : undefined)
     if (due.length === 0) return
     const isFirst = window.sent === 0
-    if (isFirst) [this.#isLost, this.#term, this.#progressAt] = [false, term, this.#now]
+    if (isFirst) {
+      this.#isLost = false
+      this.#term = term
+      this.#progressAt = this.#now
+    }
     window.sent += due.length
     this.#context.incarnation?.runner.propose(due.map((data, i) => ({ id: 0, data, ...(isFirst && i === 0 && { again: true }) })))
   }

@@ -1,16 +1,15 @@
-import { CloseReasons, deriveId, MosaikError, type PeerId } from '@mosaik/core'
+import { CloseReasons, deriveId, MosaikError } from '@mosaik/core'
 import { applyPositionOf } from '../../logic/apply-position.ts'
 import type { Effect } from '../../logic/effects.ts'
 import type { Entry } from '../../logic/entry.ts'
 import type { StampRange } from '../../logic/lineage/coverage.ts'
 import type { Lineage, LogOutline } from '../../logic/lineage/lineage.ts'
+import { expectsJoiners } from '../../logic/lineage/readiness.ts'
 import { needsRecovery } from '../../logic/lineage/recovery-timing.ts'
-import { hasOlderVoter } from '../../logic/lineage/stamps.ts'
 import { type BatchName, containmentTestOf, lastWriteOf, type UnmergedCommands, unmergedCommandsOf } from '../../logic/lineage/unmerged.ts'
-import { isOfLiveLineage, isOfOtherLineage } from '../../logic/membership/reachability.ts'
+import { isOfLiveLineage } from '../../logic/membership/reachability.ts'
 import type { State } from '../../logic/state.ts'
 import type { LineageId } from '../../logic/types.ts'
-import { MERGE_VERSION } from '../../logic/versions.ts'
 import type { LogEntry } from '../../storage/types.ts'
 import type { GroupEvent } from '../../types.ts'
 import type { Contribution } from '../../wire/annex.ts'
@@ -101,21 +100,10 @@ export class LineageMigration {
   readonly #handedOver: string[] = []
   #isMoving = false
   /**
-   * The members of other lineages that are expected to join this one, each with the time at which it was last seen.
-   * Used only on a leader. A member disconnects briefly while it changes lineage, and this map lets the leader keep
-   * track of it meanwhile.
-   */
-  readonly #expected = new Map<PeerId, number>()
-  /**
    * The lineages that this member has left, oldest first. Each holds writes that the member has yet to add to its
    * current lineage.
    */
   readonly #formerLineages: FormerLineage[] = []
-  /**
-   * The log index up to which this member must apply entries to catch up with the lineage that it has moved to. Before
-   * it gets there, it cannot tell which writes from its former lineage are missing in the new one.
-   */
-  #caughtUpAt: { readonly incarnation: Incarnation; readonly index: number } | undefined
 
   constructor(context: MigrationContext) {
     this.#context = context
@@ -148,31 +136,12 @@ export class LineageMigration {
     const { contributor, resubmission } = this.#context
     if (contributor.pending.length > 0) return 'the state that this member had in another lineage has not been merged'
     if (resubmission.size > 0) return `${resubmission.size} batches of commands from an ended lineage have not been applied`
-    const state = this.#context.state as State | undefined
-    const isForked = state?.peers
-      .values()
-      .some((peer) => isOfLiveLineage(state, peer) && !state.merge.postponed.has(peer.introduction?.lineage as LineageId))
-    const isUnderWay = this.#isMoving || this.#formerLineages.length > 0 || (isForked === true && state?.lineage !== undefined)
+    const { state, readiness } = this.#context
+    const isForked = state?.lineage !== undefined && state.peers.values().some((peer) => isOfLiveLineage(state, peer))
+    const isUnderWay = this.#isMoving || this.#formerLineages.length > 0 || isForked
     if (isUnderWay) return "the merge of this member's lineage with another lineage has not finished"
-    this.#noteExpected()
-    return this.#expected.size > 0 ? "members of another lineage have not fetched this lineage's state yet" : undefined
-  }
-
-  #noteExpected(): void {
-    const { clock, settings } = this.#context.env
-    const state = this.#context.state as State | undefined
-    if (state?.leading === undefined) return this.#expected.clear()
-    for (const [peerId, peer] of state.peers) {
-      const lineage = peer.introduction?.lineage
-      const mayJoin =
-        isOfOtherLineage(state, peer) &&
-        peer.version >= MERGE_VERSION &&
-        !peer.isLeaving &&
-        !state.merge.postponed.has(lineage as LineageId)
-      if (mayJoin) this.#expected.set(peerId, clock.monotonic())
-      else if (peer.introduction !== undefined) this.#expected.delete(peerId)
-    }
-    for (const [peerId, at] of this.#expected) if (clock.monotonic() - at >= settings.timing.electionTimeout) this.#expected.delete(peerId)
+    const isAwaited = state !== undefined && expectsJoiners(readiness, state)
+    return isAwaited ? "members of another lineage have not fetched this lineage's state yet" : undefined
   }
 
   begin(successor: Successor): void {
@@ -203,7 +172,7 @@ export class LineageMigration {
     const { line } = state.log.binding
     if (line.length === 0 || state.lineage === undefined) return
     const entries = await this.#held(state, isSound ? state.log.lastIndex : state.commit)
-    const mergesStates = isSound && applier.merger.mergesStates && !hasOlderVoter(state, state.lineage.id)
+    const mergesStates = isSound && applier.merger.mergesStates
     const contribution = mergesStates ? await this.#capture(state, state.lineage.id, undefined) : undefined
     const unreported = { former: env.host.state(), directory: undefined }
     this.#keep({ line, entries, coverage: applier.merger.coverage.ranges(), contribution, unreported })
@@ -224,21 +193,14 @@ export class LineageMigration {
    * which writes are missing.
    */
   tick(): void {
-    this.#noteExpected()
-    const incarnation = this.#context.incarnation
-    if ((!this.#mustResume && this.#formerLineages.length === 0) || incarnation === undefined) return
-    const { state } = incarnation.core
-    const { isCurrent, reached } = applyPositionOf(state)
-    if (state.leader === undefined || !isCurrent) return
-    if (this.#caughtUpAt?.incarnation !== incarnation || this.#caughtUpAt.index > reached)
-      this.#caughtUpAt = { incarnation, index: reached }
-    if (state.applied < this.#caughtUpAt.index) return
+    const { state, readiness } = this.#context
+    if (!this.#mustResume && this.#formerLineages.length === 0) return
+    if (state === undefined || readiness.phase === 'behind' || !applyPositionOf(state).isCurrent) return
     const by: LogOutline = { line: state.log.binding.line, terms: state.log.termsUpTo(state.log.lastIndex) }
     if (this.#mustResume) this.#done(this.#resume(by).finally(() => (this.#hasStoredLineages &&= this.#mustResume)))
     this.#mustResume = false
-    const formerLineages = this.#context.contributor.pending.length === 0 ? this.#formerLineages.shift() : undefined
-    if (formerLineages !== undefined) this.#handOver(formerLineages, by, state)
-    if (this.#formerLineages.length === 0) this.#caughtUpAt = undefined
+    const former = this.#context.contributor.pending.length === 0 ? this.#formerLineages.shift() : undefined
+    if (former !== undefined) this.#handOver(former, by)
   }
 
   /** Records in the store that the writes of these ended lineages have been brought into the current lineage. */
@@ -254,9 +216,9 @@ export class LineageMigration {
     return this.#context.ended !== undefined
   }
 
-  #keep(formerLineages: FormerLineage): void {
+  #keep(former: FormerLineage): void {
     const { logger } = this.#context.env
-    if (this.#formerLineages.push(formerLineages) <= MAX_NAMED) return
+    if (this.#formerLineages.push(former) <= MAX_NAMED) return
     const lineage = this.#formerLineages.shift()?.line.at(-1)?.id
     logger.warn(
       'this member has left more than %d Raft logs (lineages) of the group without reaching a leader; its unmerged writes from the oldest, lineage %s, are discarded',
@@ -265,9 +227,10 @@ export class LineageMigration {
     )
   }
 
-  #handOver({ line, entries, coverage, contribution, unreported }: FormerLineage, by: LogOutline, state: State): void {
+  #handOver({ line, entries, coverage, contribution, unreported }: FormerLineage, by: LogOutline): void {
     const { env, view, applier, resubmission, contributor } = this.#context
-    const [lineage, heir] = [line.at(-1)?.id, by.line.at(-1)?.id]
+    const lineage = line.at(-1)?.id
+    const heir = by.line.at(-1)?.id
     if (lineage === undefined || heir === undefined) return
     const all = unmergedCommandsOf(line, by, entries)
     // Check whether merging this member's old state (from its former lineage) into the current state would duplicate a
@@ -283,7 +246,7 @@ export class LineageMigration {
     const covered = typeof contribution === 'object' ? entries.findLast(isCovered) : undefined
     const legacy = this.#uncovered(all, covered?.index)
     const isMissing = !all.isComplete || all.entries.length > 0
-    if (typeof contribution === 'object' && isMissing && covered === undefined && !hasOlderVoter(state, heir)) {
+    if (typeof contribution === 'object' && isMissing && covered === undefined) {
       contributor.hold([contribution])
       contributor.start()
     } else if (contribution !== 'pending' && env.settings.resubmit) {
@@ -316,7 +279,10 @@ export class LineageMigration {
         // Stop if the member has moved to another lineage while the store was being read, and start over on a later
         // tick. A move shows as a new `incarnation`. After a move, `by` is outdated: it should summarize the current
         // lineage's log, but describes the lineage that the member has just left.
-        if (this.#context.incarnation !== incarnation) return void (this.#mustResume = true)
+        if (this.#context.incarnation !== incarnation) {
+          this.#mustResume = true
+          return
+        }
         const founded = left.flatMap(({ data }) => (data.kind === 'founding' ? [{ ...data, id: data.lineage }] : []))
         const own = founded.length > 0 ? founded : [{ id: name as Lineage['id'] }]
         const { proposals, isComplete } = this.#uncovered(unmergedCommandsOf(own, by, left))
@@ -336,7 +302,8 @@ export class LineageMigration {
   async #move(incarnation: Incarnation, { by: descent, snapshot }: Successor, installer: SnapshotInstaller): Promise<void> {
     const { env, view, calls, applier, resubmission, snapshots } = this.#context
     const { state } = incarnation.core
-    const [own, by] = [state.lineage, descent.line.at(-1)]
+    const own = state.lineage
+    const by = descent.line.at(-1)
     if (own === undefined || by === undefined || this.#context.incarnation !== incarnation || this.#hasEnded()) return
     // Cancel the move to the other lineage (`by`) if it became unnecessary while that lineage's snapshot was being
     // fetched. There are three such cases:
@@ -346,12 +313,11 @@ export class LineageMigration {
     if (state.closing !== undefined || own.id === by.id || (state.ended === undefined && !needsRecovery(state)))
       return incarnation.runner.submit({ type: 'successor-failed' })
     this.#isMoving = true
-    const mergesStates = applier.merger.mergesStates && !hasOlderVoter(state, by.id)
     await this.#context.stopIncarnation({ ...CloseReasons.GracefulShutdown, detail: `the member is moving to lineage ${by.id}` })
     const held = await this.#held(state, state.ended?.last ?? state.log.lastIndex)
     const { line } = state.log.binding
     const all = unmergedCommandsOf(line, descent, held)
-    const contribution = mergesStates ? await this.#capture(state, own.id, lastWriteOf(line, held)) : undefined
+    const contribution = applier.merger.mergesStates ? await this.#capture(state, own.id, lastWriteOf(line, held)) : undefined
     const former = all.isComplete ? undefined : env.host.state()
     const coverage = applier.merger.coverage.ranges()
     await snapshots.reset()

@@ -3,8 +3,6 @@ import { type CommandsData, sizeOf } from '../../logic/entry.ts'
 import type { StampRange } from '../../logic/lineage/coverage.ts'
 import { MAX_AWAITED } from '../../logic/lineage/unmerged.ts'
 import type { Proposal } from '../../logic/messages.ts'
-import type { State } from '../../logic/state.ts'
-import { MERGE_VERSION, noVoterLacks } from '../../logic/versions.ts'
 import type { Applier } from '../applier.ts'
 import type { DriverContext } from '../context.ts'
 
@@ -45,8 +43,7 @@ export class Resubmission {
    */
   readonly #awaited = new Map<string, CommandsData>()
   #triedAt: number | undefined
-  /** Monotonic time at which the current leader became known. Undefined without a leader. */
-  #leaderSince: number | undefined
+  #hasLeader = false
   #onDone: (() => void)[] = []
   /**
    * This member's wait for other members to resubmit older commands of the ended lineage. Undefined if it is not
@@ -116,7 +113,7 @@ export class Resubmission {
   }
 
   leaderChanged(hasLeader: boolean): void {
-    this.#leaderSince = hasLeader ? this.#context.env.clock.monotonic() : undefined
+    this.#hasLeader = hasLeader
     this.#triedAt = undefined
     this.tick()
   }
@@ -159,15 +156,12 @@ export class Resubmission {
    * applied within `forwardTimeout`, proposes those again instead.
    */
   tick(): void {
-    if (this.#leaderSince === undefined || !this.isBusy) return
+    if (!this.#hasLeader || !this.isBusy) return
     const { env, state } = this.#context
     if (state === undefined || !applyPositionOf(state).isCurrent) return
     const now = env.clock.monotonic()
     if (this.#awaitsEarlier(now)) return
     if (this.size === 0) return this.#finish()
-    // After a new leader appears, wait up to `forwardTimeout` to learn the voters' protocol versions. Those versions
-    // determine the format of the resubmitted batches. Each voter announces its version with its first heartbeat.
-    if (now - this.#leaderSince < env.settings.forwardTimeout && !this.#votersKnowCallers()) return
     if (this.#triedAt !== undefined && now - this.#triedAt < env.settings.forwardTimeout) return
     if (this.#awaited.size === 0) this.#proposeNext()
     else this.#propose([...this.#awaited.values()])
@@ -203,15 +197,6 @@ export class Resubmission {
     return false
   }
 
-  /**
-   * Whether all voters understand the `caller` field of a resubmitted batch of commands. That field holds the client
-   * session and the number under which the batch was first submitted.
-   */
-  #votersKnowCallers(): boolean {
-    const { state } = this.#context
-    return state !== undefined && noVoterLacks(state as State, MERGE_VERSION)
-  }
-
   #finish(): void {
     for (const done of this.#onDone.splice(0)) done()
   }
@@ -228,7 +213,7 @@ export class Resubmission {
     }
     this.#batches.splice(0, count)
     if (this.#awaited.size === 0) return this.#finish()
-    if (this.#leaderSince !== undefined) this.#propose([...this.#awaited.values()])
+    if (this.#hasLeader) this.#propose([...this.#awaited.values()])
   }
 
   #propose(given: readonly CommandsData[]): void {
@@ -248,13 +233,11 @@ export class Resubmission {
       const { kind, session, number, lowWater, caller } = batch
       batches.push({ kind, session, number, lowWater, payloads: older.payloads, ...(caller !== undefined && { caller }) })
     }
-    const isKnown = this.#votersKnowCallers()
     this.#triedAt = this.#context.env.clock.monotonic()
     const begun = new Set<string>()
     const proposals: Proposal[] = []
-    for (const batch of batches) {
-      const { kind, session, number, lowWater, payloads } = batch
-      const data: CommandsData = isKnown ? batch : { kind, session, number, lowWater, payloads }
+    for (const data of batches) {
+      const { session } = data
       const first = begun.has(session) ? {} : ({ again: true } as const)
       if (!begun.has(session)) proposals.push({ id: 0, data: { kind: 'session-open', session }, ...first })
       begun.add(session)

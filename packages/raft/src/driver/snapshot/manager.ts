@@ -15,7 +15,7 @@ import {
 import { Chunker, sectionOf, Unchunker } from '../../wire/chunks.ts'
 import { toCanonical } from '../../wire/shape.ts'
 import { decodeSnapshotFrame } from '../../wire/snapshot-frames.ts'
-import type { Applier, ApplyOptions } from '../applier.ts'
+import type { Applier } from '../applier.ts'
 import type { DriverContext } from '../context.ts'
 import { AnnexFetcher, type AnnexRequest } from '../lineage/annex-fetcher.ts'
 import type { Contributor } from '../lineage/contributor.ts'
@@ -46,16 +46,6 @@ interface SnapshotContext extends DriverContext {
 interface Snapshot {
   readonly state: ChunkedState
   readonly annex: AnnexView | undefined
-}
-
-/**
- * A copy of the newest snapshot's state, with stamps added. A stamp records which write stored a value, and the states
- * of two lineages cannot be merged without stamps. A member whose state has no stamps fetches them from another member,
- * and then builds this copy.
- */
-export interface RebuiltState {
-  readonly meta: SnapshotMeta
-  readonly installer: SnapshotInstaller
 }
 
 export interface FetchListener {
@@ -111,11 +101,9 @@ export class SnapshotManager {
   readonly #context: SnapshotContext
   readonly #sender: SnapshotSender
   readonly #held = new Map<Index, Snapshot>()
-  /** The newest snapshot that this member offers to other members. */
-  #newest: { readonly meta: SnapshotMeta; readonly state: ChunkedState } | undefined
   #aborter = new AbortController()
   #fetch: SnapshotFetcher | undefined
-  #annexFetch: { readonly root: string; readonly fetcher: AnnexFetcher; readonly onStopped: () => void } | undefined
+  #annexFetch: { readonly root: string; readonly fetcher: AnnexFetcher } | undefined
   /**
    * The latest request to fetch a snapshot. A new request cancels the previous fetch, and this field tells whom to
    * notify of that.
@@ -143,9 +131,9 @@ export class SnapshotManager {
     return state === undefined ? [] : snapshotSources(state)
   }
 
-  #newInstaller(annex: ReceivedAnnex | undefined, options?: ApplyOptions): SnapshotInstaller {
+  #newInstaller(annex: ReceivedAnnex | undefined): SnapshotInstaller {
     const { applier, env } = this.#context
-    return new SnapshotInstaller(applier.receiver(annex, options), env.settings.sync.fetchBatchSize)
+    return new SnapshotInstaller(applier.receiver(annex), env.settings.sync.fetchBatchSize)
   }
 
   /**
@@ -191,7 +179,8 @@ export class SnapshotManager {
    */
   async installStored(meta: SnapshotMeta): Promise<Contribution[]> {
     const { store, background } = this.#context.env
-    const [annex, unchunker] = [new AnnexReceiver(), new Unchunker()]
+    const annex = new AnnexReceiver()
+    const unchunker = new Unchunker()
     let installer: SnapshotInstaller | undefined
     const begin = (): SnapshotInstaller => (installer ??= this.#newInstaller(annex.annex()))
     try {
@@ -259,7 +248,8 @@ export class SnapshotManager {
    * and that still have to be merged. Throws `ERR_STORAGE`.
    */
   async storedContributions(): Promise<Contribution[]> {
-    const [annex, unchunker] = [new AnnexReceiver(), new Unchunker()]
+    const annex = new AnnexReceiver()
+    const unchunker = new Unchunker()
     try {
       for await (const chunk of this.#context.env.store.readSnapshot()) {
         const { section, items } = unchunker.read(chunk)
@@ -269,39 +259,6 @@ export class SnapshotManager {
     } catch (cause) {
       throw unreadable('unfinished merge', cause)
     }
-  }
-
-  /**
-   * Rebuilds the state of the newest snapshot with stamps added, for a member whose own state has none. A stamp tells
-   * which write stored an entry, and is needed to merge lineages.
-   *
-   * The stamps are fetched from another member's annex, the extra data that it has saved with the same snapshot.
-   * Returns undefined if no member can provide them now.
-   */
-  async rebuildWithAnnex(): Promise<RebuiltState | undefined> {
-    const { background } = this.#context.env
-    if (this.#newest === undefined || this.#fetch !== undefined || this.#annexFetch !== undefined) return undefined
-    const { meta, state } = this.#newest
-    this.#requested = undefined
-    const { promise, resolve } = Promise.withResolvers<ReceivedAnnex | undefined>()
-    const giveUp = (): void => resolve(undefined)
-    this.#fetchAnnex(meta, { peers: this.#peers, onDone: resolve, onGivenUp: giveUp }, giveUp)
-    const annex = await promise
-    if (annex?.stamps === undefined) return undefined
-    const installer = this.#newInstaller(annex, { isQuiet: true })
-    for await (const chunk of state.chunks(background)) installer.add(chunk)
-    return { meta, installer }
-  }
-
-  /**
-   * Installs the state that `rebuildWithAnnex` has prepared: the newest snapshot's state, plus the write ids that
-   * merges need. The state machine's state is replaced synchronously. The returned promise resolves when the new state
-   * has been stored.
-   */
-  adopt({ meta, installer }: RebuiltState): Promise<void> {
-    const snapshot = { state: installer.commit(), annex: this.#context.applier.merger.view() }
-    this.#offer(meta, snapshot)
-    return this.#save(meta, snapshot)
   }
 
   /**
@@ -327,7 +284,7 @@ export class SnapshotManager {
     this.#fetchAnnex(meta, { ...listener, onDone })
   }
 
-  #fetchAnnex(meta: SnapshotMeta, listener: Pick<AnnexRequest, 'peers' | 'onDone' | 'onGivenUp'>, onStopped = (): void => {}): void {
+  #fetchAnnex(meta: SnapshotMeta, listener: Pick<AnnexRequest, 'peers' | 'onDone' | 'onGivenUp'>): void {
     const fetcher = new AnnexFetcher(this.#context, {
       meta,
       peers: listener.peers,
@@ -341,13 +298,12 @@ export class SnapshotManager {
         listener.onGivenUp()
       },
     })
-    this.#annexFetch = { root: meta.root, fetcher, onStopped }
+    this.#annexFetch = { root: meta.root, fetcher }
   }
 
   #stopFetching(): void {
     this.#fetch?.stop()
     this.#annexFetch?.fetcher.stop()
-    this.#annexFetch?.onStopped()
     this.#fetch = undefined
     this.#annexFetch = undefined
   }
@@ -416,7 +372,6 @@ export class SnapshotManager {
     this.#aborter.abort(new MosaikError('ERR_CLOSED', 'work on snapshots was cancelled because this member has stopped or is being reset'))
     this.#stopFetching()
     this.#partial = undefined
-    this.#newest = undefined
     this.#requested = undefined
     this.#held.clear()
     this.#sender.close()
@@ -453,7 +408,6 @@ export class SnapshotManager {
   #offer(meta: SnapshotMeta, { state, annex }: Snapshot): void {
     const { settings, background } = this.#context.env
     let held: Promise<ChunkedState> | undefined
-    this.#newest = { meta, state }
     this.#sender.offer(
       meta.index,
       state,

@@ -1,5 +1,6 @@
 import { shortId } from '@mosaik/core'
 import { majorityOf, type Voter } from '../../logic/configuration.ts'
+import { explainRefusal } from '../../logic/level.ts'
 import { voterWaitDeadline } from '../../logic/lineage/recovery-timing.ts'
 import { isOfOtherLineage, isGoneForGood, missingVoters, reachesEnoughMembers, reachesQuorum } from '../../logic/membership/reachability.ts'
 import { standingOf, type State } from '../../logic/state.ts'
@@ -15,6 +16,8 @@ export function explainUnavailable(state: Readonly<State> | undefined, leaderles
   if (state === undefined) return 'the group has not started on this node'
   const s = state as State
   if (s.halted !== undefined) return `this member has stopped: ${s.halted}`
+  const refusal = s.leader === undefined ? explainRefusal(s.refused) : undefined
+  if (refusal !== undefined) return refusal
   if (s.lineage === undefined) return explainBootstrap(s)
   const { configuration } = s.log
   if (s.installing !== undefined) return `this member is fetching a snapshot up to index ${s.installing.index}`

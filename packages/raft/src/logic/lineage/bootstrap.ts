@@ -53,11 +53,11 @@ function hasJustJoined(s: State): boolean {
 }
 
 /**
- * Whether this member must wait before it creates a lineage (a history of the group), either by bootstrap or by
- * recovery. It waits if it has only just joined and some other node has not responded yet. That node may already have a
- * lineage.
+ * Whether this member must wait before it bootstraps or recovers, because another node may already have a lineage. That
+ * is a refused member, or a node that has not responded since this member joined.
  */
 export function awaitsContact(s: State): boolean {
+  if (s.refused.size > 0 && !s.recovery.isForced) return true
   return hasJustJoined(s) && (s.bootstrap.isContactPending || [...s.peers.values()].some((peer) => peer.introduction === undefined))
 }
 

@@ -53,16 +53,11 @@ export interface LineageSummary {
   readonly commands: number
   /** Whether a majority of the voters keeps its log on disk. */
   readonly durable: boolean
-  /**
-   * The ways in which this lineage can pass on its writes if another lineage absorbs it. There are two possible ways:
-   * sending its whole state for merging, and resubmitting the commands in its log.
-   *
-   * Undefined if the sender's protocol version is below 3.
-   */
-  readonly handover?: Handover
-  /** Whether every voter knows the `upgrade` entry. Older releases omit the field. */
+  /** How this lineage can pass on its writes if it is absorbed: as a whole state, or as the commands in its log. */
+  readonly handover: Handover
+  /** Always true. Release 0.5 postpones a merge without it. */
   readonly canUpgrade?: boolean
-  /** Highest level that the lineage has or that its voters allow. Releases up to 0.5 omit the field. */
+  /** Highest level that the lineage has or that its voters allow. Default 1. */
   readonly maxLevel?: number
 }
 

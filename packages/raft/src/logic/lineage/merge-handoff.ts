@@ -5,7 +5,6 @@ import type { Peer } from '../peer.ts'
 import type { SnapshotMeta } from '../snapshot-meta.ts'
 import type { State } from '../state.ts'
 import type { Index, LineageId } from '../types.ts'
-import { MERGE_VERSION } from '../versions.ts'
 import { onRejoinOffer } from './rejoin.ts'
 
 /**
@@ -105,7 +104,7 @@ export function ensureSnapshot(s: State): void {
   const { leading, merge } = s
   if (s.snapshot !== undefined || s.log.yieldIndex !== undefined || s.now - merge.markedAt < s.options.timing.electionTimeout) return
   if (leading === undefined) {
-    if (s.leader === undefined || (s.peers.get(s.leader)?.version ?? 0) < MERGE_VERSION) return
+    if (s.leader === undefined || !s.peers.has(s.leader)) return
     merge.markedAt = s.now
     return s.out.send(s.leader, { type: 'state-request' }, 'nothing')
   }

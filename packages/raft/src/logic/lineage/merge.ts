@@ -5,11 +5,11 @@ import type { MergeMessage, SightingMessage, Stance } from '../messages.ts'
 import type { Peer } from '../peer.ts'
 import type { State } from '../state.ts'
 import type { Index, LineageId } from '../types.ts'
-import { everyVoterKnows, MERGE_VERSION, STAMPS_VERSION } from '../versions.ts'
 import type { LineageSummary } from './lineage.ts'
 import { endLineage, ensureSnapshot } from './merge-handoff.ts'
+import { lacksStamps } from './stamps.ts'
 import { MAX_KNOWN_LINEAGES } from './state.ts'
-import { awaitsUpgrade, outranks, prevails } from './precedence.ts'
+import { outranks, prevails } from './precedence.ts'
 import { lineageSummaryOf } from './summary.ts'
 
 // This file implements the protocol that merges two lineages:
@@ -44,11 +44,6 @@ const FORGET_PERIODS = 4
 const MIN_OFFER_PERIODS = 4
 const OFFER_SPREAD_PERIODS = 8
 const RELEASE_PERIODS = 3
-/**
- * How long a leader waits for the state of a lineage that it has absorbed, in units of half an election timeout. The
- * members of the absorbed lineage send that state, so that it can be merged into the leader's.
- */
-const STATE_WAIT_PERIODS = 30
 
 /**
  * Returns the merge period in ms, the unit of time for merging lineages. While another lineage does not respond, the
@@ -75,7 +70,6 @@ export function tickMerge(s: State): void {
   const period = periodOf(s)
   if (s.now - merge.sentAt < period || s.lineage === undefined) return
   for (const [other, { at }] of merge.heard) if (s.now - at > FORGET_PERIODS * period) merge.heard.delete(other)
-  for (const other of merge.postponed) if (!merge.heard.has(other)) merge.postponed.delete(other)
   for (const other of merge.older) if (!merge.heard.has(other)) merge.older.delete(other)
   const others = bondedLineages(s)
   if (s.leading === undefined) return reportSightings(s, others)
@@ -92,29 +86,23 @@ function beginRound({ merge, prng }: State): void {
   merge.round = 1 + Math.floor(prng.float() * (Number.MAX_SAFE_INTEGER - 1))
 }
 
-/**
- * Starts merge negotiations with a peer's lineage at once. Called when this leader learns that the peer belongs to
- * another lineage and supports merging.
- */
+/** Starts to negotiate at once when this leader learns that a peer belongs to another lineage. */
 export function greetLineage(s: State, peerId: PeerId): void {
-  const peer = s.peers.get(peerId)
-  const other = peer?.introduction?.lineage
-  if (peer === undefined || other === undefined || other === s.lineage?.id || peer.version < MERGE_VERSION || s.leading === undefined)
-    return
-  sendMerge(s, other)
+  const other = s.peers.get(peerId)?.introduction?.lineage
+  if (other !== undefined && other !== s.lineage?.id) sendMerge(s, other)
 }
 
 function bondedLineages(s: State): Set<LineageId> {
   const others = new Set<LineageId>()
-  for (const { introduction, version } of s.peers.values()) {
+  for (const { introduction } of s.peers.values()) {
     const other = introduction?.lineage
-    if (other !== undefined && other !== s.lineage?.id && version >= MERGE_VERSION) others.add(other)
+    if (other !== undefined && other !== s.lineage?.id) others.add(other)
   }
   return others
 }
 
 function reportSightings(s: State, others: ReadonlySet<LineageId>): void {
-  if (others.size === 0 || s.leader === undefined || (s.peers.get(s.leader)?.version ?? 0) < MERGE_VERSION) return
+  if (others.size === 0 || s.leader === undefined || !s.peers.has(s.leader)) return
   s.merge.sentAt = s.now
   for (const other of others) s.out.send(s.leader, { type: 'sighting', other }, 'nothing')
 }
@@ -151,8 +139,8 @@ function sendMerge(s: State, other: LineageId): void {
  */
 function claimTowards(s: State, id: LineageId, other: LineageId): LineageSummary {
   const own = lineageSummaryOf(s, id)
-  if (!s.merge.older.has(other) || s.holdings?.canLower !== true || own.handover === undefined) return own
-  return { ...own, ancestors: [other], took: [], commands: 0, handover: { ...own.handover, forks: [0] } }
+  if (!s.merge.older.has(other)) return own
+  return { ...own, ancestors: [other], took: [], commands: 0, durable: false, handover: { ...own.handover, forks: [0] } }
 }
 
 /**
@@ -164,54 +152,15 @@ function stanceTowards(s: State, other: LineageId): Stance | undefined {
   if (s.ended !== undefined) return s.ended.to === other ? 'yields' : undefined
   if (s.log.yieldIndex !== undefined || !canMerge(s)) return undefined
   const { binding } = s.log
-  if (s.merge.postponed.has(other)) return 'busy'
   if (binding.bound === undefined) return 'free'
   return binding.bound === other && binding.index <= s.commit && !hasOfferExpired(s) ? 'takes' : 'busy'
 }
 
-/**
- * Whether this leader may decide to merge its lineage with another one. The leader must be able to commit, and every
- * voter must run a version that understands the log entries of a merge.
- */
+/** Whether this leader can commit a merge now. It waits for stamps, without which commands would be resubmitted. */
 function canMerge(s: State): boolean {
   return (
-    s.leading !== undefined &&
-    s.commit >= s.leading.start &&
-    s.leading.transfer === undefined &&
-    s.closing === undefined &&
-    everyVoterKnows(s, MERGE_VERSION) &&
-    !awaitsStamps(s)
+    s.leading !== undefined && s.commit >= s.leading.start && s.leading.transfer === undefined && s.closing === undefined && !lacksStamps(s)
   )
-}
-
-/**
- * Whether this leader must delay a merge of lineages because its state has no stamps yet. A stamp records which command
- * wrote a value. Always false if the state machine cannot merge states.
- *
- * The leader waits because stamps allow the states of the two lineages to be merged directly. Without them, the
- * absorbed lineage's commands must be proposed again in the surviving lineage.
- */
-function awaitsStamps(s: State): boolean {
-  return s.holdings?.mergesStates === true && !s.holdings.hasStamps && everyVoterKnows(s, STAMPS_VERSION)
-}
-
-/**
- * Returns whether the merge with another lineage must wait until members are upgraded to a newer version. Emits the
- * `merge-postponed` effect when the wait begins.
- */
-function postpones(s: State, own: LineageSummary, other: LineageSummary): boolean {
-  const { postponed, older } = s.merge
-  const { level = 0, canLower = false } = s.holdings ?? {}
-  // A lineage with older voters could not take over the writes that follow this lineage's `upgrade` entry.
-  // From level 2 on, it is not absorbed either: a group may have that level unasked, and those voters would all stop.
-  const wouldStrand = older.has(other.id) && (prevails(own, other) ? level > 1 : !canLower)
-  if (!wouldStrand && !awaitsUpgrade(own, other)) {
-    postponed.delete(other.id)
-    return false
-  }
-  if (!postponed.has(other.id)) s.out.emit({ type: 'merge-postponed', other: other.id })
-  postponed.add(other.id)
-  return true
 }
 
 /**
@@ -219,7 +168,7 @@ function postpones(s: State, own: LineageSummary, other: LineageSummary): boolea
  * lineage's last message. Otherwise it picks a random member of that lineage to which this member is connected.
  */
 function routeTo(s: State, other: LineageId): PeerId | undefined {
-  const direct = [...s.peers.values()].filter(({ introduction, version }) => introduction?.lineage === other && version >= MERGE_VERSION)
+  const direct = [...s.peers.values()].filter(({ introduction }) => introduction?.lineage === other)
   const via = s.merge.heard.get(other)?.via
   if (via !== undefined && s.peers.has(via) && (direct.length === 0 || direct.some(({ id }) => id.peerId === via))) return via
   return direct[Math.floor(s.prng.float() * direct.length)]?.id.peerId
@@ -244,7 +193,7 @@ export function onMerge(s: State, peer: Peer, m: MergeMessage): void {
 }
 
 function relayMerge(s: State, to: PeerId | undefined, m: MergeMessage): void {
-  if (to === undefined || (s.peers.get(to)?.version ?? 0) < MERGE_VERSION) return
+  if (to === undefined || !s.peers.has(to)) return
   const { claim, stance, round, echo } = m
   s.out.send(to, { type: 'merge', to: m.to, claim, stance, round, echo, hops: m.hops + 1 }, 'nothing')
 }
@@ -252,23 +201,13 @@ function relayMerge(s: State, to: PeerId | undefined, m: MergeMessage): void {
 function respondToMerge(s: State, { claim, stance, echo }: MergeMessage): void {
   const { lineage, log, merge } = s
   const other = claim.id
-  if ((s.holdings?.level ?? 0) > (claim.maxLevel ?? Number(claim.canUpgrade === true))) merge.older.add(other)
+  if ((s.holdings?.level ?? 0) > (claim.maxLevel ?? 1)) merge.older.add(other)
   else merge.older.delete(other)
-  if (lineage !== undefined && stance !== 'yields' && canMerge(s) && postpones(s, claimTowards(s, lineage.id, other), claim)) return
   if (stance === 'busy') return // the other lineage cannot merge now; `tickMerge` asks it again later
   if (lineage === undefined || s.ended !== undefined || log.yieldIndex !== undefined || !canMerge(s)) return sendMerge(s, other)
   const { bound } = log.binding
   const own = claimTowards(s, lineage.id, other)
   if (bound === other) {
-    // If both lineages can merge whole states, the absorbed lineage will send its state to this one. Set the time until
-    // which this leader waits for that state.
-    //
-    // During the wait, the leader refuses commands that are resubmitted one by one from the absorbed lineage, because
-    // they must be applied after the state. Such commands come from observers (non-voting members) that still run
-    // protocol version 2. That version cannot merge states, so these observers halt later, at the first log entry that
-    // carries the state.
-    if (own.handover?.mergesStates === true && claim.handover?.mergesStates === true)
-      merge.expectsStateUntil = s.now + STATE_WAIT_PERIODS * periodOf(s)
     if (stance === 'yields') appendOwn(s, { kind: 'meet', other })
     // This lineage has promised to absorb the other one. Cancel that promise (`releaseBinding`) if the other lineage
     // should be the survivor instead. The survivor is chosen as follows:
@@ -309,7 +248,10 @@ function hasOfferExpired({ now, merge: { bound } }: State): boolean {
 function reviewBinding(s: State): void {
   const { merge, log } = s
   const { bound, index } = log.binding
-  if (bound === undefined || log.yieldIndex !== undefined) return void (merge.bound = undefined)
+  if (bound === undefined || log.yieldIndex !== undefined) {
+    merge.bound = undefined
+    return
+  }
   if (index > s.commit || !canMerge(s)) return
   const period = periodOf(s)
   merge.bound ??= { at: s.now, offerMs: period * (MIN_OFFER_PERIODS + s.prng.float() * OFFER_SPREAD_PERIODS) }

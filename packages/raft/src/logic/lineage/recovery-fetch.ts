@@ -6,10 +6,8 @@ import type { EntriesRequest, EntriesResponse } from '../messages.ts'
 import type { Peer } from '../peer.ts'
 import { becomeFollower, setTerm } from '../role.ts'
 import type { SnapshotMeta } from '../snapshot-meta.ts'
-import { offerableSnapshot } from '../snapshot.ts'
 import type { State } from '../state.ts'
 import type { Cursor } from '../types.ts'
-import { MERGE_VERSION } from '../versions.ts'
 
 // This file copies log entries between members while their lineage has no leader. That is needed when the lineage has
 // lost its majority, and one of the remaining members is to continue it as a new (child) lineage. That member first
@@ -39,9 +37,8 @@ export function onFetch(s: State, peer: Peer, { previous }: EntriesRequest): voi
   if (previous.index < log.base.index || common.term > previous.term) {
     // Entries would have to be sent from the point where the two logs still match, but this log has already been pruned
     // beyond that point. So offer the peer the snapshot instead of entries.
-    const snapshot = offerableSnapshot(s, peer)
-    if (snapshot !== undefined)
-      s.out.send(peerId, { type: 'snapshot-offer', snapshot, ...(peer.version >= MERGE_VERSION && { fetched: true }) })
+    const { snapshot } = s
+    if (snapshot !== undefined) s.out.send(peerId, { type: 'snapshot-offer', snapshot, fetched: true })
     return
   }
   if (common !== previous) return s.out.send(peerId, { type: 'fetched', previous: common, entries: [] })

@@ -7,7 +7,6 @@ import type { Peer } from '../peer.ts'
 import { becomeFollower } from '../role.ts'
 import { committedCursor, type State } from '../state.ts'
 import type { Cursor } from '../types.ts'
-import { MERGE_VERSION } from '../versions.ts'
 import { awaitsContact, newLineageId, createLineage } from './bootstrap.ts'
 import { followChild, abandonEmptyLineage } from './join.ts'
 import { abandonFetch, fetchFrom } from './recovery-fetch.ts'
@@ -97,9 +96,9 @@ export function recoverNow(s: State): void {
  */
 function forwardForcedRecovery(s: State): void {
   if (s.leader !== undefined) return
-  for (const { id, introduction, version } of s.peers.values()) {
+  for (const { id, introduction } of s.peers.values()) {
     const parent = introduction?.lineage
-    if (parent === undefined || introduction?.preference === 'observer' || version < MERGE_VERSION) continue
+    if (parent === undefined || introduction?.preference === 'observer') continue
     s.out.send(id.peerId, { type: 'founding', lineageToBe: newLineageId(s, parent), parent, last: s.log.last, forced: true })
   }
 }
@@ -141,10 +140,8 @@ function askSurvivors(s: State): void {
   const asked = [...s.peers.values()].filter((peer) => peer.introduction?.lineage === parent).map((peer) => peer.id.peerId)
   const lineageToBe = newLineageId(s, `${parent} ${s.log.lastTerm} ${s.log.lastIndex}`)
   s.recovery.ask = { lineageToBe, at: s.now, asked, answers: new Map() }
-  for (const peerId of asked) {
-    const forced = s.recovery.isForced && (s.peers.get(peerId)?.version ?? 0) >= MERGE_VERSION
-    s.out.send(peerId, { type: 'founding', lineageToBe, parent, last: s.log.last, ...(forced && { forced }) })
-  }
+  const forced = s.recovery.isForced
+  for (const peerId of asked) s.out.send(peerId, { type: 'founding', lineageToBe, parent, last: s.log.last, ...(forced && { forced }) })
   concludeRecovery(s, false)
 }
 
@@ -238,7 +235,10 @@ function concludeRecovery(s: State, isLate: boolean): void {
   // tick asks them again.
   if (s.now - ask.at >= GRANT_TIMEOUT * electionTimeout) return
   const granters = answers.map(([peerId]) => s.peers.get(peerId) as Peer).filter((peer) => isSurvivor(s, peer))
-  if (1 + granters.length < s.options.quorum) return void (s.recovery.retryAt = s.now + s.options.timing.electionTimeout)
+  if (1 + granters.length < s.options.quorum) {
+    s.recovery.retryAt = s.now + electionTimeout
+    return
+  }
   const fork = s.log.last
   const parent = s.lineage.id
   createLineage(s, { id: ask.lineageToBe, parent, fork, shared: s.commit }, granters)

@@ -7,7 +7,6 @@ import { bindingOf } from './binding.ts'
 import { adoptLineage } from './join.ts'
 import type { Lineage } from './lineage.ts'
 import { isRecoveryDue, needsRecovery } from './recovery-timing.ts'
-import { hasOlderVoter } from './stamps.ts'
 import { initialRecoveryState } from './state.ts'
 import { type Ancestry, ancestryOf, sharedIndex } from './summary.ts'
 
@@ -63,7 +62,10 @@ export function onRejoinOffer(s: State, peer: Peer, { line, terms, snapshot }: S
   if (!needsRecovery(s) || !isOfLiveLineage(s, peer) || s.closing !== undefined || s.installing !== undefined) return
   const target = ancestryOf(other, line, bindingOf(snapshot).took)
   const isLossless = losesNothing(s, target)
-  if (!isLossless && canContinueAlone(s)) return void (rejoin.awaitsUntil = s.now)
+  if (!isLossless && canContinueAlone(s)) {
+    rejoin.awaitsUntil = s.now
+    return
+  }
   rejoin.awaitsUntil = s.now + OFFER_TIMEOUT * s.options.timing.electionTimeout
   const isDescendant = [...target.ancestors, ...target.took].includes(s.lineage.id)
   const isLastChance = s.holdings?.isClosing === true && !s.options.durable
@@ -87,7 +89,7 @@ export function onRejoinOffer(s: State, peer: Peer, { line, terms, snapshot }: S
 function losesNothing(s: State, target: Ancestry): boolean {
   const { log, holdings, lineage } = s
   if (holdings === undefined || lineage === undefined) return false
-  if (holdings.mergesStates && !hasOlderVoter(s, target.id)) return true
+  if (holdings.mergesStates) return true
   const shared: Index = sharedIndex(ancestryOf(lineage.id, log.binding.line, log.binding.took), target)
   if (shared >= log.lastIndex) return true
   if (holdings.first > shared + 1) return false

@@ -146,19 +146,8 @@ export interface MergeState {
    * current leader cannot reach.
    */
   bridgedAt: number
-  /**
-   * The other lineages that cannot merge with this one until members run a newer software version. A lineage is listed
-   * only while messages from it have arrived recently, that is, while it is a key of `heard`.
-   */
-  readonly postponed: Set<LineageId>
   /** The keys of `heard` whose voters do not allow this lineage's level. */
   readonly older: Set<LineageId>
-  /**
-   * The time until which this leader expects to receive the whole state of a lineage that it has absorbed. That state
-   * must be applied before any individual commands that are resubmitted from the same lineage. So the leader refuses
-   * such commands while it waits.
-   */
-  expectsStateUntil: number
 }
 
 export interface KnownLineage {
@@ -185,9 +174,7 @@ export function initialMergeState(): MergeState {
     requesters: new Set(),
     markedAt: -Infinity,
     bridgedAt: -Infinity,
-    postponed: new Set(),
     older: new Set(),
-    expectsStateUntil: -Infinity,
   }
 }
 
@@ -223,8 +210,6 @@ export interface Holdings {
   readonly hasStamps: boolean
   /** The level of the state. Default 0. */
   readonly level?: number
-  /** Whether a lineage of a lower level can absorb the state. Default false. */
-  readonly canLower?: boolean
   /** Whether the member resubmits the commands of its old lineage to the lineage that it joins after a merge. */
   readonly resubmits: boolean
   /**

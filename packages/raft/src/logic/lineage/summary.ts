@@ -1,8 +1,8 @@
 import { majorityOf } from '../configuration.ts'
-import { LEVELS, MAX_LEVEL, versionOfLevel } from '../level.ts'
+import { LEVELS, MAX_LEVEL } from '../level.ts'
+import { isOlder } from '../peer.ts'
 import type { State } from '../state.ts'
 import type { Index, LineageId } from '../types.ts'
-import { everyVoterKnows, STAMPS_VERSION } from '../versions.ts'
 import type { LineageSummary, Lineage } from './lineage.ts'
 
 /**
@@ -19,10 +19,14 @@ export function lineageSummaryOf(s: State, id: LineageId): LineageSummary {
   const { forks, ...ancestry } = ancestryOf(id, binding.line, binding.took)
   const durable = configuration.voters.filter((voter) => voter.durable).length >= majorityOf(configuration)
   const claim = { ...ancestry, commands: log.commandsUpTo(s.commit), durable }
-  if (holdings === undefined) return claim
-  const handover = { mergesStates: holdings.hasStamps && everyVoterKnows(s, STAMPS_VERSION), first: holdings.first, forks }
-  const allowed = LEVELS.findLast((level) => level <= (s.options.maxLevel ?? MAX_LEVEL) && everyVoterKnows(s, versionOfLevel(level))) ?? 0
-  return { ...claim, handover, canUpgrade: allowed > 0, maxLevel: Math.max(allowed, holdings.level ?? 0) }
+  const handover = { mergesStates: holdings?.hasStamps === true, first: holdings?.first ?? 0, forks }
+  const allowed = LEVELS.findLast((level) => votersAllow(s, level)) ?? 0
+  return { ...claim, handover, canUpgrade: true, maxLevel: Math.max(allowed, holdings?.level ?? 0) }
+}
+
+function votersAllow({ options, log, peers, absences }: State, level: number): boolean {
+  if (level > (options.maxLevel ?? MAX_LEVEL)) return false
+  return !log.configuration.voters.some(({ peerId }) => isOlder(peers.get(peerId) ?? absences.get(peerId), level))
 }
 
 /**

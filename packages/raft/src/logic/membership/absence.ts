@@ -4,7 +4,6 @@ import type { AbsenceReport, AbsencesMessage } from '../messages.ts'
 import type { Absence, Peer } from '../peer.ts'
 import type { State } from '../state.ts'
 import type { MemberId } from '../types.ts'
-import { STAMPS_VERSION } from '../versions.ts'
 
 /**
  * Works out since when each missing voter has been absent, from this member's own observations and its peers' reports.
@@ -78,7 +77,6 @@ export function forgetAbsence(s: State, member: MemberId): void {
 }
 
 export function sendAbsences(s: State, to: PeerId): void {
-  if ((s.peers.get(to)?.version ?? 0) < STAMPS_VERSION) return
   const voters: AbsenceReport[] = []
   for (const [peerId, { incarnation, since, isWitnessed, isForGood }] of s.absences) {
     if (isWitnessed || isForGood) voters.push({ peerId, incarnation, silence: Math.floor(s.now - since), isForGood })

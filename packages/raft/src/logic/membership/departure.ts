@@ -7,7 +7,6 @@ import type { Peer } from '../peer.ts'
 import { sendHeartbeats } from '../replication.ts'
 import { isVoterPeer, standingOf, type State } from '../state.ts'
 import type { MemberId } from '../types.ts'
-import { STAMPS_VERSION } from '../versions.ts'
 import { probeFollowers } from './follower-health.ts'
 import { isOfOtherLineage, reachesEnoughMembers, reachesQuorum } from './reachability.ts'
 import { isShuttingDown, stayingPeers, leaderSuccessors } from './successors.ts'
@@ -49,13 +48,9 @@ function mustStay(s: State): boolean {
   if (s.isReleased || s.log.yieldIndex !== undefined) return false
   if (peersBehind(s).length > 0) return true
   if (!reachesEnoughMembers(s) && s.options.preference !== 'observer') return false
-  const leader = s.leader === undefined ? undefined : s.peers.get(s.leader)
   // There is a leader, so stay until it gives this member permission to leave. Even a non-voter waits, because the
   // leader may be promoting it to voter right now, or may be dead.
-  //
-  // A leader with a protocol version below 3 (`STAMPS_VERSION`) never sends that permission. With such a leader, this
-  // member stays only while it is a voter.
-  if (leader !== undefined) return leader.version >= STAMPS_VERSION || holdsVote(s, s.options.me)
+  if (s.leader !== undefined && s.peers.has(s.leader)) return true
   // There is no leader. Stay if this member is still a voter and an election is possible. Only a leader can remove this
   // member from the voters, and electing one may need this member's vote.
   return holdsVote(s, s.options.me) && reachesQuorum(s) && (s.options.durable ? leaderSuccessors(s) : stayingPeers(s)).length > 0
@@ -68,8 +63,7 @@ function mustStay(s: State): boolean {
 export function peersBehind(s: State): Peer[] {
   if (s.leader !== undefined) return []
   return stayingPeers(s).filter(
-    ({ version, introduction }) =>
-      version >= STAMPS_VERSION && introduction?.lineage === s.lineage?.id && !isUpToDate(introduction?.last ?? s.log.last, s.log.last),
+    ({ introduction }) => introduction?.lineage === s.lineage?.id && !isUpToDate(introduction?.last ?? s.log.last, s.log.last),
   )
 }
 
@@ -156,7 +150,7 @@ export function releaseLeavers(s: State): void {
 }
 
 function release(s: State, peer: Peer): void {
-  if (!peer.isLeaving || peer.version < STAMPS_VERSION) return
+  if (!peer.isLeaving) return
   peer.isReleased = true
   s.out.send(peer.id.peerId, { type: 'departure-answer' }, 'nothing')
 }
@@ -172,7 +166,7 @@ export function onDepartureResponse(s: State): void {
 export function onDeparture(s: State, peer: Peer, isLeaving: boolean): void {
   if (!isLeaving) return onPeerGone(s, peer.id, true)
   peer.isReleased = false
-  if (peer.version >= STAMPS_VERSION) helpLeaver(s, peer)
+  helpLeaver(s, peer)
   if (peer.isLeaving) return
   peer.leavingSince = s.now
   peer.leavingIndex = s.log.lastIndex

@@ -2,7 +2,6 @@ import type { PeerId } from '@mosaik/core'
 import { majorityOf, type Voter } from '../configuration.ts'
 import type { Peer } from '../peer.ts'
 import { hasQuorumOf, type State } from '../state.ts'
-import { MERGE_VERSION } from '../versions.ts'
 
 /**
  * Returns the voters of the latest configuration that cannot vote now. A voter cannot vote in three cases:
@@ -33,12 +32,9 @@ export function isOfOtherLineage(s: State, peer: Peer): boolean {
   return other !== undefined && other !== s.lineage?.id
 }
 
-/**
- * Whether a peer belongs to another lineage that this member could move to. That lineage must have a leader, and the
- * peer's protocol version must support merging lineages.
- */
+/** Whether a peer belongs to another lineage that has a leader, so that this member could move there. */
 export function isOfLiveLineage(s: State, peer: Peer): boolean {
-  return isOfOtherLineage(s, peer) && peer.introduction?.led === true && peer.version >= MERGE_VERSION
+  return isOfOtherLineage(s, peer) && peer.introduction?.led === true
 }
 
 /**

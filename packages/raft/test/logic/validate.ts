@@ -1,20 +1,15 @@
 import { assert } from '@mosaik/core'
-import type { State } from './state.ts'
+import type { State } from '../../src/logic/state.ts'
 
 /** Checks the invariants that hold after every step. Throws `ERR_ASSERTION`, naming the invariant that is violated. */
 export function validate(s: Readonly<State>): void {
-  const { log, commit, applied, applying, stored } = s
+  const { log, commit, stored } = s
   const at = `term ${s.term}, role ${s.role}`
   assert(log.base.index <= commit, `the pruned index ${log.base.index} must not exceed the commit index ${commit} (${at})`)
   assert(
     log.base.index <= (s.snapshot?.index ?? 0) || log.base.index === 0,
     `the pruned index ${log.base.index} must not exceed the snapshot's index (${at})`,
   )
-  assert(
-    applied <= applying && applying <= commit,
-    `log indexes must satisfy applied ${applied} ≤ applying ${applying} ≤ committed ${commit} (${at})`,
-  )
-  assert(commit <= log.lastIndex, `the commit index ${commit} must not exceed the last log index ${log.lastIndex} (${at})`)
   assert(stored <= log.lastIndex, `the stored index ${stored} must not exceed the last log index ${log.lastIndex} (${at})`)
   assert(log.lastTerm <= s.term, `the last entry's term ${log.lastTerm} must not exceed the current term (${at})`)
   assert(

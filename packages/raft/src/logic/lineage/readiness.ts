@@ -1,0 +1,135 @@
+import type { PeerId } from '@mosaik/core'
+import { applyPositionOf } from '../apply-position.ts'
+import { explainRefusal } from '../level.ts'
+import { isOfLiveLineage, isOfOtherLineage } from '../membership/reachability.ts'
+import type { Peer } from '../peer.ts'
+import type { State } from '../state.ts'
+import type { Index, Term } from '../types.ts'
+
+/**
+ * Why a member waits for a peer:
+ * - `joining`: the peer belongs to another lineage, and may move to this one.
+ * - `unmerged`: the peer may hold or know of writes that this lineage lacks.
+ * - `elected`: the peer has taken over from a founder that was still waiting, and needs time to announce its own wait.
+ */
+type Reason = 'joining' | 'unmerged' | 'elected'
+
+/** How far an incarnation is from having the group's current state. Only {@link advanceReadiness} makes a new value. */
+export interface Readiness {
+  /** A member is `behind` until it has caught up with a leader, and then `merging` until no writes are outstanding. */
+  readonly phase: 'behind' | 'merging' | 'ready'
+  /** The index that the member must apply. Ordinary writes do not raise it, so a busy group's members become ready too. */
+  readonly target: Index | undefined
+  /** Whether the member has been ready before. It then ignores merges, so a slow one takes no replica out of service. */
+  readonly wasReady: boolean
+  /** The last term in which the leader was known to wait as a founder does. The next leader inherits that wait. */
+  readonly founderTerm: Term | undefined
+  /** The awaited peers. A peer disconnects while it changes lineage, so a wait lasts an election timeout beyond `at`. */
+  readonly awaited: ReadonlyMap<PeerId, { readonly reason: Reason; readonly at: number }>
+  /** The peers that may hold the group's real data, while this member is a founder or alone in its lineage. */
+  readonly unmet: readonly PeerId[]
+}
+
+export const NOT_READY: Readiness = {
+  phase: 'behind',
+  target: undefined,
+  wasReady: false,
+  founderTerm: undefined,
+  awaited: new Map(),
+  unmet: [],
+}
+
+/** What readiness depends on besides the core's state. */
+export interface Surroundings {
+  /** Monotonic time. The core's own clock runs slow in a quiescent group. */
+  readonly now: number
+  /** Whether this member still holds writes of a former lineage. */
+  readonly isHandingOver: boolean
+  /** The reachable nodes that advertise the group without a bond. One that lacks a ticket is not admitted. */
+  readonly unbonded: readonly { readonly peerId: PeerId; readonly isAdmitted: boolean }[]
+}
+
+export function advanceReadiness(before: Readiness, s: State, around: Surroundings): Readiness {
+  const { wasReady } = before
+  const awaited = awaitedPeers(before, s, around)
+  const unmet = wasReady ? [] : unmetPeers(before, s, around)
+  if (s.leader === undefined) return { ...before, phase: 'behind', target: undefined, awaited, unmet }
+  if (before.phase === 'ready') return { ...before, awaited }
+
+  const doesLeaderWait = before.founderTerm !== undefined || isFounder(before, s) || s.peers.get(s.leader)?.mayLackWrites === true
+  const next = { ...before, awaited, unmet, founderTerm: doesLeaderWait ? s.term : undefined }
+  const { isCurrent, reached } = applyPositionOf(s)
+  if (!isCurrent) return next
+
+  // A merge adds entries until the last awaited peer is done, and the member must apply those too.
+  const wasMerging = before.phase === 'merging' && before.awaited.size > 0
+  const target = wasMerging ? reached : Math.min(before.target ?? reached, reached)
+  if (s.applied < target) return { ...next, target }
+  const isMerging = !wasReady && (awaited.size > 0 || unmet.length > 0 || around.isHandingOver)
+  return isMerging ? { ...next, target, phase: 'merging' } : { ...next, target, phase: 'ready', wasReady: true }
+}
+
+/** Returns why a member that has a leader may lack the group's current state, or undefined if it is ready. */
+export function whyNotReady({ phase, awaited, unmet }: Readiness, s: State): string | undefined {
+  if (phase === 'ready') return undefined
+  if (phase === 'behind' || (unmet.length === 0 && awaited.size === 0))
+    return `this member has applied ${s.applied} of ${applyPositionOf(s).reached} log entries`
+  if (unmet.length > 0) return explainRefusal(s.refused) ?? `this member is waiting to connect or merge with ${unmet.join(', ')}`
+  return `waiting for ${[...awaited.keys()].join(', ')}, which may hold or know of writes from another lineage that are not merged yet`
+}
+
+/** Whether this member has begun or may begin a lineage beside members that it has not met. Its peers then wait too. */
+export function foundsBesideOthers(readiness: Readiness, s: State): boolean {
+  if (s.lineage === undefined) return readiness.unmet.length > 0
+  return isFounder(readiness, s) && readiness.awaited.size > 0
+}
+
+/** Whether members of another lineage have yet to fetch this leader's state. */
+export function expectsJoiners({ awaited }: Readiness, s: State): boolean {
+  if (s.leading === undefined) return false
+  return s.peers.values().some((peer) => mayJoin(s, peer)) || awaited.values().some(({ reason }) => reason === 'joining')
+}
+
+function mayJoin(s: State, peer: Peer): boolean {
+  return isOfOtherLineage(s, peer) && !peer.isLeaving
+}
+
+function isFounder({ wasReady, founderTerm }: Readiness, { leading }: State): boolean {
+  return !wasReady && leading !== undefined && (leading.start === 1 || founderTerm !== undefined)
+}
+
+function unbondedMembers(s: State, { unbonded }: Surroundings): PeerId[] {
+  return [...s.refused, ...unbonded.filter(({ isAdmitted }) => isAdmitted).map(({ peerId }) => peerId)]
+}
+
+function unmetPeers(before: Readiness, s: State, around: Surroundings): PeerId[] {
+  if (s.lineage === undefined) return unbondedMembers(s, around)
+  const isAlone = !s.peers.values().some(({ introduction }) => introduction?.lineage === s.lineage?.id)
+  if (isAlone) return [...s.peers.keys(), ...s.refused, ...around.unbonded.map(({ peerId }) => peerId)]
+  return isFounder(before, s) ? unbondedMembers(s, around) : []
+}
+
+function awaitedPeers(before: Readiness, s: State, around: Surroundings): Readiness['awaited'] {
+  const { wasReady, founderTerm } = before
+  if (wasReady && s.leading === undefined) return NOT_READY.awaited
+  const awaited = new Map(before.awaited)
+  const wait = (peerId: PeerId, reason: Reason): unknown => awaited.set(peerId, { reason, at: around.now })
+  for (const [peerId, { reason, at }] of awaited) {
+    if (s.leader === undefined) wait(peerId, reason)
+    else if (around.now - at >= s.options.timing.electionTimeout) awaited.delete(peerId)
+  }
+  if (s.leader === undefined) return awaited
+  for (const peerId of isFounder(before, s) ? unbondedMembers(s, around) : []) {
+    if (awaited.get(peerId)?.reason !== 'joining') wait(peerId, 'unmerged')
+  }
+  for (const [peerId, peer] of s.peers) {
+    const reason = awaited.get(peerId)?.reason
+    if (mayJoin(s, peer)) wait(peerId, 'joining')
+    else if (peer.introduction === undefined && reason !== undefined) wait(peerId, reason)
+    else if (wasReady) awaited.delete(peerId)
+    else if (peer.mayLackWrites || isOfLiveLineage(s, peer)) wait(peerId, 'unmerged')
+    else if (peerId === s.leader && s.term > (founderTerm ?? Infinity)) wait(peerId, 'elected')
+    else if (reason !== 'elected') awaited.delete(peerId)
+  }
+  return awaited
+}
