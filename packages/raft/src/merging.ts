@@ -11,10 +11,7 @@ import type { ApplyContext, KeyedStateMachine, SnapshotItem, SnapshotReceiver, S
  */
 export interface Coverage {
   has(session: string, number: number): boolean
-  /**
-   * Adds a write to the set, identified by its client session and command number. If the write is already in the set,
-   * it is marked as recently added. The set forgets the least recently added writes first.
-   */
+  /** Adds a stamp, or marks it as recently added. The set forgets the least recently added stamps first. */
   add(session: string, number: number): void
 }
 
@@ -28,17 +25,11 @@ export interface Coverage {
 export interface MergeCoverages {
   /** The writes that the local state includes. The incoming state is merged into the local one. */
   readonly ours: Pick<Coverage, 'has'>
-  /**
-   * The set of writes that the incoming state has seen. The incoming state is the one being merged into the local
-   * state.
-   */
+  /** The writes that the incoming state includes. */
   readonly theirs: Pick<Coverage, 'has'>
   /**
-   * The set of writes that the merged state has seen. It starts as the union of `ours` and `theirs`.
-   *
-   * Whenever the merge discards an entry of either state, the state machine must add the id of the write that created
-   * the entry (its stamp) to this set. A later merge then sees that the entry was removed, and does not bring it back
-   * as a new one.
+   * The writes that the result includes, at first the union of `ours` and `theirs`. The machine must add the stamp of
+   * each entry that it discards, so that a later merge does not bring the entry back.
    */
   readonly merged: Pick<Coverage, 'add'>
 }
@@ -51,10 +42,7 @@ export interface MergeCoverages {
  * @category Internal
  */
 export interface PreparedMerge {
-  /**
-   * Whether the merge changes the local state. A change is any difference in the entries, in their order, or in their
-   * stamps. An entry's stamp is the id of the write that created it.
-   */
+  /** Whether the merge changes the local entries, their order or their stamps. */
   readonly isChanged: boolean
   /** Makes the merged state the current state. A merge that is never committed is discarded. */
   commit(): void
@@ -85,39 +73,19 @@ export type Steps<Result> = Generator<void, Result, void>
  */
 export interface StateMerging<Command, Reply> {
   /**
-   * Applies a command, and records on each entry that it writes which command wrote it. That record is called a stamp,
-   * and consists of the command's `session` and `number`. Once the state's entries have stamps, this method is called
-   * instead of the machine's own `apply`.
-   *
-   * The method must also update `coverage`, the set of writes that the state has seen, in this order:
-   * 1. Add the command's own stamp.
-   * 2. Add the stamps of any entries that the command removes or overwrites.
-   *
-   * If the machine refuses the write, the method must leave `coverage` unchanged.
+   * Replaces the machine's own `apply` once the state has stamps, and stamps each entry that the command writes. It
+   * must add to `coverage` first the command's own stamp, and then those of the entries that the command removes or
+   * overwrites. A refused write must leave `coverage` unchanged.
    */
   apply(command: Command, context: ApplyContext, session: string, number: number, coverage: Coverage): Reply
   /**
-   * Gives every existing entry a new stamp, derived from the entry's content. A stamp is the id by which a merge
-   * recognizes a write.
-   *
-   * The method is called when the group starts recording stamps. A stamp normally identifies the command that wrote the
-   * entry, but for the entries that exist at that point, the command is unknown.
-   *
-   * The group applies no commands until all steps of this method have finished.
+   * Gives every entry a stamp that is derived from its content, when the group begins to record stamps. The group
+   * applies no command until the last step.
    */
   restamp(): Steps<void>
-  /**
-   * Returns an immutable view of the stamps of all entries. An entry's stamp is the id of the write that stored it. The
-   * view must match a snapshot: it covers exactly the entries that the state machine's `source` method would return
-   * now.
-   */
+  /** Returns an immutable view of the stamps of exactly those entries that the machine's `source` would return now. */
   stamps(): SnapshotSource
-  /**
-   * Returns a receiver that installs a snapshot together with its stamps. An entry's stamp is the id of the write that
-   * stored it. Apart from restoring the stamps, the receiver works like the state machine's own `receiver`.
-   *
-   * The argument holds the items that `stamps()` produced for the same snapshot.
-   */
+  /** Like the machine's own `receiver`, but also installs the items that `stamps()` produced for the same snapshot. */
   receiver(stamps: readonly SnapshotItem[]): SnapshotReceiver
   /**
    * Returns the current entries and their stamps (write ids), encoded as a sequence of binary records. The sequence is
@@ -125,13 +93,7 @@ export interface StateMerging<Command, Reply> {
    * entry.
    */
   records(): Iterable<Uint8Array>
-  /**
-   * Shrinks a record of another state before it is sent for merging into the current state. `record` comes from that
-   * other state's `records()` method.
-   *
-   * The result omits each value that the current state already has. An equal value is not enough for that: the same
-   * write must have stored it in both states, so that both entries have the same stamp (write id).
-   */
+  /** Shrinks one of another state's `records()` by the values that the current state has under the same stamp. */
   abridge(record: Uint8Array): Uint8Array
   /**
    * Converts a record to the form that every release with this machine reads, so that a lineage of a lower level can

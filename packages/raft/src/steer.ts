@@ -77,7 +77,7 @@ export async function openSteering(endpoint: Endpoint, member: PeerId, maxMessag
     return createLink(stream, { clock: endpoint.clock, maxMessageBytes, firstMessageMs: 0 })
   } catch (cause) {
     if (!MosaikError.is(cause, 'ERR_UNREACHABLE') || !endpoint.connections.value.has(member)) throw cause
-    const advice = 'upgrade it, or call transferLeadership() or recover() in its program'
+    const advice = 'upgrade it to 0.5.1 first, or call transferLeadership() or recover() in its program'
     throw new MosaikError(
       'ERR_NOT_SERVED',
       `${member} does not accept remote transfer or recover requests, since it runs an older release; ${advice}`,

@@ -41,10 +41,7 @@ export interface ApplyListener {
    * - `applied` was called for each batch of commands whose result the snapshot holds.
    */
   restored(): void
-  /**
-   * Called when a `piece` entry has been applied. Such an entry carries the next part of another lineage's state, which
-   * is being merged into this one.
-   */
+  /** Called when a {@link PieceData piece} has been applied. */
   staged?(piece: PieceData): void
   /** Called when an `upgrade` entry has been applied, or a snapshot that includes one has been installed. */
   upgraded?(): void

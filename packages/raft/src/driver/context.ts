@@ -65,10 +65,8 @@ export interface MemberEnvironment {
 }
 
 /**
- * One incarnation of a member: a running Raft core with its log writer, links to peers and timers. A member starts a
- * new incarnation, with a new id, in two cases:
- * - It has lost log entries that it had acknowledged.
- * - It moves to another lineage.
+ * An *incarnation* is the identity that a member has for as long as its log survives, with the Raft core that runs
+ * under it. A member starts a new one when it has lost entries that it had acknowledged, or moves to another lineage.
  */
 export interface Incarnation {
   readonly id: string
@@ -83,10 +81,7 @@ export interface Incarnation {
   tick(now: number, heard: ReadonlyMap<PeerId, number>): void
   /** Schedules an extra tick in `ms`, replacing any extra tick that is already scheduled. */
   tickIn(ms: number): void
-  /**
-   * Whether this member needs only infrequent ticks, because the group is idle and its connections to the other members
-   * are healthy. `heard` maps each connected peer to the ms since its last contact.
-   */
+  /** Whether the group is idle and its bonds are healthy, so that this member needs only infrequent ticks. */
   canQuiesce(heard: ReadonlyMap<PeerId, number>): boolean
   /**
    * Tells the core and the peers about changes of this member's {@link Holdings}, and of `PeerStatus.mayLackWrites`.
@@ -104,10 +99,7 @@ export interface Incarnation {
    * leadership or state.
    */
   close(force: boolean): void
-  /**
-   * Stops this incarnation (the member's current Raft core, with its connections and timers) immediately. The log store
-   * keeps everything that was written.
-   */
+  /** Stops at once. The log store keeps everything that was written. */
   stop(reason?: CloseReason): Promise<void>
 }
 
@@ -123,11 +115,7 @@ export interface DriverContext {
   readonly view: MemberView
   readonly gate: Gate
   readonly readiness: Readiness
-  /**
-   * The member's current incarnation: its running Raft core, with that core's log writer, links to peers and timers. A
-   * member gets a new incarnation when it starts over with a new log. Undefined until the store is open, and while one
-   * incarnation is being replaced by the next.
-   */
+  /** Undefined until the store is open, and while one {@link Incarnation} is being replaced by the next. */
   readonly incarnation: Incarnation | undefined
   /** The state of the member's running Raft core. Undefined while no core is running. */
   readonly state: Readonly<State> | undefined
@@ -138,10 +126,7 @@ export interface DriverContext {
   readonly preference: Preference
   /** The error with which this member was closed or failed. Undefined while it runs. */
   readonly ended: Error | undefined
-  /**
-   * Whether this member still has to carry over writes from a lineage (a history of the group) that it has left. New
-   * commands and strong reads wait until those writes are in the current lineage, so that they cannot overtake them.
-   */
+  /** Whether this member still holds writes of a former lineage. New commands and strong reads wait behind those. */
   readonly isHandingOver: boolean
   /** Describes, for error messages, why this member cannot complete calls now. */
   missing(): string
@@ -149,37 +134,18 @@ export interface DriverContext {
   newId(): string
   /** Resumes regular ticks if this member has slowed them down because its group was idle (quiescent). */
   wake(): void
-  /**
-   * Tells the running Raft core how this member could carry its writes over to another lineage in a merge: by merging
-   * its state, or by resubmitting the commands in its log. See `Incarnation.report`.
-   */
+  /** Calls {@link Incarnation.report} with the current facts. */
   reportHoldings(): void
-  /**
-   * Called when this member's former state has been merged into the current lineage. `lineages` lists the lineages that
-   * the state came from.
-   */
+  /** Called when this member's state from the former `lineages` has been merged into the current one. */
   onMerged(lineages: readonly string[]): void
-  /**
-   * Starts a new incarnation: the identity that this member has for as long as its log survives. It begins with the
-   * `restored` state, or with an empty log if that is undefined.
-   */
+  /** Starts an {@link Incarnation} with the `restored` state, or with an empty log. */
   startIncarnation(id: string, restored: RestoredState | undefined): void
-  /**
-   * Stops the current incarnation. An incarnation is this member's participation in the group under one identity and
-   * with one log.
-   *
-   * Resolves when all committed entries of that log are applied. Pending calls do not fail; they wait for the next
-   * incarnation to start.
-   */
+  /** Resolves when the incarnation's committed entries are applied. Pending calls wait for the next incarnation. */
   stopIncarnation(reason: CloseReason): Promise<void>
   /**
-   * Restarts this member with an empty log and under a new identity (incarnation). This is needed when entries that the
-   * member has acknowledged are lost or invalid. Peers then treat it as a new member, and no longer rely on those
-   * acknowledgements.
-   *
-   * After the restart, the member brings its earlier writes back into the group. `isSound` says whether it may use its
-   * old state for that. Pass false if that state has diverged from the majority's. The member then uses only its old
-   * committed log entries.
+   * Starts a new incarnation with an empty log, so that peers no longer rely on this member's acknowledgements. The
+   * member then brings its earlier writes back: from its state if that `isSound`, and otherwise from its committed
+   * entries.
    */
   rejoin(reason: CloseReason, isSound: boolean): void
   /** Stops this member with `error`. The node's other groups continue. */

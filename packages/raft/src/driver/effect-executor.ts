@@ -46,12 +46,7 @@ export class EffectExecutor {
     this.queue = new ApplyQueue(context.env.background, (error) => context.fail(error))
   }
 
-  /**
-   * Executes one effect that the Raft core has returned. `incarnation` holds that core, together with its connections
-   * and its log writer.
-   *
-   * `send` effects never arrive here, since `Runner` handles them. The `switch` lists the most frequent effects first.
-   */
+  /** Executes one effect of the core of `incarnation`. The `switch` lists the most frequent effects first. */
   execute(effect: Exclude<Effect, SendEffect>, incarnation: Incarnation): void {
     const context = this.#context
     const { env, view, calls, reads } = context

@@ -38,10 +38,7 @@ const helloShape = struct<{ incarnation: string }>({ incarnation: incarnationSha
  */
 const QUIESCENT_TICK_INTERVALS = 15.9
 const IDLE_TICK_INTERVALS = 0.9
-/**
- * Longest silence of a peer for which the link (bond) to it still counts as healthy, in heartbeat intervals. The value
- * exceeds 2 because the response to a heartbeat may take two intervals to arrive.
- */
+/** Longest silence of a healthy bond, in heartbeat intervals. A response to a heartbeat may take two intervals. */
 const ON_TIME_INTERVALS = 2.5
 /**
  * Minimum wait before a node bootstraps a lineage, even if it skips the rest of `bootstrapDelay`, ms. The wait lets the
@@ -67,11 +64,7 @@ interface IncarnationContext extends DriverContext {
   compareQuorum(peer: PeerId, quorum: number): void
 }
 
-/**
- * Starts a new incarnation of this member: creates a Raft core and connects it to the other members. An incarnation is
- * an identity that lasts as long as the member's log survives. If `restored` is given, the core starts from that saved
- * state.
- */
+/** Creates a Raft core, from `restored` if that is given, and connects it to the other members. */
 export function createIncarnation(context: IncarnationContext, id: string, restored: RestoredState | undefined): Incarnation {
   return new RunningIncarnation(context, id, restored)
 }
@@ -213,11 +206,7 @@ class RunningIncarnation implements Incarnation {
     this.#tickedAt = now
   }
 
-  /**
-   * Whether this node is still trying to reach a peer that may know an existing lineage (history) of the group. Such a
-   * peer is either a bootstrap node, or a node that the catalog lists as a member of the group. Members that are known
-   * to be unreachable do not count.
-   */
+  /** Whether this node is still trying to reach a bootstrap node or a member, which may know an existing lineage. */
   #isContactPending(): boolean {
     const { leader, absences } = this.core.state
     if (leader !== undefined) return false
@@ -256,9 +245,7 @@ class RunningIncarnation implements Incarnation {
     const { lineage, options, bootstrap } = this.core.state
     if (lineage !== undefined || options.preference === 'observer' || now < this.#gatherUntil || this.#context.env.isBootstrapping()) return
     if (!this.membership.isBondedWithAll(options.minMembers > 1 ? GATHER_MS : options.timing.bootstrapDelay)) return
-    // This node is now connected to all the members that it knows. But the Raft core's `isContactPending` flag may be
-    // out of date, and still say that the node is trying to reach one of them. That would block the bootstrap. Only a
-    // tick of the core updates the flag, so run one now.
+    // Only a tick updates `isContactPending`, and an outdated value would block the bootstrap.
     if (bootstrap.isContactPending) this.#passNow()
     this.runner.submit({ type: 'all-met' })
   }

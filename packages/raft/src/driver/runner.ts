@@ -41,10 +41,7 @@ const LONG_APPLY = 32
  */
 const NOTIFY_ITERATIONS = 3
 
-/**
- * The part of the Raft core (the pure protocol logic) that a runner needs: it takes one event and returns the effects
- * to execute.
- */
+/** The part of the Raft core that a runner needs. */
 export interface SteppedCore {
   step(event: Event): readonly Effect[]
 }

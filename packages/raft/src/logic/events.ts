@@ -32,16 +32,9 @@ export type Event =
   | { readonly type: 'stored'; readonly write: number }
   /** The state machine has applied everything up to `index`. */
   | { readonly type: 'applied'; readonly index: Index }
-  /**
-   * An authenticated link (bond) to `member` has been established. The same node may have been in the group before
-   * under another member identity, which it lost in a restart. If so, the Raft core now treats that earlier member as
-   * gone for good.
-   */
+  /** A bond with `member` is up. An earlier incarnation of the same node is then gone for good. */
   | { readonly type: 'bond-up'; readonly member: MemberId }
-  /**
-   * The link (bond) to a peer has ended. `broken` means that the connection dropped without a close message, as when
-   * the peer's process dies.
-   */
+  /** A bond has ended. It is `broken` if there was no close message, as when the peer's process dies. */
   | { readonly type: 'bond-down'; readonly peerId: PeerId; readonly broken?: boolean }
   /** The operating system reports that the process that ran `member` has ended. */
   | { readonly type: 'process-ended'; readonly member: MemberId }

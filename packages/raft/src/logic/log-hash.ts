@@ -37,18 +37,10 @@ export function hashAfter(hash: number, entry: Entry): number {
   return (h ^ (h >>> 15)) >>> 0
 }
 
-/**
- * Like `hashAfter`, for entry `i` of an `EntryRun` (consecutive command entries that share one object). It avoids
- * allocating a separate object for that entry.
- */
+/** Like `hashAfter`, for entry `i` of a run, without allocating an object for that entry. */
 export function hashAfterCommand(hash: number, { term, data }: EntryRun, i: number): number {
-  const { memory, bounds } = data
-  const end = bounds[2 * i + 1] as number
-  let at = (bounds[2 * i] as number) + data.headerBytes
   let h = mix(mix(mixText(mix(mix(hash, term), COMMANDS), data.session), data.number + i), data.lowWater)
-  h = mix(h, end - at)
-  for (; at + 4 <= end; at += 4) h = mix(h, memory.getInt32(at, true))
-  for (; at < end; at++) h = mix(h, memory.getUint8(at))
+  h = data.packed.hashCommand(i, mix(h, data.packed.commandLengthAt(i)), mix)
   return (h ^ (h >>> 15)) >>> 0
 }
 

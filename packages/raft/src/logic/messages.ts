@@ -6,18 +6,12 @@ import type { Preference } from './options.ts'
 import type { SnapshotMeta } from './snapshot-meta.ts'
 import type { Cursor, Index, LineageId, MemberId, Term } from './types.ts'
 
-/**
- * The fields that every message carries about its sender. The sender's peer id is not among them, because the receiver
- * knows it from the link (bond) on which the message arrives.
- */
+/** The fields that every message carries about its sender. The receiver knows the peer id from the bond. */
 export interface Envelope {
   /** The sender's lineage, or undefined if it has none yet. */
   readonly lineage: LineageId | undefined
   readonly term: Term
-  /**
-   * The sender's incarnation: an id that changes when the sender restarts without its log. The receiver drops the
-   * message if this id differs from the one that the sender stated when their link (bond) was established.
-   */
+  /** The receiver drops the message if this differs from the incarnation that the sender stated for their bond. */
   readonly incarnation: string
 }
 
@@ -133,10 +127,7 @@ export interface HeartbeatRequest {
   readonly hash: number | undefined
   /** False if the sender has stepped down, so that followers stop waiting for it. */
   readonly leading: boolean
-  /**
-   * Whether the leader proposes to stop Raft heartbeats, because all followers are up to date. In this idle mode
-   * (quiescence), activity on the link between two nodes (their bond) shows that they are alive.
-   */
+  /** Whether the leader proposes to quiesce, because all followers are up to date. */
   readonly idle: boolean
 }
 
@@ -319,10 +310,7 @@ export interface MergeMessage {
   readonly type: 'merge'
   /** The lineage to which the message is addressed. */
   readonly to: LineageId
-  /**
-   * A current summary of the sender's lineage. The leaders compare their summaries to decide which lineage survives the
-   * merge.
-   */
+  /** A current summary of the sender's lineage. */
   readonly claim: LineageSummary
   readonly stance: Stance
   /**
@@ -331,21 +319,13 @@ export interface MergeMessage {
    * message that echoes a current nonce must be recent.
    */
   readonly round: number
-  /**
-   * The latest nonce that the sender has received from the other lineage, or 0 if it has received none.
-   *
-   * Each lineage puts a random nonce in the `round` field of its merge messages, and changes it often. When the
-   * recipient finds its own recent nonce in `echo`, it knows that this message is recent too.
-   */
+  /** The latest `round` that the sender has received from the other lineage, or 0. */
   readonly echo: number
   /** Number of times that the message has been relayed. */
   readonly hops: number
 }
 
-/**
- * A follower's report to its leader that it is connected to a member of another lineage (a separate history of the same
- * group).
- */
+/** A follower's report to its leader that it has a bond with a member of another lineage. */
 export interface SightingMessage {
   readonly type: 'sighting'
   readonly other: LineageId

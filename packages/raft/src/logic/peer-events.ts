@@ -44,8 +44,7 @@ export function onBondDown(s: State, peerId: PeerId, isBroken: boolean): void {
   if (peer === undefined) return
   s.peers.delete(peerId)
   if (peerId === s.leader) {
-    // The link to the leader is down, so leave the idle mode in which the group sends no heartbeats (quiescence). The
-    // leader may come back as a restarted process, which has not agreed to that mode.
+    // The leader may come back as a restarted process, which has not agreed to quiesce.
     s.isQuiescent = false
     if (isBroken) startFastElection(s)
   }
@@ -81,10 +80,7 @@ export function onPeerGone(s: State, member: MemberId, hasLeft: boolean): void {
 export function onHello(s: State, peer: Peer, m: Envelope & HelloMessage): void {
   peer.introduction = m
   peer.leaderlessSince = m.led || m.lineage === undefined || m.lineage !== s.lineage?.id ? undefined : (peer.leaderlessSince ?? s.now)
-  // A quiescent group is idle and sends no heartbeats. Wake it up if the peer reports that it has no leader (`m.led` is
-  // false):
-  // - If this member is the leader, it resumes its heartbeats.
-  // - If this member follows that very peer, the peer evidently no longer leads. This member stops following it.
+  // A peer without a leader wakes a quiescent group. If that peer was the leader, it evidently no longer leads.
   if (s.isQuiescent && !m.led) {
     if (s.leading !== undefined) unquiesce(s)
     else if (s.leader === peer.id.peerId) becomeFollower(s, s.term, undefined)
@@ -109,8 +105,7 @@ export function prefer(s: State, preference: Preference): void {
   const before = s.options.preference
   if (electionDelayFactor(preference) >= electionDelayFactor(before)) return
   s.options = { ...s.options, preference }
-  // If this node was an observer until now, start its bootstrap delay now. An observer (a member that never votes or
-  // leads) cannot bootstrap a group, so its time as an observer does not count towards the delay.
+  // An observer cannot bootstrap, so its time does not count towards the bootstrap delay.
   if (before === 'observer') s.bootstrap.startedAt = s.now
   randomizeElectionTimeout(s)
   s.mustSendHello = true

@@ -23,10 +23,7 @@ export interface Introduction extends HelloMessage {
   readonly term: Term
 }
 
-/**
- * This member's view of another member to which it is connected. A reconnection creates a new `Peer`. The connection
- * between two members is called a bond.
- */
+/** This member's view of a bonded member. A new bond creates a new `Peer`. */
 export class Peer {
   readonly id: MemberId
   /** When the bond was established. */
@@ -46,10 +43,7 @@ export class Peer {
   progress: Progress | undefined
   /** The highest ReadIndex round that the peer has confirmed to this leader. */
   readRound = 0
-  /**
-   * Whether the peer has agreed to do without Raft heartbeats while the group is idle (quiescent). Activity on the
-   * connection to the peer then serves as the sign of life.
-   */
+  /** Whether the peer has agreed to quiesce. Activity on its bond then serves as the sign of life. */
   isQuiescent = false
   /** When the peer announced its departure. */
   leavingSince: number | undefined
@@ -59,10 +53,7 @@ export class Peer {
   isReleased = false
   /** Whether this leader is waiting for the peer to respond, as proof that the peer is alive. */
   isProbed = false
-  /**
-   * The voters that the peer has reported as absent. `since` is the time of the last contact with the voter, converted
-   * to this member's clock. `isForGood` means that the voter will not return.
-   */
+  /** The {@link Absence absences} that the peer has reported, converted to this member's clock. */
   readonly reports: Map<PeerId, Pick<Absence, 'incarnation' | 'since' | 'isForGood'>> = new Map()
   /** When the peer began to report that it has no leader. Set only for a peer in this member's lineage. */
   leaderlessSince: number | undefined

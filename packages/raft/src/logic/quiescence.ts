@@ -29,13 +29,7 @@ export function isFullyReplicated(s: State): boolean {
   return s.peers.size > 0
 }
 
-/**
- * Whether a new peer is still waiting for `newcomerDelay` to pass before it becomes a voter.
- *
- * The group must not become quiescent (idle, without heartbeats) during that wait, or the peer would wait too long. The
- * reason is that the delay is measured on the Raft core's clock, which advances only with timer ticks. A quiescent
- * group gets few ticks, so that clock runs slow.
- */
+/** Whether a new peer still waits for `newcomerDelay`. The core's clock would run slow in a quiescent group. */
 function awaitsVote(s: State, peer: Peer): boolean {
   if (peer.introduction?.preference === 'observer' || isVoterPeer(s, peer)) return false
   return peer.isNewcomer(s.now, s.options.timing.newcomerDelay)

@@ -34,11 +34,8 @@ export interface SnapshotMeta {
    * absorb another one next, that one is listed too.
    */
   readonly meets: readonly Meet[]
-  /** The ancestors of `lineage`, oldest first. Sent only to members of protocol version 2 and later. */
+  /** The ancestors of `lineage`, oldest first. Absent in stores of format 1. */
   readonly ancestors?: readonly Lineage[]
-  /**
-   * The position of the first log entry of each term, oldest first. The field is left out when this metadata is sent to
-   * a member with a protocol version below 2.
-   */
+  /** The first entry of each term, oldest first. Absent in stores of format 1. */
   readonly terms?: readonly Cursor[]
 }

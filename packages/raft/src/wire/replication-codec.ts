@@ -1,5 +1,5 @@
 import { idFromBytes } from '@mosaik/core'
-import { bytesAt, entryCountOf, type EntryData, type RunData, type Span } from '../logic/entry.ts'
+import { entryCountOf, type EntryData, type RunData, type Span } from '../logic/entry.ts'
 import type {
   AppendRequest,
   MessageBody,
@@ -164,49 +164,43 @@ export function encodeAppend(message: Envelope & AppendRequest, allocate?: Alloc
   const to = begin(message, 3 * 8 + 4 + size, allocate)
   to.count(previous.term).count(previous.index).count(commit).u32(length)
   for (const { term, data } of entries) {
-    if (data.kind === 'run' && data.bounds[2] === (data.bounds[1] as number) + ENTRY_HEADER_BYTES) copyRun(to, term, data)
-    else {
-      for (let i = 0; i < entryCountOf(data); i++) {
-        const bytes = encodedAt(data, i)
-        to.count(term).u32(bytes.length).bytes(bytes)
-      }
+    if (data.kind === 'run' && copyRun(to, term, data)) continue
+    for (let i = 0; i < entryCountOf(data); i++) {
+      const bytes = encodedAt(data, i)
+      to.count(term).u32(bytes.length).bytes(bytes)
     }
   }
   return to.done()
 }
 
-/**
- * Writes a run (consecutive commands of one client session) into the frame, with a single copy.
- *
- * All entries of the run lie in one buffer, which must have a gap for a header before each entry. The function copies
- * the entries together with these gaps, and then writes the headers into the gaps of the copy.
- */
-function copyRun(to: FieldWriter, term: Term, { memory, bounds }: RunData): void {
-  const first = (bounds[0] as number) - ENTRY_HEADER_BYTES
-  const copy = to.editable(new Uint8Array(memory.buffer, memory.byteOffset + first, (bounds.at(-1) as number) - first))
-  for (let i = 0; i < bounds.length; i += 2) {
-    const start = bounds[i] as number
-    setCount(copy, start - first - ENTRY_HEADER_BYTES, term)
-    copy.setUint32(start - first - 4, (bounds[i + 1] as number) - start)
+/** Writes a run with a single copy, and fills in the prefixes. Returns false if the run's gaps do not fit them. */
+function copyRun(to: FieldWriter, term: Term, { packed }: RunData): boolean {
+  const bytes = packed.bytes(ENTRY_HEADER_BYTES)
+  if (bytes === undefined) return false
+  const copy = to.editable(bytes)
+  let at = 0
+  for (let i = 0; i < packed.count; i++) {
+    setCount(copy, at, term)
+    copy.setUint32(at + ENTRY_HEADER_BYTES - 4, packed.lengthAt(i))
+    at += ENTRY_HEADER_BYTES + packed.lengthAt(i)
   }
+  return true
 }
 
-/**
- * Returns the number of entries that `list` has on the wire, and their total size in bytes. An item of `list` may hold
- * several consecutive commands, and each of them counts as one entry. The size includes `prefixBytes` for each entry.
- */
+/** Returns the number of entries that `list` has on the wire, and their size with `prefixBytes` for each. */
 function measure(list: readonly (Span | Proposal)[], prefixBytes: number): { readonly length: number; readonly size: number } {
-  let [length, size] = [0, 0]
+  let length = 0
+  let size = 0
   for (const { data } of list) {
     length += entryCountOf(data)
     if (data.kind !== 'run') size += encodeEntryData(data).length
-    else for (let i = 0; i < data.bounds.length; i += 2) size += (data.bounds[i + 1] as number) - (data.bounds[i] as number)
+    else for (let i = 0; i < data.packed.count; i++) size += data.packed.lengthAt(i)
   }
   return { length, size: size + length * prefixBytes }
 }
 
 function encodedAt(data: EntryData | RunData, i: number): Uint8Array {
-  return data.kind === 'run' ? bytesAt(data, i, 0) : encodeEntryData(data)
+  return data.kind === 'run' ? data.packed.at(i) : encodeEntryData(data)
 }
 
 function encodeHeartbeat(message: Envelope & HeartbeatRequest): Uint8Array {
@@ -272,16 +266,12 @@ function decodeAppend(from: FieldReader, frame: Uint8Array): Of<'append'> {
   return { type, previous, entries, commit }
 }
 
-/**
- * Reads a run: consecutive commands of one client session, combined into one object. `first` is the entry that was just
- * read, and starts the run. At most `more` further entries are read from the frame and added to it. Returns `first`
- * itself if the next entry is not a command of the same session.
- */
+/** Reads up to `more` entries that form a run with `first`, which was just read. Returns `first` if there are none. */
 function readRun(first: EntryData, from: FieldReader, frame: Uint8Array, more: number, layout: ListLayout): EntryData | RunData {
   if (more === 0) return first
   const end = frame.length - from.left
   const data = viewRun(first, new DataView(frame.buffer, frame.byteOffset, frame.length), end, more, layout)
-  if (data.kind === 'run') from.skip((data.bounds.at(-1) as number) - end)
+  if (data.kind === 'run') for (let i = 1; i < data.packed.count; i++) from.skip(layout.prefixBytes + data.packed.lengthAt(i))
   return data
 }
 

@@ -1,4 +1,5 @@
 import type { Caller, CommandsData, EntryData, RunData } from '../logic/entry.ts'
+import { PackedEntries } from '../packed-entries.ts'
 import {
   COMMAND_HEADER_BYTES,
   COMMANDS,
@@ -11,13 +12,7 @@ import {
   viewEntryData,
 } from './entry-codec.ts'
 
-/**
- * Maximum size in bytes of a log entry that may be part of a run. A run stores consecutive commands in one object, to
- * save allocations.
- *
- * A larger entry is decoded on its own, for two reasons. It has to be checked against the size limits. And for such a
- * large entry, saving an allocation makes almost no difference.
- */
+/** Maximum size of an entry in a {@link RunData run}, bytes. A larger one must be checked against the size limits. */
 const MAX_ENTRY_BYTES = 64 * 1024
 /** In an entry with a single command, the number of bytes between the session name and the command. */
 const TAIL_BYTES = PAYLOADS_AT + COMMAND_HEADER_BYTES
@@ -37,20 +32,12 @@ export interface ListLayout {
    * length.
    */
   readonly prefixBytes: number
-  /**
-   * Checks an entry's prefix to see whether the entry can be added to a run. A run is a series of consecutive commands
-   * of one client session, decoded into one object.
-   *
-   * - `first`: the offset in `frame` of the prefix of the run's first entry.
-   * - `at`: the offset in `frame` of the prefix to check.
-   * - `n`: the position that the checked entry would have in the run, counted from 0.
-   */
+  /** Whether the prefix at offset `at` fits entry `n` of the run whose first prefix is at offset `first`. */
   readonly continues: (frame: DataView, first: number, at: number, n: number) => boolean
 }
 
 /**
- * Decodes the log entries that follow `first` in `frame`, for as long as they form a run with it. A run is a sequence
- * of consecutive entries of one client session, each with a single command. Returns the whole run as one object, or
+ * Decodes the log entries that follow `first` in `frame`, for as long as they form a run with it. Returns the run, or
  * `first` itself if the next entry does not continue it.
  *
  * The caller has already decoded `first`, which ends at offset `end`. At most `more` entries are added after it.
@@ -80,7 +67,7 @@ export function viewRun(first: EntryData, frame: DataView, end: number, more: nu
     if (!isNext) break
     bounds.push(at, (prefix = at + length))
   }
-  return bounds.length === 2 ? first : { kind: 'run', session, number, lowWater, memory: frame, bounds, headerBytes }
+  return bounds.length === 2 ? first : { kind: 'run', session, number, lowWater, packed: new PackedEntries(frame, bounds, headerBytes) }
 }
 
 /** Reads an integer as written by `FieldWriter.count`. Returns NaN if the value is not a safe integer. */
@@ -186,10 +173,7 @@ export class CommandSealer {
   }
 }
 
-/**
- * Converts encoded batches of commands, all from one client session, into the data of log entries. The order is kept.
- * Adjacent batches that hold one command each are combined into a single object, called a run.
- */
+/** Converts the batches of one client session into the data of log entries, in order, and into runs where it can. */
 export function gatherRuns(batches: readonly SealedCommands[]): (CommandsData | RunData)[] {
   const gathered: (CommandsData | RunData)[] = []
   for (let from = 0, to = 1; from < batches.length; from = to++) {
@@ -203,7 +187,9 @@ export function gatherRuns(batches: readonly SealedCommands[]): (CommandsData | 
       bounds.push(next.start, next.end)
     }
     const headerBytes = NAME_AT + memory.getUint8(first.start + 1) + TAIL_BYTES
-    gathered.push(to - from === 1 ? first.open() : { kind: 'run', session, number, lowWater, memory, bounds, headerBytes })
+    gathered.push(
+      to - from === 1 ? first.open() : { kind: 'run', session, number, lowWater, packed: new PackedEntries(memory, bounds, headerBytes) },
+    )
   }
   return gathered
 }

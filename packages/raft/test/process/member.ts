@@ -5,37 +5,23 @@
 import { createInterface } from 'node:readline'
 import type { CollectionGroup } from '@mosaik/collections'
 import { MosaikError, secretKey } from '@mosaik/core'
-import * as discoveries from '@mosaik/discovery'
+import { createDiscovery } from '@mosaik/discovery'
 import { createEndpoint } from '@mosaik/libp2p'
-import * as sources from '../../src/index.ts'
+import { createGroups, fileLog, groupKey } from '../../src/index.ts'
 import { Journal } from '../group/world.ts'
-import { release } from '../releases/released.ts'
-import type { Release } from '../releases/released.ts'
 import type { MemberArguments, Told } from './processes.ts'
 
-const {
-  network,
-  directory,
-  listen,
-  bootstrap,
-  retention,
-  timeout,
-  consensus,
-  inMemory,
-  isObserver,
-  isCollection,
-  resubmit,
-  release: version,
-} = JSON.parse(process.argv[2] as string) as MemberArguments
-const program = version === undefined ? { ...discoveries, ...sources } : release(version)
+const { network, directory, listen, bootstrap, retention, timeout, consensus, inMemory, isObserver, resubmit } = JSON.parse(
+  process.argv[2] as string,
+) as MemberArguments
 const say = (what: Told): void => void process.stdout.write(`${JSON.stringify(what)}\n`)
 const codeOf = (error: unknown): string => (MosaikError.is(error) ? error.code : String(error))
 
 const endpoint = await createEndpoint(network, { listen: [listen], secretKey: secretKey(directory) })
-const discovery = await program.createDiscovery(endpoint, { bootstrap, announceInterval: '1s' })
-const groups = program.createGroups(discovery)
+const discovery = await createDiscovery(endpoint, { bootstrap, announceInterval: '1s' })
+const groups = createGroups(discovery)
 const own = {
-  ...(inMemory !== true && { storage: program.fileLog(directory) }),
+  ...(inMemory !== true && { storage: fileLog(directory) }),
   ...(isObserver === true && { preference: 'observer' as const }),
 }
 
@@ -49,7 +35,7 @@ interface Lines {
 function openJournal(): Lines {
   const joined = groups.join({
     ...own,
-    key: program.groupKey('journal'),
+    key: groupKey('journal'),
     machine: new Journal(),
     consensus: consensus ?? 'fast',
     ...(resubmit === true && { resubmit }),
@@ -62,20 +48,7 @@ function openJournal(): Lines {
   }
 }
 
-async function openVec(): Promise<Lines> {
-  const collections = version === undefined ? await import('@mosaik/collections') : (program as Release) // loaded lazily, since most tests do not need it
-  const vec = collections
-    .createCollections(groups)
-    .writer(collections.defineVec<string>('journal', undefined, { consensus: consensus ?? 'fast' }), own)
-  // A write that changes nothing orders the read behind all earlier writes.
-  return {
-    group: vec.group,
-    write: (line) => vec.pushBack(line, { timeout }),
-    read: () => vec.swap(0, 0, { timeout }).then(() => [...vec]),
-  }
-}
-
-const { group, write, read } = isCollection === true ? await openVec() : openJournal()
+const { group, write, read } = openJournal()
 say({ started: endpoint.id, address: endpoint.addresses[0] as string })
 
 async function tell(): Promise<void> {

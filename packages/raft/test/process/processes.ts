@@ -29,10 +29,6 @@ export interface MemberArguments {
   readonly isObserver?: boolean
   /** Resubmits the commands of a superseded lineage. */
   readonly resubmit?: boolean
-  /** Keeps its lines in a Vec instead of a raw group. */
-  readonly isCollection?: boolean
-  /** Version of the release that the member runs. Default: the current sources. */
-  readonly release?: string
 }
 
 /** One line of a member's output. */
@@ -180,7 +176,7 @@ function parse(line: string): Told | undefined {
 }
 
 /** The arguments that may differ between the members of a group. */
-type Character = Pick<MemberArguments, 'inMemory' | 'isObserver' | 'isCollection' | 'release'>
+type Character = Pick<MemberArguments, 'inMemory' | 'isObserver'>
 
 interface Home {
   readonly directory: string

@@ -24,10 +24,7 @@ export interface HeartbeatHost {
   onDue(): void
 }
 
-/**
- * Sends and receives the heartbeats of one bond (the link that all groups share between two nodes), and reports
- * timeouts. A heartbeat can also carry a short status message from each group (see `GroupTransport.setStatus`).
- */
+/** Sends and receives the heartbeats of one bond, with the statuses of its groups, and reports timeouts. */
 export class Heartbeat {
   readonly #context: BondContext
   readonly #host: HeartbeatHost
@@ -137,10 +134,7 @@ export class Heartbeat {
   }
 }
 
-/**
- * The heartbeat timer of one bond: the link to a peer, shared by all groups that both nodes are in. The timer runs at
- * the shortest heartbeat interval among those groups, and stops while no group is active on the link.
- */
+/** The timer of one bond. It runs at the shortest interval among the bond's groups, and stops without a group. */
 class HeartbeatTimer {
   readonly detector: BondFailureDetector
   readonly #clock: Clock
@@ -157,10 +151,7 @@ class HeartbeatTimer {
     this.detector = new BondFailureDetector(clock.monotonic())
   }
 
-  /**
-   * Adjusts the heartbeat timer to the shortest interval in `timings`, or stops it if there is none. Called when the
-   * set of groups that are active on this link to the peer has changed.
-   */
+  /** Called when the bond's groups have changed. */
   retime(timings: Iterable<HeartbeatTiming>): void {
     let fastest: HeartbeatTiming | undefined
     for (const timing of timings) if (fastest === undefined || timing.interval < fastest.interval) fastest = timing

@@ -4,41 +4,24 @@ import type { DriverContext } from '../context.ts'
 import { type SnapshotFetchOptions, SnapshotFetcher } from '../snapshot/fetcher.ts'
 import { SnapshotInstaller } from '../snapshot/installer.ts'
 
-/**
- * Maximum number of members to ask for a snapshot's annex (the extra data that merges need). They are asked one after
- * another.
- */
+/** Maximum number of members to ask, one after another. */
 const MAX_SOURCES = 8
 
 export interface AnnexRequest extends Pick<SnapshotFetchOptions, 'meta' | 'onVerified'> {
   /** Returns the members that may have the snapshot. */
   readonly peers: () => readonly PeerId[]
-  /**
-   * Called with the snapshot's annex: extra data that is saved with a snapshot and is needed to merge lineages. The
-   * argument is undefined if the snapshot is available, but its annex is not.
-   */
+  /** Called with the annex, or with undefined if the snapshot is available without one. */
   readonly onDone: (annex: ReceivedAnnex | undefined) => void
-  /**
-   * Called when the fetch gives up without a definite result. No member has delivered the snapshot's annex (the extra
-   * data that merges need), but none has reported it as missing either.
-   */
+  /** Called when no member has delivered the annex, but none has reported it as missing either. */
   readonly onGivenUp: () => void
 }
 
-/**
- * Fetches a snapshot's annex: the extra data that is needed to merge lineages.
- *
- * All parts of an annex must come from the same member, because parts from different members could not be checked
- * against each other. Unlike the snapshot itself, an annex has no root hash that a majority has agreed on.
- */
+/** Fetches a snapshot's annex. All parts come from one member, because no agreed root hash covers them. */
 export class AnnexFetcher {
   readonly #context: DriverContext
   readonly #request: AnnexRequest
   readonly #tried = new Set<PeerId>()
-  /**
-   * Whether this fetcher has found a member that has the snapshot, but whose annex for it is missing or unreadable. The
-   * annex is the extra data that is saved with a snapshot for merging lineages.
-   */
+  /** Whether a member has the snapshot, but no readable annex for it. */
   #isAbsent = false
   #fetch: SnapshotFetcher | undefined
   #cancel: () => void

@@ -57,31 +57,22 @@ interface FormerLineage {
   readonly entries: readonly Entry[]
   readonly coverage: readonly StampRange[]
   /**
-   * The state that the member had in its former lineage, prepared for merging into the new lineage. The value is one
-   * of:
-   * - `pending`: the state has recorded the ids of its writes, which a merge needs. It is already queued for sending to
-   *   the new lineage (see `Contributor`).
-   * - A `Contribution`: the state did not record those ids. This object holds the state with substitute ids, derived
-   *   from its content.
-   * - Undefined: the state cannot be merged.
+   * The member's former state. It is `pending` if it had stamps, and is already queued in the {@link Contributor}. It
+   * is an object if its stamps had to be derived from its content, and undefined if it cannot be merged.
    */
   readonly contribution: Contribution | 'pending' | undefined
-  /**
-   * Data for the `superseded` event, which tells the application that its lineage was absorbed. Undefined once that
-   * event has been emitted.
-   */
+  /** Data for the `superseded` event, until that is emitted. */
   readonly unreported: { readonly former: unknown; directory: string | undefined } | undefined
 }
 
 type Successor = Extract<Effect, { type: 'need-successor' }>
 
 /**
- * Moves a member to a new lineage (a history of the group) that has a leader. This is needed when its old lineage has
- * ended in a merge or has lost its majority. The member takes three steps:
- * 1. It fetches the new lineage's snapshot. Until that has arrived, it stays in the old lineage and keeps all its data.
- * 2. It joins the new lineage under a new member identity (incarnation).
- * 3. It carries its old writes over. Either it sends its former state to be merged, or it resubmits the commands that
- *    the new lineage lacks.
+ * Moves a member whose {@link Lineage} has ended in a merge, or has lost its majority, to one that has a leader:
+ * 1. The member fetches the new lineage's snapshot. Until that has arrived, it stays where it is and keeps all its
+ * data.
+ * 2. It joins the new lineage as a new incarnation.
+ * 3. It contributes its former state, or resubmits the commands that the new lineage lacks.
  */
 export class LineageMigration {
   readonly #context: MigrationContext
@@ -109,20 +100,13 @@ export class LineageMigration {
     this.#context = context
   }
 
-  /**
-   * Whether this member still holds writes that it made or received in a former lineage, and that its current lineage
-   * may not have yet. See `DriverContext.isHandingOver`.
-   */
+  /** See {@link DriverContext.isHandingOver}. */
   get isHandingOver(): boolean {
     const { resubmission, contributor } = this.#context
     return this.#hasStoredLineages || this.#formerLineages.length > 0 || resubmission.isBusy || contributor.pending.length > 0
   }
 
-  /**
-   * Checks whether the store still holds logs of ended lineages (earlier histories of the group) whose commands must be
-   * resubmitted. That happens when a restart interrupts the resubmission. Must be awaited before the member first
-   * starts its Raft core.
-   */
+  /** Checks whether a restart has interrupted a resubmission. Must be awaited before the first incarnation starts. */
   async open(): Promise<void> {
     const { store, settings } = this.#context.env
     this.#hasStoredLineages = settings.resubmit && ((await store.ended?.()) ?? []).length > 0
@@ -160,13 +144,7 @@ export class LineageMigration {
     })
   }
 
-  /**
-   * Called when this member's Raft instance (incarnation) has ended. Saves that instance's writes, so that the member
-   * can add them to its next lineage.
-   *
-   * `isSound` is false if the instance's state has diverged from the majority's. That state cannot be trusted, so only
-   * the committed log entries are saved.
-   */
+  /** Saves the writes of an ended incarnation for the next lineage. {@link DriverContext.rejoin} explains `isSound`. */
   async remember({ core: { state } }: Incarnation, isSound: boolean): Promise<void> {
     const { env, applier } = this.#context
     const { line } = state.log.binding
@@ -233,15 +211,8 @@ export class LineageMigration {
     const heir = by.line.at(-1)?.id
     if (lineage === undefined || heir === undefined) return
     const all = unmergedCommandsOf(line, by, entries)
-    // Check whether merging this member's old state (from its former lineage) into the current state would duplicate a
-    // write.
-    //
-    // That can happen if the old state did not record the ids of its writes, which is the case when `contribution` is
-    // an object. A merge recognizes duplicates by their ids. Such a state has only substitute ids, derived from its
-    // content, so all its writes look new.
-    //
-    // It is therefore safe to merge only if the current state includes none of the commands in the former lineage's
-    // log. `covered` is the last such command that the current state does include, if any.
+    // A merge recognizes duplicates by their stamps, so all writes of a state with derived stamps look new. Such a
+    // state may be merged only if the current state covers none of the commands in the former log.
     const isCovered = ({ data }: Entry): boolean => data.kind === 'commands' && applier.merger.covers(data)
     const covered = typeof contribution === 'object' ? entries.findLast(isCovered) : undefined
     const legacy = this.#uncovered(all, covered?.index)
@@ -258,13 +229,7 @@ export class LineageMigration {
     view.events.publish(event)
   }
 
-  /**
-   * Resumes resubmitting commands after a restart. When a lineage ends, its members propose its commands again to the
-   * current lineage. If a restart has interrupted that work, this method reads the old commands from the store and
-   * queues them again.
-   *
-   * `by` is a summary of the current lineage's log. It shows which commands that log already has.
-   */
+  /** Resumes a resubmission that a restart has interrupted. `by` shows which commands the current log already has. */
   async #resume(by: LogOutline): Promise<void> {
     const { env, resubmission, contributor } = this.#context
     const incarnation = this.#context.incarnation
@@ -276,9 +241,7 @@ export class LineageMigration {
           .then((stored) => this.#decode(stored))
           .catch((cause: unknown) => this.#context.fail(unreadable(`ended lineage in ${directory}`, cause)))
         if (left === undefined) return
-        // Stop if the member has moved to another lineage while the store was being read, and start over on a later
-        // tick. A move shows as a new `incarnation`. After a move, `by` is outdated: it should summarize the current
-        // lineage's log, but describes the lineage that the member has just left.
+        // `by` is outdated if the member has moved again meanwhile, so a later tick starts over.
         if (this.#context.incarnation !== incarnation) {
           this.#mustResume = true
           return
@@ -360,17 +323,9 @@ export class LineageMigration {
   }
 
   /**
-   * Prepares this member's state for being merged into another lineage. The method first applies the log entries after
-   * the commit index, because they may hold writes that were already acknowledged.
-   *
-   * A merge needs to know which write stored each value. The result depends on whether the state records these write
-   * ids (stamps):
-   * - If it does, the method queues the state for sending to the other lineage, and returns `'pending'`.
-   * - If it does not, the method derives substitute ids from the state's content. It returns the state without queueing
-   *   it.
-   *
-   * The queue may still hold states from earlier merges. The new state is queued ahead of them, because it may already
-   * include their content.
+   * Prepares this member's state for a merge, as {@link FormerLineage.contribution}. The entries after the commit index
+   * are applied first, because they may hold acknowledged writes. The state is queued ahead of those from earlier
+   * merges, because it may include them.
    */
   async #capture({ log, commit, ended }: State, lineage: LineageId, lastWrite: BatchName | undefined): Promise<Contribution | 'pending'> {
     const { env, applier, contributor } = this.#context

@@ -67,10 +67,7 @@ export class Resubmission {
     return this.#awaited.size + this.#batches.length
   }
 
-  /**
-   * Whether commands of an ended lineage are still being resubmitted to the current one. True while this member has
-   * such commands left, or is waiting for other members to resubmit older ones (`#earlier`).
-   */
+  /** Whether this member has commands left to resubmit, or waits for other members to resubmit older ones. */
   get isBusy(): boolean {
     return this.size > 0 || this.#earlier !== undefined
   }
@@ -151,10 +148,7 @@ export class Resubmission {
     if (lost > 0 && this.#awaited.size === 0) this.#proposeNext()
   }
 
-  /**
-   * Proposes the next batches of commands that are to be resubmitted from an ended lineage. If earlier batches were not
-   * applied within `forwardTimeout`, proposes those again instead.
-   */
+  /** Proposes the next batches, or repeats those that were not applied within `forwardTimeout`. */
   tick(): void {
     if (!this.#hasLeader || !this.isBusy) return
     const { env, state } = this.#context
@@ -167,12 +161,7 @@ export class Resubmission {
     else this.#propose([...this.#awaited.values()])
   }
 
-  /**
-   * Whether this member should keep waiting before it resubmits the commands of an ended lineage.
-   *
-   * The commands of each client session must stay in order. But this member may have pruned the oldest commands from
-   * its log. It then waits, so that other members that still have those commands can resubmit them first.
-   */
+  /** Advances the wait of `#earlier`, and returns whether it continues. */
   #awaitsEarlier(now: number): boolean {
     const earlier = this.#earlier
     if (earlier === undefined) return false
@@ -251,10 +240,7 @@ function keyOf(session: string, number: number): string {
   return `${session} ${number}`
 }
 
-/**
- * Whether `batches` contain any of the commands in `ranges`. Each range is a span of command numbers in one client
- * session.
- */
+/** Whether `batches` contain any of the commands in `ranges`. */
 function fills(ranges: readonly StampRange[], batches: readonly CommandsData[]): boolean {
   const sizeOfAll = (all: readonly StampRange[]): number => all.reduce((sum, { from, to }) => sum + to - from + 1, 0)
   return sizeOfAll(before(ranges, batches)) < sizeOfAll(ranges)

@@ -39,10 +39,7 @@ interface SnapshotContext extends DriverContext {
   readonly contributor: Contributor
 }
 
-/**
- * A snapshot of the state as of a `snapshot-mark` entry, the log entry that tells members to take a snapshot. `annex`
- * is extra data that is saved with the state. It is needed to merge the state with that of another lineage.
- */
+/** The state as of a `snapshot-mark` entry, with its {@link AnnexView annex}. */
 interface Snapshot {
   readonly state: ChunkedState
   readonly annex: AnnexView | undefined
@@ -74,10 +71,7 @@ export interface FetchCallbacks {
   onError(error: Error): void
 }
 
-/**
- * The data that a member writes to its store when it moves to another lineage, in addition to that lineage's snapshot.
- * The member starts a new log in that lineage, so it counts as a new member and gets a new id (`incarnation`).
- */
+/** What a member stores beside the snapshot of the lineage that it moves to. */
 interface NextIncarnation {
   readonly incarnation: string
   readonly hardState: Uint8Array
@@ -174,8 +168,7 @@ export class SnapshotManager {
   }
 
   /**
-   * Installs the snapshot from the store, one chunk per event-loop iteration. Returns the contributions stored with the
-   * snapshot: states from other lineages that still have to be merged. Throws `ERR_STORAGE` if the snapshot is corrupt.
+   * Installs the stored snapshot, a chunk per iteration, and returns the stored contributions. Throws `ERR_STORAGE`.
    */
   async installStored(meta: SnapshotMeta): Promise<Contribution[]> {
     const { store, background } = this.#context.env
@@ -232,21 +225,12 @@ export class SnapshotManager {
     return undefined
   }
 
-  /**
-   * Encodes the states that this member brought from earlier lineages, and that still have to be merged into the
-   * group's state. Such a state is called a contribution.
-   *
-   * The result has the form of snapshot chunks, so that the store can save it. Unlike a real snapshot, it does not
-   * contain the current state.
-   */
+  /** Encodes this member's pending {@link Contribution contributions} as a snapshot without a state. */
   contributionChunks(): Promise<StoredChunks> {
     return this.#chunksOf(undefined)
   }
 
-  /**
-   * Reads back what `contributionChunks` encoded for the store: the states that this member kept from earlier lineages
-   * and that still have to be merged. Throws `ERR_STORAGE`.
-   */
+  /** Reads back what `contributionChunks` has encoded. Throws `ERR_STORAGE`. */
   async storedContributions(): Promise<Contribution[]> {
     const annex = new AnnexReceiver()
     const unchunker = new Unchunker()
@@ -261,12 +245,7 @@ export class SnapshotManager {
     }
   }
 
-  /**
-   * Starts to fetch a snapshot. A snapshot has two parts: the state, and an annex with the extra data that merges need.
-   *
-   * The annex is fetched first, because the sending member may stop between the two parts. In the opposite order, this
-   * member would then be left with a state but no annex.
-   */
+  /** Starts to fetch a snapshot. The annex comes first, so that a sender that stops leaves no state without one. */
   #begin(meta: SnapshotMeta, listener: FetchCallbacks, isOtherLineage: boolean): void {
     const replaced = this.#fetch === undefined && this.#annexFetch === undefined ? undefined : this.#requested
     this.#stopFetching()
@@ -358,10 +337,7 @@ export class SnapshotManager {
     this.#annexFetch?.fetcher.disconnected(peer)
   }
 
-  /**
-   * Discards all snapshots and fetches before the member starts over with a new log (a new incarnation). Resolves when
-   * no snapshot is being saved any more.
-   */
+  /** Discards all snapshots and fetches before a new incarnation. Resolves when no snapshot is being saved. */
   async reset(): Promise<void> {
     this.close()
     this.#aborter = new AbortController()
@@ -415,10 +391,7 @@ export class SnapshotManager {
     )
   }
 
-  /**
-   * Returns the chunks to write to the store: first the annex (the extra data that merges need), then the state.
-   * Returns no chunks if the store is not durable.
-   */
+  /** Returns the chunks to store: first the annex, then the state. Returns none if the store is not durable. */
   async #chunksOf(snapshot: Snapshot | undefined, signal?: AbortSignal): Promise<StoredChunks> {
     const { store, background, settings } = this.#context.env
     if (!store.durable) return { chunks: [] }

@@ -61,10 +61,7 @@ export function awaitsContact(s: State): boolean {
   return hasJustJoined(s) && (s.bootstrap.isContactPending || [...s.peers.values()].some((peer) => peer.introduction === undefined))
 }
 
-/**
- * Whether this member must not bootstrap (start the group by creating a lineage) now. That is the case if it already
- * has a lineage, is closing, is an observer (never votes), or has recently agreed to let a peer bootstrap.
- */
+/** Whether this member has a lineage, is closing, is an observer, or has recently let a peer bootstrap. */
 function isBootstrapBlocked(s: State): boolean {
   const { bootstrap, options } = s
   if (s.lineage !== undefined || s.closing !== undefined || options.preference === 'observer') return true
@@ -104,13 +101,7 @@ function ownRank({ options }: State): FounderRank {
   return { peerId: options.me.peerId, durable: options.durable, delayFactor: electionDelayFactor(options.preference) }
 }
 
-/**
- * Whether member `a` is better suited than `b` to start (bootstrap) the group. A member with its log on disk is better
- * than one with its log in memory. If they are alike in that, the one with the higher preference to lead is better.
- *
- * The result decides who starts the group: the better suited member goes first, even if the other one has already asked
- * its peers for consent to start it.
- */
+/** Whether `a` wins by rule 1 or 2 of {@link FounderRank}. It then goes first, even if `b` has asked before it. */
 function outranks(a: FounderRank, b: FounderRank): boolean {
   return a.durable === b.durable ? a.delayFactor < b.delayFactor : a.durable
 }
@@ -174,11 +165,7 @@ function mayGrant(s: State, peer: Peer): boolean {
   return ask === undefined || precedes(rankOf(peer), ownRank(s))
 }
 
-/**
- * Whether this member insists on starting (bootstrapping) the group itself, although `peer` has asked for consent to
- * start it. The member insists if it is better suited than `peer` (see `outranks`). It then declines the peer's
- * request, and sends a request of its own.
- */
+/** Whether this member outranks `peer`, and so answers that peer's request with one of its own. */
 function insists(s: State, peer: Peer): boolean {
   return s.lineage === undefined && !s.bootstrap.wasDeclined && outranks(ownRank(s), rankOf(peer))
 }

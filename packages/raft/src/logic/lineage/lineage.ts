@@ -69,10 +69,7 @@ export interface Handover {
    * another lineage. Earlier ones may have been pruned.
    */
   readonly first: Index
-  /**
-   * The log index at which this lineage branched off from each of its ancestors (the earlier lineages that it
-   * continues). Up to that index, this lineage and the ancestor are known to have the same entries.
-   */
+  /** For each ancestor, the index up to which this lineage is known to have the same entries. */
   readonly forks: readonly Index[]
 }
 

@@ -27,19 +27,11 @@ import { lineageSummaryOf } from './summary.ts'
  * passes through at most one follower in each lineage, and one more if a leader has just changed.
  */
 const MAX_HOPS = 4
-/**
- * Number of merge periods without contact after which this member forgets another lineage of the group. A merge period
- * is half an election timeout.
- */
+/** Number of {@link periodOf periods} without contact after which this member forgets another lineage. */
 const FORGET_PERIODS = 4
 /**
- * Timing of a leader's offer to absorb another lineage. The unit is a merge period, which is half an election timeout.
- *
- * Before it makes the offer, the leader's lineage records a promise to absorb the other one. If the other lineage does
- * not accept, the leader gives up in three steps:
- * 1. It keeps repeating the offer for a random 4 to 12 periods (`MIN_OFFER_PERIODS` plus up to `OFFER_SPREAD_PERIODS`).
- * 2. It waits 3 more periods (`RELEASE_PERIODS`), after which its last offer can no longer be accepted.
- * 3. It withdraws the promise.
+ * A bound leader repeats its offer for a random 4 to 12 periods. It waits 3 more, after which its last offer can no
+ * longer be accepted, and then cancels its promise.
  */
 const MIN_OFFER_PERIODS = 4
 const OFFER_SPREAD_PERIODS = 8
@@ -119,10 +111,6 @@ function noteLineage(s: State, other: LineageId, via: PeerId, round: number): vo
   for (const oldest of heard.keys()) if (heard.size > MAX_KNOWN_LINEAGES) heard.delete(oldest)
 }
 
-/**
- * Sends a `merge` message to the leader of another lineage. It describes this lineage and says whether it is ready to
- * merge.
- */
 function sendMerge(s: State, other: LineageId): void {
   const stance = stanceTowards(s, other)
   const via = routeTo(s, other)
@@ -143,10 +131,7 @@ function claimTowards(s: State, id: LineageId, other: LineageId): LineageSummary
   return { ...own, ancestors: [other], took: [], commands: 0, durable: false, handover: { ...own.handover, forks: [0] } }
 }
 
-/**
- * Returns what this leader tells the lineage `other` about merging with it: for example, that this lineage is free to
- * merge, or busy. Returns undefined if this member cannot negotiate a merge now.
- */
+/** Returns this leader's {@link Stance} towards `other`, or undefined if this member cannot negotiate now. */
 function stanceTowards(s: State, other: LineageId): Stance | undefined {
   if (s.leading === undefined) return undefined
   if (s.ended !== undefined) return s.ended.to === other ? 'yields' : undefined
@@ -174,10 +159,7 @@ function routeTo(s: State, other: LineageId): PeerId | undefined {
   return direct[Math.floor(s.prng.float() * direct.length)]?.id.peerId
 }
 
-/**
- * Handles a `merge` message, with which the leaders of two lineages negotiate a merge. If this member is the leader
- * that the message is meant for, it responds. If it is a follower, it passes the message on towards that leader.
- */
+/** Responds to a `merge` message that is meant for this leader. A follower passes the message on. */
 export function onMerge(s: State, peer: Peer, m: MergeMessage): void {
   if (s.lineage === undefined || m.hops > MAX_HOPS) return
   if (m.to !== s.lineage.id) {
@@ -226,12 +208,7 @@ function respondToMerge(s: State, { claim, stance, echo }: MergeMessage): void {
   }
 }
 
-/**
- * Cancels this lineage's promise to absorb another lineage in a merge.
- *
- * The leader makes that promise by appending a `meet` log entry with the other lineage's id. To cancel the promise, it
- * appends a `meet` entry with this lineage's own id.
- */
+/** Cancels this lineage's promise to absorb another. See {@link MeetData}. */
 function releaseBinding(s: State): void {
   if (s.lineage !== undefined) appendOwn(s, { kind: 'meet', other: s.lineage.id })
 }
@@ -240,11 +217,7 @@ function hasOfferExpired({ now, merge: { bound } }: State): boolean {
   return bound !== undefined && now - bound.at >= bound.offerMs
 }
 
-/**
- * Cancels a merge that the other side has not accepted in time. A merge starts when this lineage promises, in its log,
- * to absorb another lineage. The other lineage may then vanish, or be busy with a different merge. Without this
- * timeout, the open promise would block this lineage's other merges forever.
- */
+/** Cancels a promise that the other lineage has not accepted in time, since it blocks all other merges. */
 function reviewBinding(s: State): void {
   const { merge, log } = s
   const { bound, index } = log.binding
@@ -260,13 +233,7 @@ function reviewBinding(s: State): void {
   releaseBinding(s)
 }
 
-/**
- * Handles a committed `meet` log entry. Such an entry starts, completes or cancels a merge in which this lineage
- * absorbs another.
- *
- * If the entry starts a merge, the leader does two things. It prepares the snapshot that the other lineage's members
- * need in order to join. And it tells the other lineage that this one is ready to absorb it.
- */
+/** Handles a committed `meet` entry. After a promise, the leader prepares a snapshot and makes its offer. */
 export function afterMeet(s: State, index: Index, _: MeetData): void {
   const { bound } = s.log.binding
   s.merge.bound = undefined

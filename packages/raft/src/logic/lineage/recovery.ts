@@ -131,10 +131,7 @@ function comesBefore(s: State, peer: Peer): boolean {
   return difference < 0 || (difference === 0 && peer.id.peerId < s.options.me.peerId)
 }
 
-/**
- * Asks all peers of this lineage to agree to a recovery, which continues the log as a new lineage after the majority is
- * lost. Observers (members that never vote) are asked as well, because they may also hold log entries.
- */
+/** Asks all peers of this lineage to consent to a recovery. Observers are asked too, since they may hold entries. */
 function askSurvivors(s: State): void {
   const parent = s.lineage?.id
   const asked = [...s.peers.values()].filter((peer) => peer.introduction?.lineage === parent).map((peer) => peer.id.peerId)
@@ -145,10 +142,6 @@ function askSurvivors(s: State): void {
   concludeRecovery(s, false)
 }
 
-/**
- * Handles a peer's request for consent to a recovery. The peer believes that this lineage (one history of the group)
- * has lost its majority, and wants to start a new lineage that continues it.
- */
 export function onRecoveryRequest(s: State, peer: Peer, m: BootstrapRequest): void {
   const { peerId } = peer.id
   const { recovery } = s
@@ -252,11 +245,7 @@ function has(s: State, cursor: Cursor): boolean {
   return s.log.termAt(cursor.index) === cursor.term
 }
 
-/**
- * Whether peer `a` gets its turn before peer `b` to restart a group that has lost its majority. A peer with a non-empty
- * log comes first, then the one more willing to lead, then the one with the lower peer id. All members compute the same
- * order. `comesBefore` uses the same order to compare a peer with this member.
- */
+/** Like {@link comesBefore}, for two peers. All members compute the same order. */
 function precedes(a: Peer, b: Peer): boolean {
   const hasLog = (peer: Peer): boolean => (peer.introduction?.last.index ?? 0) > 0
   if (hasLog(a) !== hasLog(b)) return hasLog(a)

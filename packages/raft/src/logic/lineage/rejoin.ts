@@ -17,21 +17,10 @@ import { type Ancestry, ancestryOf, sharedIndex } from './summary.ts'
 // 2. The offer lists that lineage's ancestors. From them, the member decides whether to move.
 // 3. If so, the member fetches the snapshot. It stays in its own lineage until the snapshot has arrived.
 
-/**
- * How long a member waits for another lineage to offer a snapshot, in election timeouts.
- *
- * A member whose own lineage has lost its majority first tries to join another lineage, and asks it for a snapshot. If
- * no offer arrives within this time, the member gives up. It may then continue its own log in a new (child) lineage.
- */
+/** How long a member waits for another lineage to offer a snapshot, in election timeouts. */
 const OFFER_TIMEOUT = 3
 
-/**
- * Tries to move this member to another lineage that has a leader, by requesting that lineage's snapshot. Called on each
- * tick while this member's own lineage is without a majority.
- *
- * Returns true while the attempt is under way. During that time the caller must not start the other kind of recovery,
- * in which this member continues its own log in a new (child) lineage.
- */
+/** Requests the snapshot of a lineage that has a leader. The caller creates no child while this returns true. */
 export function tickRejoin(s: State): boolean {
   const living = [...s.peers.values()].filter((peer) => isOfLiveLineage(s, peer))
   if (s.recovery.rejoin?.isMoving === true) return true
@@ -96,12 +85,7 @@ function losesNothing(s: State, target: Ancestry): boolean {
   return holdings.resubmits || (shared >= log.base.index && log.commandsUpTo(shared) === log.commandsUpTo(log.lastIndex))
 }
 
-/**
- * Whether this lineage, which has lost its majority, could recover without joining another lineage.
- *
- * To recover, this member or a connected peer would start a child lineage: a new lineage that continues this one's log.
- * The child elects its own leader, and can later merge with other lineages in the regular way.
- */
+/** Whether this member or a peer could create a child lineage, which would later merge in the regular way. */
 function canContinueAlone(s: State): boolean {
   if (!reachesEnoughMembers(s)) return false
   return (

@@ -2,18 +2,11 @@ import type { PeerId } from '@mosaik/core'
 import type { BootstrapResponse } from '../messages.ts'
 import type { Cursor, Index, LineageId } from '../types.ts'
 
-/**
- * The progress of a member's attempt to start the group, by creating a lineage (a history of the group). It applies
- * while the member belongs to no lineage.
- */
+/** The progress of a member without a lineage towards creating one. */
 export interface BootstrapState {
   /** When this member joined the group, or stopped being an observer. */
   startedAt: number
-  /**
-   * This member's pending request to start the group, or undefined if there is none. A member needs its peers' consent
-   * before it creates a lineage (a history of the group). `asked` lists the peers that it has asked, and `answers`
-   * holds their responses so far.
-   */
+  /** This member's pending request for consent, with the peers' answers so far. */
   ask:
     | { readonly lineageToBe: LineageId; readonly at: number; readonly asked: readonly PeerId[]; readonly answers: Map<PeerId, boolean> }
     | undefined
@@ -63,23 +56,14 @@ export interface RecoveryState {
   /** Whether an operator has declared that the missing voters will not return. */
   isForced: boolean
   retryAt: number
-  /**
-   * This member's attempt to recover from a lost majority by joining another lineage. It is set while this member is
-   * connected to a member of another lineage that has a leader.
-   *
-   * The other way to recover is to start a new (child) lineage that continues this member's own log.
-   */
+  /** This member's attempt to join another lineage instead. Set while it has a bond with one that has a leader. */
   rejoin?: Rejoin | undefined
 }
 
 interface Rejoin {
   /** Earliest time at which this member repeats its request for a snapshot of the lineage that it wants to join. */
   askAt: number
-  /**
-   * Time until which this member waits for the lineage that it wants to join to offer a snapshot. If no offer has
-   * arrived by then, the member may recover from its lost majority without that lineage. It does so by starting a new
-   * (child) lineage that continues its own log.
-   */
+  /** Time until which this member waits for an offer of that snapshot, before it may create a child lineage. */
   awaitsUntil: number
   /** Whether the driver is fetching the snapshot of the lineage that this member wants to join. */
   isMoving: boolean
@@ -118,21 +102,11 @@ export const MAX_KNOWN_LINEAGES = 64
 export interface MergeState {
   /** The other lineages from which a message arrived recently, most recent last. */
   readonly heard: Map<LineageId, KnownLineage>
-  /**
-   * The random nonce that this leader currently sends in `merge` messages. When another lineage offers to absorb this
-   * one, its offer must echo this nonce or the previous one (`formerRound`). Any other offer is stale.
-   */
+  /** This leader's current `MergeMessage.round`. An offer is stale unless it echoes this or `formerRound`. */
   round: number
   formerRound: number
   sentAt: number
-  /**
-   * The timing of this leader's offer to absorb another lineage. Undefined if no such merge is promised.
-   *
-   * The leader first commits a log entry that promises the merge. It then offers the merge to the other lineage for a
-   * limited time.
-   * - `at` is when this leader first saw that entry committed.
-   * - `offerMs` is how long it keeps offering, counted from `at`.
-   */
+  /** When this leader saw its promise to absorb another lineage committed, and for how long it repeats the offer. */
   bound: { readonly at: number; readonly offerMs: number } | undefined
   /** Members of other lineages that are waiting for a snapshot of this one. */
   readonly requesters: Set<PeerId>
@@ -157,10 +131,7 @@ export interface KnownLineage {
    */
   readonly via: PeerId
   readonly at: number
-  /**
-   * The latest nonce that the other lineage's leader has sent in a `merge` message, or 0 if none has arrived. This
-   * member echoes the nonce in its own `merge` messages to that leader, to prove that they are recent.
-   */
+  /** The latest `MergeMessage.round` of the other lineage's leader, or 0. */
   readonly round: number
 }
 
@@ -178,10 +149,7 @@ export function initialMergeState(): MergeState {
   }
 }
 
-/**
- * What a member tracks after its lineage has ended in a merge, until the member moves to another lineage. A lineage
- * ends by committing a `yield` log entry, which names the lineage that absorbs it.
- */
+/** What a member tracks from the `yield` entry that ends its lineage until it moves to another one. */
 export interface EndedLineage {
   /** The lineage that absorbs this one. */
   readonly to: LineageId
@@ -203,10 +171,6 @@ export interface EndedLineage {
 export interface Holdings {
   /** Whether the state machine can merge states. */
   readonly mergesStates: boolean
-  /**
-   * Whether the state records, for each write, the id of the command that made it. These ids are called stamps. Two
-   * states cannot be merged without them.
-   */
   readonly hasStamps: boolean
   /** The level of the state. Default 0. */
   readonly level?: number

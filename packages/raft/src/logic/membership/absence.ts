@@ -5,10 +5,7 @@ import type { Absence, Peer } from '../peer.ts'
 import type { State } from '../state.ts'
 import type { MemberId } from '../types.ts'
 
-/**
- * Works out since when each missing voter has been absent, from this member's own observations and its peers' reports.
- * A voter is missing if this member has no connection (bond) to it.
- */
+/** Works out since when each voter without a bond has been absent, from own observations and the peers' reports. */
 export function noteAbsences(s: State): void {
   forgetFormerVoters(s)
   for (const voter of s.log.configuration.voters) {
@@ -66,10 +63,7 @@ export function witnessAbsence(s: State, member: MemberId): Absence | undefined 
   return absence
 }
 
-/**
- * Called when a connection (bond) to `member` is established. Stops treating the member as absent, even if other
- * members have reported it as absent.
- */
+/** Stops treating a newly bonded member as absent, whatever other members have reported. */
 export function forgetAbsence(s: State, member: MemberId): void {
   if (s.absences.get(member.peerId)?.incarnation !== member.incarnation) return
   s.absences.delete(member.peerId)

@@ -35,10 +35,7 @@ export function remindLeader(s: State): void {
   }
 }
 
-/**
- * Lets a closing member leave the group once it has nothing left to wait for, such as a successor as leader. This
- * function has no timeout; the driver (the layer that does the I/O) enforces one.
- */
+/** Lets a closing member leave once it has nothing left to wait for. The driver enforces the timeout. */
 export function advanceDeparture(s: State): void {
   if (s.closing !== undefined && s.halted === undefined && !mustStay(s)) depart(s)
 }

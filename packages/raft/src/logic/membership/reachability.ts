@@ -3,12 +3,7 @@ import { majorityOf, type Voter } from '../configuration.ts'
 import type { Peer } from '../peer.ts'
 import { hasQuorumOf, type State } from '../state.ts'
 
-/**
- * Returns the voters of the latest configuration that cannot vote now. A voter cannot vote in three cases:
- * - It is not connected to this member.
- * - It has restarted as an observer (a member that never votes).
- * - It belongs to another lineage (a separate history of the group).
- */
+/** Returns the voters that cannot vote now: those without a bond, in another lineage, or restarted as observers. */
 export function missingVoters(s: State): Voter[] {
   const { me } = s.options
   return s.log.configuration.voters.filter((voter) => {
@@ -53,14 +48,7 @@ export function reachesEnoughMembers(s: State): boolean {
   return hasQuorumOf(s, (peer) => !isOfOtherLineage(s, peer))
 }
 
-/**
- * Whether this voter can never vote again under the identity (incarnation) that the configuration lists for it. That is
- * the case if any of these holds:
- * - That incarnation has ended.
- * - The node now runs a different incarnation.
- * - The voter has become an observer, which never votes.
- * - The voter has joined another lineage.
- */
+/** Whether a voter can never vote again: its incarnation has ended, observes, or has joined another lineage. */
 export function isGoneForGood(s: State, voter: Voter): boolean {
   if (observes(s, voter)) return true
   if (voter.peerId === s.options.me.peerId) return voter.incarnation !== s.options.me.incarnation
