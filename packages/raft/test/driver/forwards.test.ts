@@ -48,6 +48,8 @@ async function follower() {
   const settings = groupSettings({ key }, false)
   const env = { host: {}, me, key, settings, clock, prng: seededPrng('forwards'), bonds, isBootstrapping: () => false, store }
   const parts = {
+    onStep: () => {},
+    compareQuorum: () => {},
     preference: 'normal',
     executor: { execute: (effect: Effect, { writer }: Incarnation) => effect.type === 'persist' && writer.persist(effect) },
     calls: { markRetry: () => void rig.lost++ },
@@ -63,6 +65,7 @@ async function follower() {
     previous: { term: 0, index: 0 },
   } as const
   options?.onUp(leader, canonical({ incarnation: INCARNATION }))
+  options?.onStatus(leader, Uint8Array.of(5))
   options?.onFrame(leader, encodeMessage({ ...empty, entries: [], commit: 0 } as Message), 'bulk')
   turn()
   await new Promise(setImmediate) // let its writes become durable, so that no message is held back

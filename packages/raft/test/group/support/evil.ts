@@ -42,7 +42,7 @@ export class EvilBond {
   #sequence = 0
   #ack = 0
   #parts: Uint8Array[] = []
-  readonly #news: BeatStatus[] = []
+  readonly #news: BeatStatus[] = [{ n: N, status: Uint8Array.of(5) }]
 
   constructor(evil: EvilMember, victim: Node, link: Link) {
     this.#evil = evil

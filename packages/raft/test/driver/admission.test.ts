@@ -1,0 +1,35 @@
+import { expect, test } from 'vitest'
+import { Admission } from '../../src/driver/admission.ts'
+
+function bonded() {
+  const refused = []
+  const admission = new Admission((peerId) => refused.push(peerId))
+  admission.onBondUp('a', 0)
+  return { admission, refused }
+}
+
+test('frames that precede the status are copied, and released in order', () => {
+  const { admission } = bonded()
+  const frame = Uint8Array.of(1)
+  expect([admission.passes('a', frame), admission.passes('a', frame.fill(2))]).toEqual([false, false])
+  expect(admission.admit('a', 4)).toEqual([Uint8Array.of(1), Uint8Array.of(2)])
+  expect([admission.passes('a', frame), admission.admit('a', 4)]).toEqual([true, []])
+})
+
+test('a peer without a status is refused only if it has stayed in contact', () => {
+  const { admission, refused } = bonded()
+  admission.tick(9_000, new Map([['a', 8_000]]))
+  expect(refused).toEqual([])
+  admission.tick(9_000, new Map([['a', 100]]))
+  expect(refused).toEqual(['a'])
+})
+
+test('a peer whose frames were dropped is admitted only on a new bond', () => {
+  const { admission, refused } = bonded()
+  for (let i = 0; i < 2_000; i++) admission.passes('a', Uint8Array.of(1))
+  expect(refused).toEqual(['a'])
+  expect(() => admission.admit('a', 5)).toThrow('too late')
+  admission.onBondDown('a')
+  admission.onBondUp('a', 0)
+  expect(admission.admit('a', 5)).toEqual([])
+})
