@@ -24,15 +24,6 @@ const APPEND_MS = 4
  */
 const MAX_POSTPONED = 256
 /**
- * Number of committed entries from which a leader sends its commit index to the followers before it applies the
- * entries. Applying that many takes long, and the followers can then apply them in parallel with the leader.
- *
- * Entries from calls made on the leader itself do not count towards this number. When such a call completes, the
- * application usually makes another one. The append for that next call carries the commit index anyway, so no extra
- * message is needed.
- */
-const LONG_APPLY = 32
-/**
  * Number of event-loop iterations by which a leader delays a heartbeat that only announces a new commit index.
  *
  * The application often makes another call in that time. The resulting append carries the commit index too, so the
@@ -51,8 +42,6 @@ export interface SteppedCore {
  * append.
  */
 export interface OwnCalls {
-  /** Number of calls whose outcome is not known yet. */
-  readonly size: number
   /** Whether new calls are queued, and a task has been scheduled that will propose them. */
   readonly isFlushDue: boolean
 }
@@ -263,7 +252,6 @@ export class Runner {
       if (effect.type === 'send' || (deferred.length === 0 && !isApply(effect))) this.#dispatch(effect)
       else deferred.push(effect)
     }
-    if (entriesToApply(deferred) - this.#init.calls.size >= LONG_APPLY) this.#notifier.flush()
     this.#putBack(rest)
     this.#scheduled = true
     this.#init.afterSends(() => {
@@ -304,12 +292,6 @@ export class Runner {
 
 function isApply(effect: Effect): boolean {
   return effect.type === 'apply'
-}
-
-function entriesToApply(effects: readonly Effect[]): number {
-  let count = 0
-  for (const effect of effects) if (effect.type === 'apply') for (const { data } of effect.entries) count += entryCountOf(data)
-  return count
 }
 
 /**
@@ -358,12 +340,12 @@ export class CommitNotifier {
       if (this.#held.size === 0) return
       if (this.#calls.isFlushDue) this.#flushAfter(NOTIFY_ITERATIONS)
       else if (iterations > 1) this.#flushAfter(iterations - 1)
-      else this.flush()
+      else this.#flush()
     })
   }
 
   /** Sends the delayed heartbeats now. */
-  flush(): void {
+  #flush(): void {
     const held = this.#held
     this.#held = new Map()
     for (const effect of held.values()) this.#send(effect)

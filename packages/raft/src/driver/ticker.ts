@@ -7,22 +7,16 @@ const QUIESCENT_BEATS = 32
  * runs on every firing. That includes idle groups, which otherwise skip most firings.
  */
 const LATE_BEATS = 5
-/**
- * Minimum number of active (not idle) callbacks at which running them takes a noticeable share of the node's time. From
- * this number on, the ticker passes `isCrowded: true` to each callback, to ask it to do less work.
- */
-const CROWDED = 32
 
 /**
  * A callback that a shared timer runs periodically. Its arguments are:
  * - `now`: the monotonic time.
  * - `heard`: for each connected peer, the ms since this node last heard from it. All callbacks get the same map.
- * - `isCrowded`: true when many callbacks are active. Each callback should then do less work.
  *
  * A callback returns true to say that it is idle (quiescent). It then runs only on every 32nd firing of the timer. It
  * runs at the full rate again when `wake` is called, or when a peer has been silent for too long.
  */
-export type TickCallback = (now: number, heard: ReadonlyMap<PeerId, number>, isCrowded: boolean) => boolean | void
+export type TickCallback = (now: number, heard: ReadonlyMap<PeerId, number>) => boolean | void
 
 export interface TickerInit {
   readonly clock: Clock
@@ -117,7 +111,6 @@ export class Ticker {
     const now = this.#init.clock.monotonic()
     const heard = this.#init.heard()
     const isAnyLate = heard.values().some((ago) => ago >= LATE_BEATS * ms)
-    const isCrowded = awake.size >= CROWDED
     for (const entry of awake) {
       // Choose the set of idle callbacks that this callback joins if it becomes idle now. There are `QUIESCENT_BEATS`
       // such sets (`quiescent`). Each firing of the timer runs one of them, so an idle callback runs only once in that
@@ -126,16 +119,16 @@ export class Ticker {
       // Never choose the set of the current firing. The loop after this one runs that set, so the callback would run
       // twice in this firing.
       const next = (beat + 1 + (this.#spread++ % (QUIESCENT_BEATS - 1))) % QUIESCENT_BEATS
-      if (this.#call(entry, now, heard, isCrowded) && entry.set === awake) move(entry, quiescent[next])
+      if (this.#call(entry, now, heard) && entry.set === awake) move(entry, quiescent[next])
     }
     for (const entries of isAnyLate ? quiescent : [quiescent[beat] as Set<Entry>]) {
       for (const entry of entries) if (!this.#call(entry, now, heard) && entry.set === entries) move(entry, awake)
     }
   }
 
-  #call({ tick }: Entry, now: number, heard: ReadonlyMap<PeerId, number>, isCrowded = false): boolean {
+  #call({ tick }: Entry, now: number, heard: ReadonlyMap<PeerId, number>): boolean {
     try {
-      return tick(now, heard, isCrowded) === true
+      return tick(now, heard) === true
     } catch (error) {
       this.#init.onError(error)
       return false

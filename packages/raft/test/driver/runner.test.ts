@@ -145,15 +145,6 @@ test('messages leave before the machine applies, and all other effects and event
   expect(turnThatApplies(31)).toEqual(['step', 'committed', 'read-answer', 'links write', 'apply', 'take-snapshot', 'step', 'apply'])
 })
 
-test('a leader announces the commit index before a long apply', () => {
-  expect(turnThatApplies(32).slice(2, 6)).toEqual(['read-answer', 'heartbeat', 'links write', 'apply'])
-})
-
-test('a leader with pending calls of its own leaves the commit index to its next append', () => {
-  expect(turnThatApplies(64, { size: 33, isFlushDue: false })).not.toContain('heartbeat')
-  expect(turnThatApplies(64, { size: 32, isFlushDue: false })).toContain('heartbeat')
-})
-
 test('the time of a deferred apply counts against the appends of its event-loop iteration', () => {
   const [turns, deferred]: [(() => void)[], (() => void)[]] = [[], []]
   let [now, steps] = [0, 0]

@@ -47,16 +47,3 @@ test('quiescent callbacks run on every beat while a peer is late', async () => {
   await it.counted(32)
   expect(await it.counted(320)).toBe(10)
 })
-
-test('a beat is crowded from 32 awake callbacks on', async () => {
-  await using world = simWorld({ seed: 'crowded' })
-  const { clock } = await world.run(world.endpoint('ticker'))
-  const ticker = new Ticker({ clock, heard: () => heard, onError: (error) => expect(error).toBeUndefined() })
-  const crowded: boolean[] = []
-  ticker.every(MS, (_now, _heard, isCrowded) => void crowded.push(isCrowded))
-  for (let i = 0; i < 30; i++) ticker.every(MS, () => false)
-  await world.run(MS)
-  ticker.every(MS, () => false)
-  await world.run(MS)
-  expect(crowded).toEqual([false, true])
-})
