@@ -20,6 +20,16 @@ describe('send', () => {
       expect(await consumer.receive()).toBe(7)
     }))
 
+  test('calls that waited resolve in call order, whether or not they captured a stack trace', () =>
+    scenario(async ({ a, b }) => {
+      const producer = a.streams.produce(Numbers)
+      const resolved: number[] = []
+      const sent = range(0, 20).map((n) => producer.send(n).then(() => resolved.push(n)))
+      b.streams.consume(Numbers)
+      await Promise.all(sent)
+      expect(resolved).toEqual(range(0, 20))
+    }))
+
   test('a buffer of one carries a thousand sends: none is refused, none is lost', () =>
     scenario(async ({ a, b }) => {
       const producer = a.streams.produce(Numbers, { bufferSize: 1, lagging: 'wait' })

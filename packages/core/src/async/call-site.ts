@@ -82,9 +82,8 @@ export function located<E>(error: E, site: CallSite | undefined): E {
  */
 export function traced<T>(wait: Promise<T>, entry: (...args: never[]) => unknown): Promise<T> {
   const site = callSite(entry)
-  return site === undefined
-    ? wait
-    : wait.catch((error: unknown) => {
-        throw located(error, site)
-      })
+  // A call without a trace takes the extra microtask too. Otherwise it would settle before earlier calls that have one.
+  return wait.catch((error: unknown) => {
+    throw located(error, site)
+  })
 }
