@@ -56,12 +56,12 @@ export default defineConfig({
       },
       // Tests on real sockets spend much of their time waiting. More than two at a time could starve their heartbeats.
       project('smoke', PROJECTS.smoke, 1, 2),
-      project('demo', PROJECTS.demo, 2, 1),
-      project('system', PROJECTS.system, 3, 2),
-      project('campaign', PROJECTS.campaign, 4, 1),
+      project('demo', PROJECTS.demo, 1, 2),
+      project('system', PROJECTS.system, 2, 2),
+      project('campaign', PROJECTS.campaign, 3, 1),
       // These projects repeat files of the others, so they exist only when they are asked for.
-      ...(isAskedFor('full-size') ? [project('full-size', sizedFiles(), 5, 1, { FULL_SIZE: '1' })] : []),
-      ...(isAskedFor('latency') ? [project('latency', filesWithLatencyBounds(), 6, 1, { FULL_SIZE: '1', LATENCY_BOUNDS: '1' })] : []),
+      ...(isAskedFor('full-size') ? [project('full-size', sizedFiles(), 4, 1, { FULL_SIZE: '1' })] : []),
+      ...(isAskedFor('latency') ? [project('latency', filesWithLatencyBounds(), 5, 1, { FULL_SIZE: '1', LATENCY_BOUNDS: '1' })] : []),
     ],
   },
 })

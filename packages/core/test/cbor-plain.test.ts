@@ -1,5 +1,6 @@
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
+import { sized } from '../../../tools/test/time.ts'
 import { cbor } from '@mosaik/core'
 import { decodeCbor, encodeCbor } from '../src/codec/cbor-vendor.ts'
 import { decodePlain, OTHER } from '../src/codec/plain-decode.ts'
@@ -72,7 +73,7 @@ describe('the fast path', () => {
       const value = decodePlain(bytes)
       if (value !== OTHER) expect(value).toEqual(general(bytes))
     }
-    fc.assert(fc.property(fc.uint8Array({ maxLength: 60 }), judge), { numRuns: 20_000 })
+    fc.assert(fc.property(fc.uint8Array({ maxLength: 60 }), judge), { numRuns: sized(5_000, 20_000) })
     const change = fc.tuple(fc.nat(), fc.integer({ min: 0, max: 255 }))
     fc.assert(
       fc.property(plain, fc.array(change, { minLength: 1, maxLength: 3 }), (value, changes) => {
@@ -82,7 +83,7 @@ describe('the fast path', () => {
         if (!hex(bytes).match(/[89a-f]./)) judge(bytes)
         else if (decodePlain(bytes) !== OTHER) expect(general(bytes)).not.toBe(OTHER)
       }),
-      { numRuns: 5000 },
+      { numRuns: sized(2_000, 5_000) },
     )
   })
 

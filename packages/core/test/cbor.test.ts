@@ -2,7 +2,7 @@ import { canonical, cbor, compareBytes, MosaikError } from '@mosaik/core'
 import { Encoder } from 'cbor-x'
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import { latencyBound } from '../../../tools/test/time.ts'
+import { latencyBound, sized } from '../../../tools/test/time.ts'
 import { caught } from './support/caught.ts'
 
 const codec = cbor<unknown>()
@@ -170,7 +170,7 @@ describe('hostile bytes', () => {
         if (!MosaikError.is(error, 'ERR_INVALID_DATUM')) throw error
       }
     }
-    fc.assert(fc.property(fc.uint8Array({ maxLength: 80 }), judge), { numRuns: 10_000 })
+    fc.assert(fc.property(fc.uint8Array({ maxLength: 80 }), judge), { numRuns: sized(3_000, 10_000) })
     const seeds = [
       { id: 7, side: 'bid', price: 12.5 },
       [1n, new Map([[1, 2]]), new Set([1])],
@@ -188,7 +188,7 @@ describe('hostile bytes', () => {
           judge(bytes)
         },
       ),
-      { numRuns: 10_000 },
+      { numRuns: sized(3_000, 10_000) },
     )
   })
 

@@ -1,5 +1,6 @@
 import { sleep } from '@mosaik/core'
 import { describe, expect, it, onTestFinished } from 'vitest'
+import { sized } from '../../../tools/test/time.ts'
 import { defineFunction, defineLocks, defineMap, defineStream, defineTopic, defineWorkQueue } from '../src/index.ts'
 import { simWorld } from '../src/testing/index.ts'
 
@@ -71,7 +72,7 @@ describe('a closing node', () => {
     expect(staying.jobs.counts).toMatchObject({ completed: kind === 'job' ? 1 : 0, waiting: 1 })
   })
 
-  it.each([0, 100, 5_000, 20_000].flatMap((timeout) => [1, 2, 3].map((seed) => [timeout, seed] as const)))(
+  it.each([0, 100, 5_000, 20_000].flatMap((timeout) => sized([1], [1, 2, 3]).map((seed) => [timeout, seed] as const)))(
     'hands jobs back after %d ms, before their calls and locks fail (seed %d)',
     async (timeout, seed) => {
       const { world, staying, leaving, timed } = await service(seed)

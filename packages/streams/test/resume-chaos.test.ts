@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest'
+import { sized } from '../../../tools/test/time.ts'
 import { defineStream } from '../src/index.ts'
 import type { Consumer } from '../src/index.ts'
 import { range, TestWorld } from './support/world.ts'
@@ -91,5 +92,5 @@ async function storm(seed: number): Promise<void> {
 }
 
 describe('every accepted item arrives once and in order, whatever happens to connections', () => {
-  test.for(range(1, 21))('seed %i', (seed) => storm(seed))
+  test.for(range(1, sized(11, 21)))('seed %i', (seed) => storm(seed))
 })

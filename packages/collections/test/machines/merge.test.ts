@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
+import { sized } from '../../../../tools/test/time.ts'
 import { cellMachine, mapMachine, onceMachine, priorityQueueMachine, setMachine, vecMachine } from '../../src/machines/index.ts'
 import type { CellState, CollectionMachine } from '../../src/machines/index.ts'
 import { id } from './kit.ts'
@@ -160,7 +161,7 @@ test.each(Object.keys(MACHINES) as Kind[])('forks and merges of a %s follow the 
   const scale = fc.constantFrom(3, 4, 5, 6, 8, 12, 150)
   const runs = fc.check(
     fc.property(fc.noShrink(fc.noBias(fc.nat())), fc.noBias(scale), (seed, size) => play(kind, seed, size)),
-    { numRuns: kind === 'cell' || kind === 'once' ? 20 : 50 },
+    { numRuns: kind === 'cell' || kind === 'once' ? 20 : sized(25, 50) },
   )
   expect({ counterexample: runs.counterexample, error: runs.errorInstance }).toEqual({ counterexample: null, error: null })
 })

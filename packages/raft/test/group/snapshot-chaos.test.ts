@@ -1,12 +1,13 @@
 import { seededPrng } from '@mosaik/core'
 import { expect, it } from 'vitest'
+import { sized } from '../../../../tools/test/time.ts'
 import { fileLog } from '../../src/storage/file-log.ts'
 import { memoryLog } from '../../src/storage/memory-log.ts'
 import type { JoinOptions } from '../../src/types.ts'
 import { ShelfWorld } from './support/shelf.ts'
 import type { ShelfNode } from './support/shelf.ts'
 
-const SEEDS = Number(process.env['GROUP_SEEDS'] ?? 6)
+const SEEDS = Number(process.env['GROUP_SEEDS'] ?? sized(3, 6))
 const FIRST = Number(process.env['GROUP_FROM'] ?? 1)
 const ROUNDS = 10
 const MEMBERS = 4

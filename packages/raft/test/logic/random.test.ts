@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest'
-import { TIME_FACTOR } from '../../../../tools/test/time.ts'
+import { sized, TIME_FACTOR } from '../../../../tools/test/time.ts'
 import { campaignOf } from './random.ts'
 
 // To play more seeds, set for example RAFT_SEEDS=5000 RAFT_FIRST_SEED=1000.
-const seeds = Number(process.env['RAFT_SEEDS'] ?? 100)
+const seeds = Number(process.env['RAFT_SEEDS'] ?? sized(50, 100))
 const first = Number(process.env['RAFT_FIRST_SEED'] ?? 1)
 
 test(`${seeds} random runs keep every invariant`, { timeout: (20_000 + seeds * 1_000) * TIME_FACTOR }, () => {
