@@ -9,7 +9,7 @@ import { createInspector } from '@mosaik/inspect'
 import { createGroups } from '@mosaik/raft'
 import { createStreams } from '@mosaik/streams'
 import { closeTimeout, groupsOptions, inspectorOptions } from './options.ts'
-import { untilReady, whyNotReady } from './readiness.ts'
+import { unreadyReasons, untilReady } from './readiness.ts'
 import { type Layers, shutDown } from './shutdown.ts'
 import type { Network, NetworkOptions } from './types.ts'
 
@@ -57,7 +57,7 @@ export async function buildNetwork(endpoint: Endpoint, options: LayerOptions, li
     })
   }
   const reasons = (): readonly string[] =>
-    ended.signal.aborted || lifecycle?.isDraining() === true ? ['the node is stopping'] : whyNotReady({ discovery, groups, collections })
+    ended.signal.aborted || lifecycle?.isDraining() === true ? ['the node is stopping'] : unreadyReasons({ discovery, groups, collections })
   const wait = async (waitOptions: WaitOptions, until: (signal: AbortSignal) => Promise<unknown>, missing: () => string): Promise<void> => {
     warnUnknownOptions(endpoint.logger, waitNames, waitOptions)
     const { signal } = waitOptions

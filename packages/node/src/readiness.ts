@@ -5,7 +5,11 @@ import type { Network } from './types.ts'
 const POLL_MS = 20
 
 /** Returns the reasons why a running node is not ready. */
-export function whyNotReady({ discovery, groups, collections }: Pick<Network, 'discovery' | 'groups' | 'collections'>): readonly string[] {
+export function unreadyReasons({
+  discovery,
+  groups,
+  collections,
+}: Pick<Network, 'discovery' | 'groups' | 'collections'>): readonly string[] {
   const unready = groups.unready()
   const behind = collections.describe().filter(({ isOnline, group }) => !isOnline && !unready.some(({ id }) => id === group))
   return [

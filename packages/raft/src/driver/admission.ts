@@ -12,7 +12,7 @@ const MAX_HELD_FRAMES = 1_024
  * Refuses the members whose release is too old. A peer's frames are held until it has announced its protocol version,
  * so the core never gets a message from such a member. The bond stays open, and shows for how long the member runs.
  */
-export class Admission {
+export class PeerAdmission {
   readonly #peers = new Map<PeerId, { readonly since: number; readonly frames: Uint8Array[] } | 'refused'>()
   readonly #onRefused: (peerId: PeerId) => void
 

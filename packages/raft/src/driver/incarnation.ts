@@ -16,7 +16,7 @@ import { encodeMessage, isBulk, readMessage } from '../wire/message-codec.ts'
 import { incarnationShape, struct } from '../wire/shape.ts'
 import { isSnapshotFrame } from '../wire/snapshot-frames.ts'
 import { decodeStatus, encodeStatus } from '../wire/status.ts'
-import { Admission } from './admission.ts'
+import { PeerAdmission } from './admission.ts'
 import type { PendingProposals } from './calls/pending-proposals.ts'
 import type { DriverContext, Incarnation } from './context.ts'
 import type { EffectExecutor } from './effect-executor.ts'
@@ -80,7 +80,7 @@ class RunningIncarnation implements Incarnation {
   #holdings: Holdings | undefined
   #isObserver: boolean
   #mayLackWrites = false
-  readonly #admission = new Admission((peerId) => {
+  readonly #admission = new PeerAdmission((peerId) => {
     this.#context.env.logger.error('%s', explainRefusal([peerId]))
     this.runner.submit({ type: 'peer-refused', peerId })
   })

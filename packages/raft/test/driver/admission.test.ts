@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest'
-import { Admission } from '../../src/driver/admission.ts'
+import { PeerAdmission } from '../../src/driver/admission.ts'
 
 function bonded() {
   const refused = []
-  const admission = new Admission((peerId) => refused.push(peerId))
+  const admission = new PeerAdmission((peerId) => refused.push(peerId))
   admission.onBondUp('a', 0)
   return { admission, refused }
 }
