@@ -24,7 +24,9 @@ const SHARED: ReadonlySet<string> = new Set([
 
 /** Variables that the library reads by itself, or that `mosaik locks` sets. A program need not have a flag for them. */
 export const LIBRARY_VARIABLES: readonly string[] = [
+  'MOSAIK_REPLICAS',
   'MOSAIK_QUORUM',
+  'MOSAIK_EXISTING',
   'MOSAIK_COMPATIBLE_WITH',
   'MOSAIK_MACHINE_DIR',
   'MOSAIK_DATA_DIR',

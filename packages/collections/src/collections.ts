@@ -13,8 +13,8 @@ import {
   warnUnknownOptions,
 } from '@mosaik/core'
 import { allPending, withoutContext } from '@mosaik/core/internal'
-import type { Group, Groups, JoinOptions, LogStore, Preference } from '@mosaik/raft'
-import { type Definition, type CollectionDefinitionParts, partsOf } from './definition.ts'
+import type { Group, Groups, JoinOptions, LogStore, Preference, ReplicaOptions } from '@mosaik/raft'
+import { type Definition, type CollectionDefinitionParts, partsOf, replicaOptionsOf } from './definition.ts'
 import { DisplacedLog, type DisplacedSummary } from './driver/displaced-values.ts'
 import { Housekeeper } from './driver/housekeeper.ts'
 import { ReplicaMetrics } from './driver/metrics.ts'
@@ -24,7 +24,7 @@ import type { CollectionKind, CollectionMachine, CollectionCommand, CollectionRe
 import type { CollectionDetails, CollectionOptions, Version, WorkQueueOptions } from './types/index.ts'
 
 /** Options for opening a collection that concern only this node. */
-export interface OpenOptions {
+export interface OpenOptions extends Readonly<ReplicaOptions> {
   /** The store for the collection's Raft log on this node. Overrides the `storage` option of the definition. */
   readonly storage?: LogStore
   /**
@@ -39,8 +39,6 @@ export interface OpenOptions {
   readonly preference?: Preference
   /** How much of the collection's log this node keeps, as in `groups.join`. Not part of the id. */
   readonly retention?: JoinOptions['retention']
-  /** Number of members that must confirm each write. Overrides the `quorum` option of the definition. */
-  readonly quorum?: number
   /**
    * How long this handle's lease outlasts its last committed renewal. Leased entries, locks, active jobs and consumed
    * cursors belong to the lease, and end with it. Closing the handle or its network ends it, after the running handlers.
@@ -122,7 +120,9 @@ const OPEN = optionNames<OpenOptions>('collections.writer and collections.reader
   storage: true,
   preference: true,
   retention: true,
+  replicas: true,
   quorum: true,
+  existing: true,
   leaseTimeout: true,
 })
 const opened = new WeakSet<Groups>()
@@ -235,7 +235,7 @@ class NodeCollections implements Collections {
     const isWriter = role === 'writer'
     const usual: Preference = isWriter ? 'normal' : 'observer'
     if (this.#isFinished) throw new MosaikError('ERR_CLOSED', 'the collections of this node are closed')
-    const { storage = parts.joining.storage, preference = usual, retention, quorum } = check.options('options', options)
+    const { storage = parts.joining.storage, preference = usual, retention } = check.options('options', options)
     const { logger } = this.#groups.endpoint
     warnUnknownOptions(logger, withNames(TYPES, parts.typeNames, true), parts.named)
     warnUnknownOptions(logger, withNames(DEFINITION, parts.optionNames), parts.options)
@@ -248,11 +248,11 @@ class NodeCollections implements Collections {
     const local = {
       ...(storage !== undefined && { storage }),
       ...(retention !== undefined && { retention }),
-      ...(quorum !== undefined && { quorum }),
+      ...replicaOptionsOf(options),
     }
     const joining = { ...parts.joining, ...local, ...shown, preference, resubmit: true }
     const group = this.#groups.join({ ...joining, machine })
-    const shared = this.#share(parts, group) ?? this.#begin(definition, parts, machine, group, joining.quorum)
+    const shared = this.#share(parts, group) ?? this.#begin(definition, parts, machine, group)
     shared.handles++
     const release = async (): Promise<void> => {
       this.#handles.delete(handle as Closable)
@@ -307,13 +307,7 @@ class NodeCollections implements Collections {
     return shared
   }
 
-  #begin(
-    definition: Definition<unknown, unknown>,
-    parts: Parts,
-    machine: CollectionMachine<unknown>,
-    group: Joined,
-    quorum?: number,
-  ): Shared {
+  #begin(definition: Definition<unknown, unknown>, parts: Parts, machine: CollectionMachine<unknown>, group: Joined): Shared {
     const { types, options } = parts
     const { id: peer, connections, clock, prng, metrics, networkId } = this.#groups.endpoint
     const publicName = options.secret === undefined ? definition.name : shortId(group.id)
@@ -324,7 +318,7 @@ class NodeCollections implements Collections {
       group,
       peer,
       connections,
-      quorum: quorum ?? this.#groups.quorum ?? 1,
+      quorum: group.quorum,
       clock,
       prng,
       logger: this.#logger(),
@@ -364,7 +358,9 @@ const DEFINITION: OptionNames = optionNames<CollectionOptions & { capacity?: num
   requireTicket: true,
   consensus: true,
   storage: true,
+  replicas: true,
   quorum: true,
+  existing: true,
   capacity: true,
 })
 

@@ -1,7 +1,7 @@
 import { check, deriveId, MosaikError, uniqueId } from '@mosaik/core'
 import type { Duration, StoreId } from '@mosaik/core'
 import { groupKey } from '@mosaik/raft'
-import type { GroupKey, JoinOptions } from '@mosaik/raft'
+import type { GroupKey, JoinOptions, ReplicaOptions } from '@mosaik/raft'
 import type { CollectionReplica } from './driver/replica.ts'
 import type { HandleContext } from './handles/collection.ts'
 import type { CollectionMachine, MachineOptions } from './machines/index.ts'
@@ -60,7 +60,9 @@ export interface KindFactory<State, Reader, Writer> {
 export interface CollectionDefinitionParts<State, Reader, Writer> extends KindFactory<State, Reader, Writer> {
   /** The options as the caller passed them. */
   readonly options: CollectionOptions
-  readonly joining: Pick<JoinOptions, 'consensus' | 'quorum' | 'requireTicket' | 'storage' | 'sync'> & { readonly key: GroupKey }
+  readonly joining: Pick<JoinOptions, keyof ReplicaOptions | 'consensus' | 'requireTicket' | 'storage' | 'sync'> & {
+    readonly key: GroupKey
+  }
 }
 
 /**
@@ -78,7 +80,7 @@ export function define<State, Reader, Writer>(
   check.guard(checked, 'secret')
   check.guard(checked, 'requireTicket')
   for (const guard of ['secret', 'requireTicket']) if (Object.hasOwn(kind.named ?? {}, guard)) throw misplaced(guard)
-  const { version: given, secret, consensus, quorum, requireTicket, storage, sync } = checked
+  const { version: given, secret, consensus, requireTicket, storage, sync } = checked
   const version = check.integer('version', given, { min: 0, default: undefined })
   const id = version === undefined ? plain : deriveId(plain, `v${version}`)
   const parts: CollectionDefinitionParts<State, Reader, Writer> = {
@@ -87,7 +89,7 @@ export function define<State, Reader, Writer>(
     joining: {
       key: keyOf(id, secret),
       ...(consensus !== undefined && { consensus }),
-      ...(quorum !== undefined && { quorum }),
+      ...replicaOptionsOf(checked),
       ...(requireTicket !== undefined && { requireTicket }),
       ...(storage !== undefined && { storage }),
       ...(sync !== undefined && { sync }),
@@ -134,4 +136,13 @@ function keyOf(id: StoreId, secret: string | undefined): GroupKey {
   if (secret === undefined) return groupKey(deriveId(id, 'collection'))
   if (typeof secret === 'string' && secret.length > 0) return groupKey(deriveId(uniqueId(secret), id))
   throw new MosaikError('ERR_INVALID_OPTION', 'secret must be a non-empty string') // the error must not include the secret
+}
+
+/** Returns the {@link ReplicaOptions} that are given. */
+export function replicaOptionsOf({ replicas, quorum, existing }: ReplicaOptions = {}): ReplicaOptions {
+  return {
+    ...(replicas !== undefined && { replicas }),
+    ...(quorum !== undefined && { quorum }),
+    ...(existing !== undefined && { existing }),
+  }
 }

@@ -6,7 +6,7 @@ import { createEndpoint } from '@mosaik/libp2p'
 import type { EndpointOptions } from '@mosaik/libp2p'
 import { SignalCloser } from './close-on-signal.ts'
 import { openDataDirectory } from './data-directory.ts'
-import { ignoredVariables, quorumVariable, withCompatibility, withEnvironment } from './environment.ts'
+import { ignoredVariables, withEnvironment, withGroupVariables } from './environment.ts'
 import { warnIfNoPeers } from './warn-no-peers.ts'
 import { buildNetwork } from './network.ts'
 import { discoveryOptions, groupsOptions, NETWORK } from './options.ts'
@@ -42,10 +42,7 @@ async function start(name: string, given: NetworkOptions | undefined): Promise<N
   const discovery = discoveryOptions(options)
   const streams = check.options('streams', options.streams)
   const functions = check.options('functions', options.functions)
-  const groups = groupsOptions(
-    withCompatibility(options.groups, systemEnvironment()),
-    options.quorum ?? quorumVariable(systemEnvironment()),
-  )
+  const groups = groupsOptions(withGroupVariables(options, systemEnvironment()))
   const closer = closeOnSignal === false ? undefined : new SignalCloser(closeOnSignal)
   const data = dataDir === false ? undefined : await openDataDirectory(systemDisk, check.text('dataDir', dataDir), options.secretKey)
   let endpoint: Endpoint | undefined

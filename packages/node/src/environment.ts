@@ -1,4 +1,5 @@
 import { check, editDistance, secretOfTexts } from '@mosaik/core'
+import { withDefaults } from './options.ts'
 import type { Environment, NetworkOptions } from './types.ts'
 
 const SECRET = 'MOSAIK_NETWORK_SECRET'
@@ -11,7 +12,9 @@ const VARIABLES: readonly string[] = [
   'MOSAIK_PEERS',
   'MOSAIK_LISTEN',
   'MOSAIK_ANNOUNCE',
+  'MOSAIK_REPLICAS',
   'MOSAIK_QUORUM',
+  'MOSAIK_EXISTING',
   'MOSAIK_COMPATIBLE_WITH',
   'MOSAIK_DATA_DIR',
   SECRET,
@@ -28,31 +31,44 @@ export function withEnvironment(options: NetworkOptions, env: Environment): Netw
   const fromEnvironment = {
     listen: listen.length > 0 ? listen : undefined,
     announce: announce.length > 0 ? announce : undefined,
-    quorum: options.quorum ?? quorumVariable(env),
     dataDir: env['MOSAIK_DATA_DIR'] || undefined,
     secret: options.secret ?? secretOfTexts(env[SECRET], env[PREVIOUS_SECRET]),
   }
-  const added = Object.entries(fromEnvironment).filter(
-    ([name, value]) => value !== undefined && options[name as keyof NetworkOptions] === undefined,
-  )
-  const groups = withCompatibility(options.groups, env)
   const bootstrap = [options.bootstrap ?? [], list(env['MOSAIK_PEERS'] ? 'MOSAIK_PEERS' : 'MOSAIK_BOOTSTRAP')].flat()
-  return { ...options, ...Object.fromEntries(added), bootstrap, ...(groups !== undefined && { groups }) }
+  return { ...withDefaults(withGroupVariables(options, env), fromEnvironment), bootstrap }
 }
 
-/** Completes the option `groups` from `MOSAIK_COMPATIBLE_WITH`. Throws `ERR_INVALID_OPTION`. */
-export function withCompatibility(groups: NetworkOptions['groups'], env: Environment): NetworkOptions['groups'] {
+/** Completes the options from the variables that apply even without the option `env`. Throws `ERR_INVALID_OPTION`. */
+export function withGroupVariables(options: NetworkOptions, env: Environment): NetworkOptions {
+  const groups = withCompatibility(options.groups, env)
+  return withDefaults(
+    { ...options, ...(groups !== undefined && { groups }) },
+    {
+      replicas: options.replicas ?? membersVariable(env, 'MOSAIK_REPLICAS'),
+      quorum: options.quorum ?? membersVariable(env, 'MOSAIK_QUORUM'),
+      existing: options.existing ?? existingVariable(env),
+    },
+  )
+}
+
+function existingVariable(env: Environment): boolean | undefined {
+  const text = env['MOSAIK_EXISTING']?.trim().toLowerCase()
+  if (!text) return undefined
+  const yes = ['true', '1', 'yes', 'on']
+  return yes.includes(check.oneOf('MOSAIK_EXISTING', text, [...yes, 'false', '0', 'no', 'off']))
+}
+
+function withCompatibility(groups: NetworkOptions['groups'], env: Environment): NetworkOptions['groups'] {
   const text = env['MOSAIK_COMPATIBLE_WITH']?.trim()
   if (!text || check.options('groups', groups).compatibleWith !== undefined) return groups
   return { ...groups, compatibleWith: check.oneOf('MOSAIK_COMPATIBLE_WITH', text as '0.5', ['0.5'] as const) }
 }
 
-/** Reads `MOSAIK_QUORUM`. Throws `ERR_INVALID_OPTION`. */
-export function quorumVariable(env: Environment): number | undefined {
-  const text = env['MOSAIK_QUORUM']?.trim() || undefined
+function membersVariable(env: Environment, name: string): number | undefined {
+  const text = env[name]?.trim() || undefined
   // Text that is not a number is passed on as it is, so that the error shows it.
   const value = /^\d+$/.test(text ?? '') ? Number(text) : (text as undefined)
-  return check.integer('MOSAIK_QUORUM', value, { min: 1, max: 255, default: undefined })
+  return check.integer(name, value, { min: 1, max: 255, default: undefined })
 }
 
 /**

@@ -162,6 +162,7 @@ export type {
   GroupsOptions,
   GroupStatus,
   JoinOptions,
+  ReplicaOptions,
   LogStore,
   Member,
   MemberStatus,

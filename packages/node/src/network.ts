@@ -13,7 +13,10 @@ import { unreadyReasons, untilReady } from './readiness.ts'
 import { type Layers, shutDown } from './shutdown.ts'
 import type { Network, NetworkOptions } from './types.ts'
 
-type LayerOptions = Pick<NetworkOptions, 'discovery' | 'streams' | 'functions' | 'groups' | 'quorum' | 'inspect' | 'signal'>
+type LayerOptions = Pick<
+  NetworkOptions,
+  'discovery' | 'streams' | 'functions' | 'groups' | 'replicas' | 'quorum' | 'existing' | 'inspect' | 'signal'
+>
 
 /**
  * Hooks through which `createNetwork` reports shutdown signals to a network, and cleans up after the network has
@@ -119,7 +122,7 @@ function rejectUnlessExiting(error: unknown, lifecycle: Lifecycle | undefined): 
 
 async function upperLayers(
   discovery: Discovery,
-  { discovery: found, streams, functions, groups, quorum, inspect, signal }: LayerOptions,
+  { discovery: found, streams, functions, inspect, signal, ...ofGroups }: LayerOptions,
 ): Promise<Layers> {
   const opened: AsyncDisposable[] = [discovery]
   try {
@@ -128,7 +131,7 @@ async function upperLayers(
     opened.unshift(flows)
     const calls = createFunctions(discovery, functions)
     opened.unshift(calls)
-    const consensus = createGroups(discovery, groupsOptions(groups, quorum))
+    const consensus = createGroups(discovery, groupsOptions(ofGroups))
     opened.unshift(consensus)
     const collections = createCollections(consensus)
     opened.unshift(collections)

@@ -2,12 +2,12 @@ import { check, optionNames } from '@mosaik/core'
 import type { Duration, OptionNames } from '@mosaik/core'
 import type { DiscoveryOptions } from '@mosaik/discovery'
 import type { InspectorOptions } from '@mosaik/inspect'
-import type { GroupsOptions } from '@mosaik/raft'
+import type { GroupsOptions, ReplicaOptions } from '@mosaik/raft'
 import type { CloseOnSignalOptions, NetworkOptions } from './types.ts'
 
 const DEFAULT_CLOSE_MS = 5_000
 export const MAX_CLOSE_TIMEOUT = '24h'
-const QUORUM = { min: 1, max: 255, default: undefined }
+const MEMBERS = { min: 1, max: 255, default: undefined }
 
 /** The option names that `createNetwork` knows. Each subsystem checks its own nested options. */
 export const NETWORK: OptionNames = optionNames<NetworkOptions>('createNetwork', {
@@ -27,7 +27,9 @@ export const NETWORK: OptionNames = optionNames<NetworkOptions>('createNetwork',
   streams: true,
   functions: true,
   groups: true,
+  replicas: true,
   quorum: true,
+  existing: true,
   inspect: optionNames<Exclude<NetworkOptions['inspect'], false | undefined>>('inspect', { requireTicket: true }),
   logger: true,
   metrics: true,
@@ -38,11 +40,19 @@ export function closeTimeout(timeout: Duration | undefined): number {
   return check.duration('timeout', timeout, { min: 0, max: MAX_CLOSE_TIMEOUT, default: DEFAULT_CLOSE_MS })
 }
 
-/** Adds the network's `quorum` to the `groups` options, unless those options set their own `quorum`. */
-export function groupsOptions(options: GroupsOptions | undefined, networkQuorum: number | undefined): GroupsOptions {
-  const given = check.options('groups', options)
-  const quorum = check.integer('quorum', networkQuorum, QUORUM)
-  return quorum === undefined || given.quorum !== undefined ? given : { ...given, quorum }
+/** Returns the network's `groups` options, completed from its own {@link ReplicaOptions}. */
+export function groupsOptions(options: ReplicaOptions & Pick<NetworkOptions, 'groups'>): GroupsOptions {
+  return withDefaults(check.options('groups', options.groups), {
+    replicas: check.integer('replicas', options.replicas, MEMBERS),
+    quorum: check.integer('quorum', options.quorum, MEMBERS),
+    existing: check.boolean('existing', options.existing, { default: undefined }),
+  })
+}
+
+/** Adds the defined `defaults` that `options` leaves undefined. */
+export function withDefaults<T extends object>(options: T, defaults: { readonly [K in keyof T]?: T[K] | undefined }): T {
+  const added = Object.entries(defaults).filter(([name, value]) => value !== undefined && options[name as keyof T] === undefined)
+  return { ...options, ...Object.fromEntries(added) }
 }
 
 /**

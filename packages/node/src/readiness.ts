@@ -14,7 +14,7 @@ export function unreadyReasons({
   const behind = collections.describe().filter(({ isOnline, group }) => !isOnline && !unready.some(({ id }) => id === group))
   return [
     ...(discovery.isBootstrapping === true && discovery.catalog.value.size === 0 ? ['no bootstrap node has responded yet'] : []),
-    ...unready.map(({ reason }) => reason),
+    ...unready.filter(({ isExcused }) => isExcused !== true).map(({ reason }) => reason),
     ...behind.map(({ name, options }) => `${options.secret === undefined ? `collection ${name}` : 'a collection'} is catching up`),
   ]
 }

@@ -55,7 +55,7 @@ export interface NetworkOptions {
    */
   dataDir?: string | false
   /**
-   * Reads `MOSAIK_BOOTSTRAP`, `MOSAIK_LISTEN`, `MOSAIK_ANNOUNCE`, `MOSAIK_QUORUM`, `MOSAIK_DATA_DIR`,
+   * Reads `MOSAIK_BOOTSTRAP`, `MOSAIK_LISTEN`, `MOSAIK_ANNOUNCE`, `MOSAIK_REPLICAS`, `MOSAIK_DATA_DIR`,
    * `MOSAIK_NETWORK_SECRET` and `MOSAIK_PREVIOUS_NETWORK_SECRET` from `process.env`, or from the given object. Options
    * in the code take precedence, except that bootstrap addresses from both are combined.
    */
@@ -112,15 +112,18 @@ export interface NetworkOptions {
   functions?: FunctionsOptions
   groups?: GroupsOptions
   /**
+   * Number of copies that the service normally runs; with autoscaling, the minimum. Writes need more than half of them,
+   * and starting a group or recovering it automatically needs all. It applies to each group and collection without its
+   * own value. 1 to 255. Default: the variable `MOSAIK_REPLICAS`, or none.
+   */
+  replicas?: number
+  /**
    * Number of members that must confirm every bootstrap, recovery, commit and strong read, 1 to 255. Default: the
-   * environment variable `MOSAIK_QUORUM`, or 1.
-   *
-   * Set it to more than half of all members to ensure that a split group accepts writes on at most one side (in one
-   * lineage).
-   *
-   * The value is the default `quorum` of this node's groups and collections. `groups.quorum` overrides it.
+   * variable `MOSAIK_QUORUM`, or more than half of `replicas`, or 1. `groups.quorum` overrides it.
    */
   quorum?: number
+  /** Whether this node only joins running groups, and never helps to start one. Default: `MOSAIK_EXISTING`, or false. */
+  existing?: boolean
   /**
    * Who may read this node's state with `inspect`. Default: every node of the network. With `requireTicket`, only nodes
    * with a ticket for each validator. With `false`, only this node.

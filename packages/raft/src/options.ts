@@ -3,7 +3,7 @@ import type { HeartbeatTiming } from './bond/types.ts'
 import { type ConsensusOptions, type SyncOptions, VOTERS } from './group-id.ts'
 import { MAX_LEVEL } from './logic/level.ts'
 import { DEFAULT_LIMITS, type Limits, type Timing } from './logic/options.ts'
-import type { CallOptions, GroupsOptions, JoinOptions, Preference } from './types.ts'
+import type { CallOptions, GroupsOptions, JoinOptions, Preference, ReplicaOptions } from './types.ts'
 
 /** `SyncOptions` with defaults applied. Durations are in ms. */
 export interface SyncSettings {
@@ -17,15 +17,21 @@ export interface SyncSettings {
   readonly fetchTimeout: number
 }
 
+/** {@link ReplicaOptions} with defaults applied. */
+export interface Sizing {
+  readonly replicas: number | undefined
+  readonly quorum: number
+  readonly existing: boolean
+}
+
 /** A member's validated options, with defaults applied. Durations are in ms. */
-export interface GroupSettings {
+export interface GroupSettings extends Sizing {
   readonly timing: Timing
   readonly heartbeat: HeartbeatTiming
   readonly forwardTimeout: number
   readonly sync: SyncSettings
   readonly maxVoters: number
   readonly minMembers: number
-  readonly quorum: number
   /** The level that this member announces. The group does not rise above it. */
   readonly maxLevel: number
   readonly preference: Preference
@@ -77,7 +83,7 @@ const SYNC: SyncSettings = { fetchBatchSize: 2_000, snapshotTtl: 10_000, snapsho
  * Validates the options of `join` and applies defaults. `durable` is whether this node's store is durable. Throws
  * `ERR_INVALID_OPTION`.
  */
-export function groupSettings(options: JoinOptions, durable: boolean, defaultQuorum = 1, maxLevel: number = MAX_LEVEL): GroupSettings {
+export function groupSettings(options: JoinOptions, durable: boolean, ofNode?: Sizing, maxLevel: number = MAX_LEVEL): GroupSettings {
   const given: ConsensusOptions = options.consensus === 'fast' ? { preset: 'fast' } : check.options('consensus', options.consensus)
   const base = given.preset === 'fast' ? FAST : NORMAL
   const ms = (name: keyof ConsensusOptions & keyof Defaults, min: number): number =>
@@ -113,7 +119,7 @@ export function groupSettings(options: JoinOptions, durable: boolean, defaultQuo
     sync: syncSettings(options.sync),
     maxVoters: check.integer('consensus.maxVoters', given.maxVoters, { min: 1, max: 255, default: MAX_VOTERS }),
     minMembers: check.integer('consensus.minMembers', given.minMembers, { min: 1, max: 255, default: 1 }),
-    quorum: quorumOf(options.quorum, defaultQuorum),
+    ...sizingOf(options, ofNode),
     maxLevel,
     preference: mayVote ? preference : 'observer',
     validators: [options.requireTicket ?? []].flat(),
@@ -152,8 +158,14 @@ export function maxLevelOf(compatibleWith: GroupsOptions['compatibleWith']): num
   return { '0.5': 1 }[check.oneOf('compatibleWith', compatibleWith, ['0.5'] as const)]
 }
 
-export function quorumOf(given: number | undefined, fallback = 1): number {
-  return check.integer('quorum', given, { min: 1, max: 255, default: fallback })
+export function sizingOf(given: ReplicaOptions, ofNode?: Sizing): Sizing {
+  const replicas = check.integer('replicas', given.replicas, { min: 1, max: 255, default: undefined })
+  const quorum = replicas === undefined ? (ofNode?.quorum ?? 1) : Math.floor(replicas / 2) + 1
+  return {
+    replicas: replicas ?? ofNode?.replicas,
+    quorum: check.integer('quorum', given.quorum, { min: 1, max: 255, default: quorum }),
+    existing: check.boolean('existing', given.existing, { default: ofNode?.existing ?? false }),
+  }
 }
 
 function recoveryTimeout(given: ConsensusOptions['recoveryTimeout'], fallback: number): number {
@@ -193,7 +205,9 @@ const SYNC_NAMES = optionNames<SyncOptions>('sync', {
 export const GROUPS_OPTION_NAMES: OptionNames = optionNames<GroupsOptions>('groups', {
   compatibleWith: true,
   handshakeTimeout: true,
+  replicas: true,
   quorum: true,
+  existing: true,
   storage: true,
 })
 
@@ -213,7 +227,9 @@ export const JOIN_OPTION_NAMES: OptionNames = optionNames<JoinOptions & { machin
   sync: SYNC_NAMES,
   retention: optionNames<NonNullable<JoinOptions['retention']>>('retention', { entries: true, bytes: true, resubmitBytes: true }),
   resubmit: true,
+  replicas: true,
   quorum: true,
+  existing: true,
   name: true,
   kind: true,
 })

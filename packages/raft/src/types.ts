@@ -130,7 +130,7 @@ export interface SnapshotReceiver {
 
 export type { Preference, Standing }
 
-export interface JoinOptions {
+export interface JoinOptions extends ReplicaOptions {
   key: GroupKey
   consensus?: 'fast' | ConsensusOptions
   /**
@@ -171,16 +171,6 @@ export interface JoinOptions {
    * in their original order. Each command is applied once, even if several members resubmit it.
    */
   resubmit?: boolean
-  /**
-   * Number of members that must confirm the group's start, and every recovery, commit and strong read. Voters and
-   * learners count towards this number, but observers do not. A majority of the voters is required as well.
-   *
-   * A high enough quorum ensures that only one lineage accepts writes. For that, it must be more than half of the
-   * largest number of members that ever run at once. For example, choose 3 if at most 5 members run.
-   *
-   * 1 to 255; default: the node's `quorum`, or 1. Not part of the group's id.
-   */
-  quorum?: number
   /**
    * The group's display name in warnings, in metrics and in this node's catalog entry. Every node in the network can
    * read that entry. Default: the machine's name; `false` for no name. Not part of the group's id.
@@ -353,6 +343,8 @@ export interface Group<Command, Query, Result, Reply> extends AsyncDisposable {
    */
   readonly level: number
   /** @internal */
+  readonly quorum: number
+  /** @internal */
   readonly office: GroupOffice<Command>
   readonly committed: Watch<Index>
   /** Term and index of the last entry applied on this node. */
@@ -466,11 +458,29 @@ export interface UnreadyGroup {
   readonly id: GroupId
   /** A sentence that names the group and says why it is not ready. */
   readonly reason: string
+  /** True if the group waits for replicas that do not have it open. It then does not keep the node from being ready. */
+  readonly isExcused?: boolean
   /** Set if the group has failed on this node. */
   readonly error?: Error
 }
 
-export interface GroupsOptions {
+/** The options that prevent forks. Those of a node apply to each group without its own. None is part of a group's id. */
+export interface ReplicaOptions {
+  /**
+   * Number of members that normally run, without observers, 1 to 255. Commits and strong reads need more than half of
+   * them. Starting the group, and recovering it automatically from a lost majority, needs all of them.
+   */
+  replicas?: number
+  /**
+   * Number of members that must confirm the group's start and every recovery, commit and strong read, besides a majority
+   * of the voters. Observers do not count. 1 to 255; default: more than half of `replicas`, or 1.
+   */
+  quorum?: number
+  /** Whether this node only joins a running group, and never takes part in starting one. Default false. */
+  existing?: boolean
+}
+
+export interface GroupsOptions extends ReplicaOptions {
   /**
    * Keeps this node's collections usable by that release, for a late rollback or for older nodes that join later. Calls
    * that need a newer release then reject with `ERR_UNSUPPORTED` at their timeout. Default: no such limit.
@@ -480,9 +490,4 @@ export interface GroupsOptions {
   storage?: (group: GroupId) => LogStore
   /** Timeout of a new bond's handshake, in which both members prove that they have the group's key. Default 2 s. */
   handshakeTimeout?: Duration
-  /**
-   * Default `quorum` for this node's groups and collections. A write must be confirmed by a majority of the voters, and
-   * also by at least `quorum` members. From 1 to 255, default 1.
-   */
-  quorum?: number
 }

@@ -1,8 +1,8 @@
 import type { Lagged, StoreId, TicketValidator, WaitOptions } from '@mosaik/core'
-import type { ConsensusOptions, Group, Index, LineageId, LogStore, SyncOptions } from '@mosaik/raft'
+import type { ConsensusOptions, Group, Index, LineageId, LogStore, ReplicaOptions, SyncOptions } from '@mosaik/raft'
 
-/** The options of a collection's definition. All members need the same ones, except for `storage` and `quorum`. */
-export interface CollectionOptions {
+/** The options of a collection's definition. All members need the same ones, except for `storage` and the inherited ones. */
+export interface CollectionOptions extends ReplicaOptions {
   /**
    * Version of the collection, an integer from 0. Raise it for an incompatible change of the types: it is part of the
    * id, so each version is a separate collection.
@@ -24,11 +24,6 @@ export interface CollectionOptions {
   consensus?: 'fast' | ConsensusOptions
   /** The log store on this node, which only this collection may use. Default: `memoryLog()`. */
   storage?: LogStore
-  /**
-   * Number of members that must confirm each write, as in `groups.join`. Defaults to the node's `quorum` setting, or 1.
-   * Not part of the id.
-   */
-  quorum?: number
 }
 
 /** A position in a collection's log. The same version means the same state on every member. */

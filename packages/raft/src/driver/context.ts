@@ -1,4 +1,5 @@
 import type { Clock, CloseReason, GroupId, LocalProcesses, Logger, NetworkId, PeerId, Prng } from '@mosaik/core'
+import type { Discovery } from '@mosaik/discovery'
 import type { Bonds, GroupLabel, GroupTransport } from '../bond/types.ts'
 import type { GroupKey } from '../group-key.ts'
 import type { Core } from '../logic/core.ts'
@@ -48,6 +49,9 @@ export interface MemberEnvironment {
   readonly processes: LocalProcesses | undefined
   /** Returns true while the node is still making its first attempt to reach a bootstrap node. */
   readonly isBootstrapping: () => boolean
+  readonly catalog: Discovery['catalog']
+  /** The node's groups that are ready. Each member keeps its own entry. */
+  readonly ready: Map<GroupId, Readonly<State>>
   readonly ticker: Ticker
   /** Queue for long-running work, shared by all groups of the node. */
   readonly background: BackgroundQueue

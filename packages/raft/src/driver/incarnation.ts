@@ -107,8 +107,10 @@ class RunningIncarnation implements Incarnation {
         durable: store.durable,
         timing: settings.timing,
         maxVoters: settings.maxVoters,
-        minMembers: Math.max(settings.minMembers, settings.quorum),
+        minMembers: Math.max(settings.minMembers, settings.quorum, settings.replicas ?? 1),
         quorum: settings.quorum,
+        replicas: settings.replicas,
+        existing: settings.existing,
         maxLevel: settings.maxLevel,
         preferredLevel: context.env.host.preferredLevel,
         limits: settings.limits,
@@ -210,8 +212,8 @@ class RunningIncarnation implements Incarnation {
   #isContactPending(): boolean {
     const { leader, absences } = this.core.state
     if (leader !== undefined) return false
-    const isAwaited = ({ peerId, unreachableSince }: PeerEntry): boolean =>
-      unreachableSince === undefined && absences.get(peerId)?.isWitnessed !== true
+    const isAwaited = (entry: PeerEntry): boolean =>
+      entry.unreachableSince === undefined && absences.get(entry.peerId)?.isWitnessed !== true && this.membership.admits(entry)
     return this.#context.env.isBootstrapping() || this.membership.unbonded().some(isAwaited)
   }
 

@@ -1,5 +1,5 @@
 import { shortId, sleep } from '@mosaik/core'
-import { laggingPeers, leavesLastCopy, leavesVoteBehind, peersBehind } from '../logic/membership/departure.ts'
+import { laggingPeers, leavesForkBehind, leavesLastCopy, leavesVoteBehind, peersBehind } from '../logic/membership/departure.ts'
 import type { State } from '../logic/state.ts'
 import type { PendingProposals } from './calls/pending-proposals.ts'
 import type { PendingReads } from './calls/pending-reads.ts'
@@ -126,6 +126,7 @@ function remainingWork(s: State): string[] {
     remaining.push(
       'its Raft log (lineage) has no leader, and the remaining members are in another lineage, which has not received the state of this member',
     )
+  if (leavesForkBehind(s)) remaining.push('it has continued without voters that may still run, and they lack its writes since then')
   if (!leavesVoteBehind(s)) return remaining
   const effect = s.options.durable ? ', so the other members may wait for it to return until group.recover() is called' : ''
   return [...remaining, `${s.leading === undefined ? 'this member is still a voter' : 'no member has taken over as leader'}${effect}`]

@@ -224,6 +224,7 @@ function initialState(options: CoreOptions, prng: Prng): State {
     absences: new Map(),
     mustSendAbsences: false,
     vacancy: undefined,
+    headcounts: new Map(),
     reads: initialReadState(),
     snapshot: undefined,
     taken: [],

@@ -15,11 +15,12 @@ function isLed(s: State): boolean {
 
 /** Sends a `hello` message, which describes this member and its log, to a peer. */
 export function sendHello(s: State, to: PeerId): void {
-  const { preference, durable } = s.options
+  const { preference, durable, existing = false } = s.options
   const origin = factsOf(s)
   const { last, configuration } = s.log
+  const committed = committedCursor(s)
   const led = isLed(s)
-  s.out.send(to, { type: 'hello', preference, durable, origin, last, committed: committedCursor(s), led, configuration })
+  s.out.send(to, { type: 'hello', preference, durable, origin, last, committed, led, configuration, ...(existing && { existing }) })
 }
 
 export function sendHellos(s: State): void {

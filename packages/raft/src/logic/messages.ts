@@ -53,6 +53,8 @@ export interface HelloMessage {
   readonly type: 'hello'
   readonly preference: Preference
   readonly durable: boolean
+  /** Whether the sender takes no part in a bootstrap. */
+  readonly existing?: boolean
   /** The sender's lineage, with its parent and statistics about its log. Undefined if the sender has no lineage yet. */
   readonly origin: LineageFacts | undefined
   readonly last: Cursor

@@ -1,4 +1,5 @@
 import type { PeerId } from '@mosaik/core'
+import { hasRecentAbsence } from './membership/absence.ts'
 import type { Peer } from './peer.ts'
 import { isVoterPeer, type State } from './state.ts'
 
@@ -18,7 +19,7 @@ import { isVoterPeer, type State } from './state.ts'
 export function isFullyReplicated(s: State): boolean {
   const { leading, log, commit, reads } = s
   if (leading === undefined || commit !== log.lastIndex || leading.transfer !== undefined || s.closing !== undefined) return false
-  if (reads.round !== undefined || s.absences.size > 0 || s.writes.length > 0 || s.heard === undefined) return false
+  if (reads.round !== undefined || hasRecentAbsence(s) || s.writes.length > 0 || s.heard === undefined) return false
   // A quiescent group gets few ticks, so the timeout of a promised merge would fire late.
   if (log.binding.bound !== undefined) return false
   for (const peer of s.peers.values()) {

@@ -110,6 +110,10 @@ export interface State {
   /** Whether the list of absent voters has changed and must be sent to the peers. */
   mustSendAbsences: boolean
   vacancy: Vacancy | undefined
+  /** With `replicas`: the recent numbers of present members under a leader, each with its age in ms. */
+  readonly headcounts: Map<number, number>
+  /** Number of commands at which this member first went on without voters that may still run. */
+  forkedAt?: number
   readonly reads: ReadState
   /**
    * The latest snapshot whose root hash has been committed to the log (the "settled" snapshot). The log can be pruned
@@ -177,15 +181,15 @@ export function committedCursor(s: State): Cursor {
   return { index: s.commit, term: s.log.termAt(s.commit) ?? 0 }
 }
 
-/**
- * Whether the number of members that satisfy a condition reaches the `quorum` option. The count includes this member,
- * and each connected peer for which `holds` returns true. Observers never count.
- */
-export function hasQuorumOf({ options, peers }: State, holds: (peer: Peer) => boolean): boolean {
-  if (options.quorum === 1) return true
+export function hasQuorumOf(s: State, holds: (peer: Peer) => boolean): boolean {
+  return s.options.quorum === 1 || countMembers(s, holds) >= s.options.quorum
+}
+
+/** Counts this member and the peers for which `holds` is true. Observers never count. */
+export function countMembers({ options, peers }: State, holds: (peer: Peer) => boolean): number {
   let count = options.preference === 'observer' ? 0 : 1
   for (const peer of peers.values()) if (peer.mayVote && holds(peer)) count++
-  return count >= options.quorum
+  return count
 }
 
 /**

@@ -6,6 +6,7 @@ import { tickBridgeTransfer, checkStoreStall } from './leader-transfer.ts'
 import { tickBootstrap } from './lineage/bootstrap.ts'
 import { tickHandoff } from './lineage/merge-handoff.ts'
 import { tickMerge } from './lineage/merge.ts'
+import { noteHeadcount } from './lineage/recovery-timing.ts'
 import { tickRecovery } from './lineage/recovery.ts'
 import { requestStamps } from './lineage/stamps.ts'
 import { noteAbsences } from './membership/absence.ts'
@@ -33,6 +34,7 @@ const MAX_INTERVALS = 4
 export function onTick(s: State, elapsed: number, heard: ReadonlyMap<PeerId, number> | undefined): void {
   s.now += Math.min(elapsed, s.options.timing.heartbeatInterval)
   ageVacancy(s, elapsed)
+  noteHeadcount(s, elapsed)
   noteBondActivity(s, heard)
   if (s.leading !== undefined) tickLeader(s, s.leading)
   else if (s.lineage !== undefined) tickFollower(s)

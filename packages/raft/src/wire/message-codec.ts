@@ -103,6 +103,7 @@ const SHAPES: { readonly [K in Exclude<MessageBody['type'], ReplicationType>]: S
   hello: struct<Of<'hello'>>({
     preference: preferenceShape,
     durable: flag,
+    existing: optional(flag),
     origin: maybe(factsShape),
     last: cursorShape,
     committed: cursorShape,

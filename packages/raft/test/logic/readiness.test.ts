@@ -22,6 +22,7 @@ const FOLLOWER = {
   refused: [],
   unbonded: [],
   isHandingOver: false,
+  outsiders: () => 0,
 }
 
 function stateOf({ leader, term, start, last, applied, peers, refused }) {
@@ -31,10 +32,10 @@ function stateOf({ leader, term, start, last, applied, peers, refused }) {
     applied,
     lineage: { id: 'ours' },
     leading: leader === 'me' ? { start } : undefined,
-    log: { lastIndex: last, termAt: (index) => (index >= start ? term : term - 1) },
+    log: { configuration: { voters: [] }, lastIndex: last, termAt: (index) => (index >= start ? term : term - 1) },
     peers: new Map(Object.entries(peers)),
     refused: new Set(refused),
-    options: { timing: { electionTimeout: TIMEOUT } },
+    options: { quorum: 1, timing: { electionTimeout: TIMEOUT } },
   }
 }
 

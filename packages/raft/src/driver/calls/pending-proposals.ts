@@ -341,7 +341,7 @@ export class PendingProposals {
   }
 
   /**
-   * Called when this member has left its lineage (one history of the group) for a new one. A pending call continues in
+   * Called when this member has left its lineage for a new one. A pending call continues in
    * the new lineage only if the old lineage certainly does not contain it. All other calls fail with `error`.
    *
    * A call that continues can still arrive twice: a deposed leader may hold a copy of it, and bring that copy in with a
@@ -454,7 +454,9 @@ export class PendingProposals {
    * this method also replaces it with a new one.
    */
   #isAdmitted(): boolean {
-    const state = this.#context.isHandingOver ? undefined : this.#context.state
+    // A member that is behind may install a snapshot, which would hide whether its session was opened.
+    const isTooEarly = !this.#session.isOpen && this.#context.readiness.phase === 'behind'
+    const state = isTooEarly || this.#context.isHandingOver ? undefined : this.#context.state
     const admission = state === undefined ? 'later' : this.#session.admits(applyPositionOf(state))
     if (admission === 'never') this.expired(this.#session.name)
     if (admission === 'later') this.#mustRetry = true
@@ -529,11 +531,7 @@ class ClientSession {
    * installing a snapshot beyond that index may skip it.
    */
   #asked: { readonly term: Term; readonly reached: Index } | undefined
-  /**
-   * Whether this member cannot tell if the group has opened this client session. The member normally finds out when it
-   * applies the session's `session-open` log entry. But installing a snapshot skips log entries, so the member may have
-   * skipped that one.
-   */
+  /** Whether an installed snapshot may have skipped the session's `session-open` entry. */
   #isDoubtful = false
 
   constructor(name: string) {
@@ -567,13 +565,7 @@ class ClientSession {
     return 'now'
   }
 
-  /**
-   * Called after this member has installed a snapshot, and has thereby skipped the log entries that the snapshot
-   * covers.
-   *
-   * The member may be waiting for the log entry that opens this session. If that entry could be among the skipped ones,
-   * the member can no longer tell whether the session was opened. This method records that doubt in `#isDoubtful`.
-   */
+  /** Called after this member has installed a snapshot. */
   skipped({ installing }: ApplyPosition): void {
     if (!this.#isOpen && this.#asked !== undefined && installing > this.#asked.reached) this.#isDoubtful = true
   }

@@ -1,9 +1,10 @@
 import { shortId } from '@mosaik/core'
 import { majorityOf, type Voter } from '../../logic/configuration.ts'
 import { explainRefusal } from '../../logic/level.ts'
+import { canBootstrap } from '../../logic/lineage/bootstrap.ts'
 import { voterWaitDeadline } from '../../logic/lineage/recovery-timing.ts'
-import { isOfOtherLineage, isGoneForGood, missingVoters, reachesEnoughMembers, reachesQuorum } from '../../logic/membership/reachability.ts'
-import { standingOf, type State } from '../../logic/state.ts'
+import { isGoneForGood, missingVoters, presentMembers, reachesQuorum, recoveryQuorum } from '../../logic/membership/reachability.ts'
+import { countMembers, standingOf, type State } from '../../logic/state.ts'
 
 const NAMED = 4
 const TAIL = 6
@@ -29,15 +30,13 @@ export function explainUnavailable(state: Readonly<State> | undefined, leaderles
 }
 
 function explainBootstrap(s: State): string {
-  const { preference, minMembers, quorum, timing } = s.options
+  const { preference, minMembers, quorum, replicas, existing, timing } = s.options
   if (preference === 'observer') return `waiting for another member to start the group, since an observer cannot; ${connected(s)}`
-  const candidates = [...s.peers.values()].filter(
-    ({ introduction }) => introduction !== undefined && introduction.preference !== 'observer',
-  )
-  const here = 1 + candidates.length
-  // Find out which of the user's options, `quorum` or `minMembers`, causes the wait, so that the message can name it.
-  // The variable `minMembers` holds the larger of the two options. So if the variable equals `quorum`, the `quorum`
-  // option is the cause.
+  if (existing === true) return `waiting for a member of the running group, since the option existing forbids starting one; ${connected(s)}`
+  const here = countMembers(s, canBootstrap)
+  // The core's `minMembers` is the largest of three options.
+  if (replicas === minMembers && here < replicas)
+    return `${here} of the ${replicas} members that start the group are present (replicas: ${replicas})`
   const option = quorum === minMembers ? 'quorum' : 'minMembers'
   const absent = minMembers - here
   if (absent > 0)
@@ -68,9 +67,8 @@ function reach(s: State): string {
  * members are reachable.
  */
 function shortfall(s: State): string {
-  if (s.options.quorum === 1 || reachesEnoughMembers(s)) return ''
-  const others = [...s.peers.values()].filter((peer) => peer.mayVote && !isOfOtherLineage(s, peer)).length
-  return `; ${others + (s.options.preference === 'observer' ? 0 : 1)} of ${s.options.quorum} members (quorum) reachable`
+  if (s.options.quorum === 1 || presentMembers(s) >= s.options.quorum) return ''
+  return `; ${presentMembers(s)} of ${s.options.quorum} members (quorum) reachable`
 }
 
 function names(voters: readonly Voter[]): string {
@@ -83,6 +81,8 @@ function prospects(s: State): string {
   if (shortfall(s) !== '') return ', so there is no election or recovery'
   if (reachesQuorum(s)) return standingOf(s) === 'voter' ? '; an election is under way' : '; the voters are electing a leader'
   if (s.options.preference === 'observer') return '; this observer waits for other members to recover the group'
+  if (presentMembers(s) < recoveryQuorum(s))
+    return `; ${presentMembers(s)} of the ${recoveryQuorum(s)} members that a recovery needs are present (replicas), so start the others or call recover()`
   const lost = missingVoters(s).filter((voter) => !isGoneForGood(s, voter))
   const { recoveryTimeout } = s.options.timing
   if (lost.length === 0) return '; the missing voters are gone for good, so recovery is under way'

@@ -61,10 +61,10 @@ export function awaitsContact(s: State): boolean {
   return hasJustJoined(s) && (s.bootstrap.isContactPending || [...s.peers.values()].some((peer) => peer.introduction === undefined))
 }
 
-/** Whether this member has a lineage, is closing, is an observer, or has recently let a peer bootstrap. */
+/** Whether this member has a lineage, is closing, may not bootstrap, or has recently let a peer do so. */
 function isBootstrapBlocked(s: State): boolean {
   const { bootstrap, options } = s
-  if (s.lineage !== undefined || s.closing !== undefined || options.preference === 'observer') return true
+  if (s.lineage !== undefined || s.closing !== undefined || options.preference === 'observer' || options.existing === true) return true
   const { granted } = bootstrap
   if (granted === undefined) return false
   if (s.now - granted.at < GRANT_TIMEOUT * options.timing.electionTimeout && s.peers.has(granted.peerId)) return true
@@ -72,9 +72,9 @@ function isBootstrapBlocked(s: State): boolean {
   return false
 }
 
-/** Whether a peer can take part in a bootstrap: it has no lineage, is not an observer and is not leaving. */
-function canBootstrap(peer: Peer): boolean {
-  return peer.mayVote && !peer.isLeaving && peer.introduction?.lineage === undefined
+/** Whether a peer can take part in a bootstrap. */
+export function canBootstrap(peer: Peer): boolean {
+  return peer.mayVote && !peer.isLeaving && peer.introduction?.lineage === undefined && peer.introduction?.existing !== true
 }
 
 /**
@@ -159,6 +159,7 @@ export function onBootstrapRequest(s: State, peer: Peer, m: BootstrapRequest): v
  */
 function mayGrant(s: State, peer: Peer): boolean {
   if (s.lineage !== undefined || s.closing !== undefined || s.options.preference === 'observer' || insists(s, peer)) return false
+  if (s.options.existing === true) return false
   const { granted, ask } = s.bootstrap
   const rival = granted === undefined ? undefined : s.peers.get(granted.peerId)
   if (rival !== undefined && rival !== peer && !precedes(rankOf(peer), rankOf(rival))) return false

@@ -2,7 +2,7 @@ import type { Peer } from '../peer.ts'
 import { resetElectionTimer } from '../election-timeout.ts'
 import type { State } from '../state.ts'
 import { bareLineage, type Lineage } from './lineage.ts'
-import { isRecoveryDue, needsRecovery } from './recovery-timing.ts'
+import { isRecoveryDue, needsRecovery, noteFork } from './recovery-timing.ts'
 import { initialMergeState, initialRecoveryState } from './state.ts'
 
 /** Makes a member without a log join `lineage` as a learner. */
@@ -51,8 +51,7 @@ export function abandonEmptyLineage(s: State): void {
 
 /**
  * Moves this member to the peer's lineage, if that lineage is a child of the member's current one. Returns whether the
- * member has moved. A child is a new lineage that continues the log of its parent, after the parent has lost its
- * majority.
+ * member has moved.
  *
  * The member moves only if both of these conditions hold too:
  * 1. It has consented to the child's creation, or it would otherwise have to create a child itself.
@@ -66,6 +65,7 @@ export function followChild(s: State, peer: Peer): boolean {
   if (child === undefined || child.parent !== s.lineage?.id || s.leading !== undefined || !isWithin(s, child)) return false
   const isPromised = s.recovery.granted?.peerId === peer.id.peerId
   if (!isPromised && !(peer.introduction?.led === true && needsRecovery(s) && isRecoveryDue(s, 0))) return false
+  noteFork(s)
   s.lineage = bareLineage(child)
   s.ended = undefined
   s.merge = initialMergeState()

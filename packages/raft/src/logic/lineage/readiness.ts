@@ -1,7 +1,7 @@
 import type { PeerId } from '@mosaik/core'
 import { applyPositionOf } from '../apply-position.ts'
 import { explainRefusal } from '../level.ts'
-import { isOfLiveLineage, isOfOtherLineage } from '../membership/reachability.ts'
+import { isOfLiveLineage, isOfOtherLineage, presentMembers, reachesQuorum } from '../membership/reachability.ts'
 import type { Peer } from '../peer.ts'
 import type { State } from '../state.ts'
 import type { Index, Term } from '../types.ts'
@@ -28,6 +28,8 @@ export interface Readiness {
   readonly awaited: ReadonlyMap<PeerId, { readonly reason: Reason; readonly at: number }>
   /** The peers that may hold the group's real data, while this member is a founder or alone in its lineage. */
   readonly unmet: readonly PeerId[]
+  /** Whether the group has lacked members because of `outsiders`. That lasts through their restarts, until it is ready. */
+  readonly awaitsOutsiders: boolean
 }
 
 export const NOT_READY: Readiness = {
@@ -37,6 +39,7 @@ export const NOT_READY: Readiness = {
   founderTerm: undefined,
   awaited: new Map(),
   unmet: [],
+  awaitsOutsiders: false,
 }
 
 /** What readiness depends on besides the core's state. */
@@ -47,13 +50,18 @@ export interface Surroundings {
   readonly isHandingOver: boolean
   /** The reachable nodes that advertise the group without a bond. One that lacks a ticket is not admitted. */
   readonly unbonded: readonly { readonly peerId: PeerId; readonly isAdmitted: boolean }[]
+  /** Counts the replicas that share a ready group with this node, but do not have this group open. */
+  readonly outsiders: () => number
 }
 
 export function advanceReadiness(before: Readiness, s: State, around: Surroundings): Readiness {
   const { wasReady } = before
   const awaited = awaitedPeers(before, s, around)
   const unmet = wasReady ? [] : unmetPeers(before, s, around)
-  if (s.leader === undefined) return { ...before, phase: 'behind', target: undefined, awaited, unmet }
+  if (s.leader === undefined) {
+    const awaitsOutsiders = before.awaitsOutsiders || lacksOutsiders(s, around)
+    return { ...before, phase: 'behind', target: undefined, awaited, unmet, awaitsOutsiders }
+  }
   if (before.phase === 'ready') return { ...before, awaited }
 
   const doesLeaderWait = before.founderTerm !== undefined || isFounder(before, s) || s.peers.get(s.leader)?.mayLackWrites === true
@@ -66,7 +74,7 @@ export function advanceReadiness(before: Readiness, s: State, around: Surroundin
   const target = wasMerging ? reached : Math.min(before.target ?? reached, reached)
   if (s.applied < target) return { ...next, target }
   const isMerging = !wasReady && (awaited.size > 0 || unmet.length > 0 || around.isHandingOver)
-  return isMerging ? { ...next, target, phase: 'merging' } : { ...next, target, phase: 'ready', wasReady: true }
+  return isMerging ? { ...next, target, phase: 'merging' } : { ...next, target, phase: 'ready', wasReady: true, awaitsOutsiders: false }
 }
 
 /** Returns why a member that has a leader may lack the group's current state, or undefined if it is ready. */
@@ -88,6 +96,15 @@ export function foundsBesideOthers(readiness: Readiness, s: State): boolean {
 export function expectsJoiners({ awaited }: Readiness, s: State): boolean {
   if (s.leading === undefined) return false
   return s.peers.values().some((peer) => mayJoin(s, peer)) || awaited.values().some(({ reason }) => reason === 'joining')
+}
+
+function lacksOutsiders(s: State, around: Surroundings): boolean {
+  const { minMembers, quorum, existing = false } = s.options
+  if (s.lineage === undefined ? existing || presentMembers(s) >= minMembers : reachesQuorum(s)) return false
+  // A member that has not been met may have a leader.
+  if (s.refused.size > 0 || around.unbonded.length > 0 || s.peers.values().some(({ introduction }) => introduction?.led !== false))
+    return false
+  return around.outsiders() >= Math.max(1, quorum - presentMembers(s))
 }
 
 function mayJoin(s: State, peer: Peer): boolean {

@@ -1,5 +1,5 @@
 import { majorityOf } from '../configuration.ts'
-import { isGoneForGood, missingVoters, reachesQuorum } from '../membership/reachability.ts'
+import { isGoneForGood, missingVoters, presentMembers, reachesQuorum } from '../membership/reachability.ts'
 import type { State } from '../state.ts'
 
 /**
@@ -8,13 +8,11 @@ import type { State } from '../state.ts'
  * voters can return.
  */
 const MIN_RECOVERY_DELAY = 2
-/**
- * How long a member of an absorbed lineage looks for another lineage to move to, in election timeouts.
- *
- * When a merge absorbs a lineage, its members must move to another lineage that has a leader. If they reach none within
- * this time, they give up. They then start a new (child) lineage that continues their own log.
- */
+/** How long the members of an ended lineage look for another, in election timeouts, before they create a child. */
 const ISOLATION_TIMEOUT = 3
+/** With `replicas`, the wait for voters in memory once as many members are present as within `HEADCOUNT_MS` of the loss. */
+const REPLACED_MS = 5_000
+const HEADCOUNT_MS = 60_000
 
 /**
  * Whether this member's lineage cannot make progress. There are two cases:
@@ -28,13 +26,7 @@ export function needsRecovery(s: State): boolean {
   return !isMoving && aloneSince !== undefined && s.now - aloneSince >= ISOLATION_TIMEOUT * s.options.timing.electionTimeout
 }
 
-/**
- * Whether this member has waited long enough to restart a lineage that cannot make progress, by creating a child
- * lineage that continues it.
- *
- * The remaining members take turns. `turn` is this member's place in that order, starting at 0. Each later place waits
- * one more election timeout.
- */
+/** Whether this member has waited long enough to create a child. Each later `turn` waits one more election timeout. */
 export function isRecoveryDue(s: State, turn: number): boolean {
   if (!isLeaderless(s)) return false
   const { electionTimeout, heartbeatInterval, recoveryTimeout, bootstrapDelay } = s.options.timing
@@ -51,13 +43,7 @@ export function isRecoveryDue(s: State, turn: number): boolean {
   return s.now >= Math.max(since + wait, voterWaitDeadline(s)) + turn * electionTimeout
 }
 
-/**
- * Whether this member knows the voters of its own lineage. It does once its log has a configuration that was written in
- * this lineage.
- *
- * A lineage that was forked from a parent starts with the parent's configuration, which does not count. It lists the
- * parent's voters, so it cannot show which of this lineage's voters are missing.
- */
+/** Whether the log has a configuration of this lineage. A child starts with its parent's, which lists other voters. */
 export function knowsVoters({ log, lineage }: State): boolean {
   return log.configurationIndex > (lineage?.fork?.index ?? 0)
 }
@@ -65,7 +51,7 @@ export function knowsVoters({ log, lineage }: State): boolean {
 /**
  * Returns the time until which this member waits for missing voters to return and restore a majority. After that time,
  * it may recover the group without them.
- * - A voter with its log in memory is awaited for `recoveryTimeout` after its last contact.
+ * - A voter with its log in memory is awaited for `recoveryTimeout` after its last contact, or until it is replaced.
  * - A voter with its log on disk is awaited until an operator forces the recovery.
  */
 export function voterWaitDeadline(s: State): number {
@@ -77,16 +63,33 @@ export function voterWaitDeadline(s: State): number {
   const ends = missing.flatMap((voter) => {
     if (isGoneForGood(s, voter)) return []
     const { since = s.now } = s.absences.get(voter.peerId) ?? {}
-    return voter.durable && areDisksAwaited ? Number.POSITIVE_INFINITY : since + s.options.timing.recoveryTimeout
+    return voter.durable && areDisksAwaited ? Number.POSITIVE_INFINITY : since + memoryWait(s)
   })
   return ends.sort((a, b) => b - a)[needed - 1] ?? Number.NEGATIVE_INFINITY
 }
 
-/**
- * Whether other members have already recovered from the loss of this lineage's majority. They do so by starting a child
- * lineage, which continues this one's log. If such a child has a leader, this member should join it instead of waiting
- * for the missing voters.
- */
+function memoryWait(s: State): number {
+  const { replicas = 1, timing } = s.options
+  if (replicas === 1 || timing.recoveryTimeout === Infinity) return timing.recoveryTimeout
+  const areReplaced = presentMembers(s) >= Math.max(replicas, ...s.headcounts.keys())
+  return areReplaced ? Math.min(REPLACED_MS, timing.recoveryTimeout) : timing.recoveryTimeout
+}
+
+export function noteHeadcount(s: State, elapsed: number): void {
+  if (s.options.replicas === undefined || s.leader === undefined) return
+  for (const [count, age] of s.headcounts) {
+    if (age + elapsed > HEADCOUNT_MS) s.headcounts.delete(count)
+    else s.headcounts.set(count, age + elapsed)
+  }
+  s.headcounts.set(presentMembers(s), 0)
+}
+
+/** Called before this member enters a child lineage. */
+export function noteFork(s: State): void {
+  if (!s.recovery.isForced && missingVoters(s).some((voter) => !isGoneForGood(s, voter))) s.forkedAt ??= s.log.commandsUpTo(s.log.lastIndex)
+}
+
+/** Whether other members have already recovered, so that this member should join them instead of waiting for disks. */
 function hasLivingChild(s: State): boolean {
   for (const { introduction } of s.peers.values()) {
     if (introduction?.led === true && introduction.origin?.parent === s.lineage?.id) return true

@@ -1,6 +1,6 @@
 import { commitTo } from '../commit.ts'
 import { isUpToDate } from '../election.ts'
-import { isOfOtherLineage } from '../membership/reachability.ts'
+import { isOfOtherLineage, recoveryQuorum } from '../membership/reachability.ts'
 import type { BootstrapResponse, BootstrapRequest } from '../messages.ts'
 import { electionDelayFactor } from '../options.ts'
 import type { Peer } from '../peer.ts'
@@ -10,7 +10,7 @@ import type { Cursor } from '../types.ts'
 import { awaitsContact, newLineageId, createLineage } from './bootstrap.ts'
 import { followChild, abandonEmptyLineage } from './join.ts'
 import { abandonFetch, fetchFrom } from './recovery-fetch.ts'
-import { isRecoveryDue, needsRecovery, knowsVoters } from './recovery-timing.ts'
+import { isRecoveryDue, needsRecovery, knowsVoters, noteFork } from './recovery-timing.ts'
 import { tickRejoin } from './rejoin.ts'
 
 const GRANT_TIMEOUT = 2
@@ -228,10 +228,11 @@ function concludeRecovery(s: State, isLate: boolean): void {
   // tick asks them again.
   if (s.now - ask.at >= GRANT_TIMEOUT * electionTimeout) return
   const granters = answers.map(([peerId]) => s.peers.get(peerId) as Peer).filter((peer) => isSurvivor(s, peer))
-  if (1 + granters.length < s.options.quorum) {
+  if (1 + granters.length < recoveryQuorum(s)) {
     s.recovery.retryAt = s.now + electionTimeout
     return
   }
+  noteFork(s)
   const fork = s.log.last
   const parent = s.lineage.id
   createLineage(s, { id: ask.lineageToBe, parent, fork, shared: s.commit }, granters)

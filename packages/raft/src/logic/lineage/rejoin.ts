@@ -1,4 +1,4 @@
-import { isOfLiveLineage, reachesEnoughMembers } from '../membership/reachability.ts'
+import { isOfLiveLineage, presentMembers, recoveryQuorum } from '../membership/reachability.ts'
 import type { StateOffer } from '../messages.ts'
 import type { Peer } from '../peer.ts'
 import { hasQuorumOf, type State } from '../state.ts'
@@ -87,10 +87,7 @@ function losesNothing(s: State, target: Ancestry): boolean {
 
 /** Whether this member or a peer could create a child lineage, which would later merge in the regular way. */
 function canContinueAlone(s: State): boolean {
-  if (!reachesEnoughMembers(s)) return false
-  return (
-    s.options.preference !== 'observer' || s.peers.values().some((peer) => peer.mayVote && peer.introduction?.lineage === s.lineage?.id)
-  )
+  return presentMembers(s) >= recoveryQuorum(s)
 }
 
 /**
@@ -98,7 +95,7 @@ function canContinueAlone(s: State): boolean {
  *
  * The deadlock arises as follows:
  * 1. The connected members are split over several lineages.
- * 2. This member's lineage cannot elect a leader, because it has fewer members than the `quorum` option requires. All
+ * 2. This member's lineage cannot elect a leader, because it has fewer members than a recovery needs. All
  *    lineages together would have enough.
  * 3. A member normally joins another lineage only if that lineage has a leader. If none has one, all members keep
  *    waiting.
@@ -107,7 +104,7 @@ function canContinueAlone(s: State): boolean {
  */
 function longerLineage(s: State): Lineage | undefined {
   if (s.lineage === undefined || s.options.preference === 'observer') return undefined
-  if (reachesEnoughMembers(s) || !hasQuorumOf(s, () => true) || !isRecoveryDue(s, 0)) return undefined
+  if (canContinueAlone(s) || !hasQuorumOf(s, () => true) || !isRecoveryDue(s, 0)) return undefined
   let longest = { index: s.log.lastIndex, lineage: s.lineage }
   for (const { introduction, mayVote } of s.peers.values()) {
     if (!mayVote || introduction?.origin === undefined) continue
@@ -129,7 +126,7 @@ function abandonLineage(s: State, next: Lineage): true {
     s.recovery = initialRecoveryState()
     adoptLineage(s, next)
   } else {
-    s.halted = `this member's lineage has fewer than the ${s.options.quorum} members that the quorum option requires, and the other members belong to another lineage`
+    s.halted = `this member's lineage has fewer than the ${recoveryQuorum(s)} members that a recovery needs, and the other members belong to another lineage`
     s.out.emit({ type: 'breach', reason: s.halted })
   }
   return true

@@ -32,6 +32,11 @@ export function noteAbsences(s: State): void {
   }
 }
 
+/** Whether a voter has gone missing within `memberGrace`. A longer absence is that of a voter that keeps its seat. */
+export function hasRecentAbsence({ absences, now, options }: State): boolean {
+  return absences.size > 0 && absences.values().some(({ notedAt }) => now - notedAt <= options.timing.memberGrace)
+}
+
 export function forgetFormerVoters({ absences, log }: State): void {
   for (const [peerId, { incarnation }] of absences) if (!isVoter(log.configuration, { peerId, incarnation })) absences.delete(peerId)
 }

@@ -9,6 +9,7 @@ import { isVoterPeer, standingOf, type State } from '../state.ts'
 import type { MemberId } from '../types.ts'
 import { probeFollowers } from './follower-health.ts'
 import { isOfOtherLineage, reachesEnoughMembers, reachesQuorum } from './reachability.ts'
+import { mayLeaveSeated } from './reconfiguration.ts'
 import { isShuttingDown, stayingPeers, leaderSuccessors } from './successors.ts'
 
 /**
@@ -122,6 +123,11 @@ export function leavesLastCopy(s: State): boolean {
   return s.peers.values().some((peer) => !peer.isLeaving && isOfOtherLineage(s, peer))
 }
 
+/** Whether this member holds the last copy of writes that it has accepted apart from the voters of its parent lineage. */
+export function leavesForkBehind(s: State): boolean {
+  return !s.options.durable && s.forkedAt !== undefined && s.log.commandsUpTo(s.commit) > s.forkedAt && stayingPeers(s).length === 0
+}
+
 function depart(s: State): void {
   if (s.leading !== undefined) {
     sendHeartbeats(s) // Tell the followers the final commit index.
@@ -133,16 +139,14 @@ function depart(s: State): void {
 }
 
 /**
- * Sends the leader's permission to leave to each peer that wants to leave and may do so now. Normally a peer may leave
- * once it is no longer a voter. If the whole group is shutting down, no voter is removed, so a peer may then leave
- * while it is still a voter.
+ * Lets each leaving peer go that has lost its vote or keeps its seat. If the whole group shuts down, all keep theirs.
  */
 export function releaseLeavers(s: State): void {
   for (const peer of s.peers.values()) {
     if (!peer.isLeaving || peer.isReleased) continue
     const needed = s.closing === undefined ? peer.leavingIndex : s.log.lastIndex
     if (outlivesLeader(s, peer) && (peer.progress?.match ?? 0) < needed) continue
-    if (!holdsVote(s, peer.id) || (s.closing === undefined && isShuttingDown(s))) release(s, peer)
+    if (!holdsVote(s, peer.id) || mayLeaveSeated(s, peer) || (s.closing === undefined && isShuttingDown(s))) release(s, peer)
   }
 }
 

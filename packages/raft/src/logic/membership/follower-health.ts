@@ -1,14 +1,11 @@
 import { majorityOf, sameMember, type Voter, withoutVoter } from '../configuration.ts'
 import type { Peer } from '../peer.ts'
 import { sendHeartbeats } from '../replication.ts'
-import type { State } from '../state.ts'
+import { isVoterPeer, type State } from '../state.ts'
 
 // This file holds the leader's checks of whether a follower is responsive and up to date.
 
-/**
- * Returns the connected peer that is this voter, if there is one. Both the peer id and the incarnation must match,
- * because a node that has lost its log counts as a different member.
- */
+/** Returns the bonded peer that is this voter, in the same incarnation. */
 export function peerOfVoter(s: State, voter: Voter): Peer | undefined {
   const peer = s.peers.get(voter.peerId)
   return sameMember(peer?.id, voter) ? peer : undefined
@@ -40,6 +37,10 @@ export function isCaughtUp(s: State, peer: Peer): boolean {
   const { progress } = peer
   if (progress?.state !== 'replicate' || progress.match < (s.leading?.start ?? Infinity) || isSilent(s, peer)) return false
   return progress.match >= s.commit || s.now - progress.currentAt < s.options.timing.electionTimeout / 2
+}
+
+export function isPromotable(s: State, peer: Peer): boolean {
+  return peer.mayVote && !peer.isLeaving && !isVoterPeer(s, peer) && isCaughtUp(s, peer)
 }
 
 /**

@@ -1,7 +1,7 @@
 import type { PeerId } from '@mosaik/core'
 import { majorityOf, type Voter } from '../configuration.ts'
 import type { Peer } from '../peer.ts'
-import { hasQuorumOf, type State } from '../state.ts'
+import { countMembers, hasQuorumOf, type State } from '../state.ts'
 
 /** Returns the voters that cannot vote now: those without a bond, in another lineage, or restarted as observers. */
 export function missingVoters(s: State): Voter[] {
@@ -46,6 +46,16 @@ export function reachesQuorum(s: State): boolean {
  */
 export function reachesEnoughMembers(s: State): boolean {
   return hasQuorumOf(s, (peer) => !isOfOtherLineage(s, peer))
+}
+
+/** Counts the members that could take part in a bootstrap or recovery with this member. */
+export function presentMembers(s: State): number {
+  return countMembers(s, (peer) => !isOfOtherLineage(s, peer))
+}
+
+/** Number of members that a recovery needs. An operator's override needs no more than a commit. */
+export function recoveryQuorum({ options, recovery }: State): number {
+  return recovery.isForced ? options.quorum : Math.max(options.quorum, options.replicas ?? 1)
 }
 
 /** Whether a voter can never vote again: its incarnation has ended, observes, or has joined another lineage. */

@@ -1,12 +1,14 @@
 import { appendOwn } from '../append.ts'
 import { advanceCommit } from '../commit.ts'
-import { type Configuration, isVoter, type Voter, withoutVoter, withVoter } from '../configuration.ts'
+import { type Configuration, isVoter, type Voter, voterOf, withoutVoter, withVoter } from '../configuration.ts'
 import { byReadiness, transferLeadership } from '../leader-transfer.ts'
 import { electionDelayFactor } from '../options.ts'
 import type { Peer } from '../peer.ts'
 import { isVoterPeer, type State } from '../state.ts'
-import { canCommitWithout, isCaughtUp, isSilent, peerOfVoter } from './follower-health.ts'
+import { hasRecentAbsence } from './absence.ts'
+import { canCommitWithout, isCaughtUp, isPromotable, isSilent, peerOfVoter } from './follower-health.ts'
 import { isGoneForGood } from './reachability.ts'
+import { keepsSeat } from './seats.ts'
 import { isShuttingDown, leaderSuccessors } from './successors.ts'
 import { fillVacancy } from './vacancy.ts'
 import { byVotingPriority, selectVoters, type VoterCandidate, voterTarget } from './voter-selection.ts'
@@ -28,7 +30,7 @@ export function mayReconfigure({ leading, commit, log }: State): boolean {
  * event whether to change the voters, instead of only on ticks.
  */
 export function isInTransition(s: State): boolean {
-  if (s.closing !== undefined || s.vacancy !== undefined || s.absences.size > 0) return true
+  if (s.closing !== undefined || s.vacancy !== undefined || hasRecentAbsence(s)) return true
   for (const peer of s.peers.values()) if (peer.isLeaving) return true
   return false
 }
@@ -90,13 +92,14 @@ function awaitsResponse(s: State, next: Configuration, responder: Peer | undefin
 export function nextConfiguration(s: State): Configuration | undefined {
   const { configuration } = s.log
   const { voters } = configuration
-  const gone = voters.find((voter) => isGone(s, voter))
+  const removable = voters.filter((voter) => !keepsSeat(s, voter))
+  const gone = removable.find((voter) => isGone(s, voter))
   if (gone !== undefined) return withoutVoter(configuration, gone.peerId)
-  const leavers = voters.filter((voter) => leavingSince(s, voter) !== undefined)
+  const leavers = removable.filter((voter) => leavingSince(s, voter) !== undefined)
   if (leavers.some((voter) => mayBeShuttingDown(s, voter)) || isShuttingDown(s)) return undefined
   const learners = [...s.peers.values()].filter((peer) => isPromotable(s, peer)).sort((a, b) => a.since - b.since)
   const isReplaceable = (voter: Voter): boolean => leavers.length > 0 || learners.some((peer) => isDurable(peer) || !voter.durable)
-  const suspect = voters.find((voter) => isSuspect(s, voter) && isReplaceable(voter) && canCommitWithout(s, voter))
+  const suspect = removable.find((voter) => isSuspect(s, voter) && isReplaceable(voter) && canCommitWithout(s, voter))
   if (suspect !== undefined) return withoutVoter(configuration, suspect.peerId)
   const eligible = eligibleMembers(s, learners)
   const electorate = selectVoters(eligible, s.options.maxVoters)
@@ -112,11 +115,23 @@ export function nextConfiguration(s: State): Configuration | undefined {
     return withVoter(configuration, { peerId, incarnation, durable })
   }
   const surplus = eligible.filter((member) => member.isVoter && !member.isLeader && !electorate.includes(member))
-  const removed =
-    leavers.length === 0
-      ? surplus.toSorted(byVotingPriority).at(-1)
-      : leavers.find((voter) => voter.peerId !== s.options.me.peerId && canCommitWithout(s, voter))
+  const removed = leavers.length === 0 ? surplus.toSorted(byVotingPriority).at(-1) : nextLeaver(s, leavers)
   return removed === undefined ? undefined : withoutVoter(configuration, removed.peerId)
+}
+
+/** Returns the leaver to remove. On disk that is the earliest, which may already have been released with its seat. */
+function nextLeaver(s: State, leavers: readonly Voter[]): Voter | undefined {
+  const others = leavers.filter(({ peerId }) => peerId !== s.options.me.peerId)
+  const [earliest] = others.filter(({ durable }) => durable).sort((a, b) => (leavingSince(s, a) ?? 0) - (leavingSince(s, b) ?? 0))
+  return others.find((voter) => (!voter.durable || voter === earliest) && canCommitWithout(s, voter))
+}
+
+/** Whether a closing voter may leave with its seat. The leader first learns whether others leave or have failed too. */
+export function mayLeaveSeated(s: State, peer: Peer): boolean {
+  const voter = voterOf(s.log.configuration, peer.id.peerId)
+  if (voter === undefined || s.closing !== undefined || !mayReconfigure(s) || !keepsSeat(s, voter) || mayBeShuttingDown(s, voter))
+    return false
+  return !s.peers.values().some((other) => isVoterPeer(s, other) && other.isProbed && !isSilent(s, other))
 }
 
 /**
@@ -157,10 +172,6 @@ function mayBeShuttingDown(s: State, voter: Voter): boolean {
   return voter.durable && s.now - (leavingSince(s, voter) as number) < s.options.timing.heartbeatInterval / 2
 }
 
-function isPromotable(s: State, peer: Peer): boolean {
-  return peer.mayVote && !peer.isLeaving && !isVoterPeer(s, peer) && isCaughtUp(s, peer)
-}
-
 function isDurable(peer: Peer): boolean {
   return peer.introduction?.durable === true
 }
@@ -173,7 +184,7 @@ type Candidate = VoterCandidate & Voter
  */
 function eligibleMembers(s: State, learners: readonly Peer[]): Candidate[] {
   const { me, preference, timing } = s.options
-  const staying = s.log.configuration.voters.filter((voter) => leavingSince(s, voter) === undefined)
+  const staying = s.log.configuration.voters.filter((voter) => leavingSince(s, voter) === undefined || keepsSeat(s, voter))
   const voters = staying.map((voter): Candidate => {
     const isLeader = voter.peerId === me.peerId
     return {

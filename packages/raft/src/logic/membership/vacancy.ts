@@ -32,13 +32,8 @@ export function ageVacancy(s: State, elapsed: number): void {
 }
 
 /**
- * Returns the newly joined members (`newcomers`) that may become voters at once. A new member normally has to wait
- * first, but not if it takes the place of a recently removed voter.
- *
- * Two rules limit the result:
- * - Learners that have been in the group for longer (`stayed`) take those places first. Newcomers get only the places
- *   that are left.
- * - If a removed voter kept its log on disk, its replacement must keep its log on disk too.
+ * Returns the `newcomers` that may take the seat of a recently removed voter without their usual wait. Learners that
+ * have `stayed` for longer go first. A newcomer on disk also takes back a disk's seat from a member in memory.
  */
 export function fillVacancy<T extends { readonly durable: boolean }>(s: State, stayed: readonly T[], newcomers: readonly T[]): T[] {
   if (s.vacancy === undefined) return []
@@ -47,7 +42,7 @@ export function fillVacancy<T extends { readonly durable: boolean }>(s: State, s
   let onDisk = taken.filter(({ durable }) => durable).length
   let inMemory = taken.length - onDisk
   return newcomers.filter(({ durable }) => {
-    if (inMemory + Math.max(onDisk, disks) >= places && !(durable && onDisk < disks)) return false
+    if (inMemory + onDisk >= places && !(durable && onDisk < disks)) return false
     if (durable) onDisk++
     else inMemory++
     return true

@@ -4,7 +4,7 @@ import type { PeerId } from '@mosaik/core'
  * Threshold for choosing voters only among durable members (those with a log on disk). If at least this many eligible
  * members are durable, no in-memory member is chosen.
  */
-const ENOUGH_DISKS = 3
+export const ENOUGH_DISKS = 3
 
 /** The facts that decide whether a member is chosen as a voter. */
 export interface VoterCandidate {
