@@ -57,7 +57,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: '{{ $labels.name }} continued without a majority on {{ $labels.instance }}. Writes that only the lost members had are missing.'
-          description: Bring the lost members back, so that their writes are merged. Set `quorum` to prevent this.
+          description: Bring the lost members back, so that their writes are merged. Set `replicas` to prevent this.
 
       - alert: MosaikMemberDiverged
         expr: mosaik:group:recent_events{event="diverged"}
@@ -71,14 +71,14 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: A merge displaced values of {{ $labels.name }} on {{ $labels.instance }}.
-          description: Run `mosaik ls collections` to see the values, and write again those that you need. Set `quorum` to prevent this.
+          description: Run `mosaik ls collections` to see the values, and write again those that you need. Set `replicas` to prevent this.
 
       - alert: MosaikCommandsSuperseded
         expr: mosaik:group:recent_events{event="superseded"}
         labels: { severity: warning }
         annotations:
           summary: '{{ $labels.name }} had forked, and the lineage of {{ $labels.instance }} was merged into another.'
-          description: Collections and groups with `resubmit` keep their writes. In other groups, handle the `superseded` event. Set `quorum` to prevent forks.
+          description: Collections and groups with `resubmit` keep their writes. In other groups, handle the `superseded` event. Set `replicas` to prevent forks.
 
       - alert: MosaikMembersApart
         expr: (mosaik_groups_raft_apart > 0) * on (network, group) group_left (name, kind) mosaik:group:name

@@ -8,7 +8,7 @@ services:
     environment:
       MOSAIK_BOOTSTRAP: shop:4001
       MOSAIK_NETWORK_SECRET: ${MOSAIK_NETWORK_SECRET:?set it to the output of openssl rand -hex 32}
-      MOSAIK_QUORUM: '2'
+      MOSAIK_REPLICAS: '3'
     ports:
       - 127.0.0.1:3000-3009:3000
     restart: unless-stopped

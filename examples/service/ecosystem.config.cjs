@@ -10,8 +10,7 @@ module.exports = {
       wait_ready: true,
       listen_timeout: 120_000, // after this time pm2 stops the old process even if the new one is not ready
       kill_timeout: 25_000, // covers the drain and the close
-      // There is no MOSAIK_QUORUM, because pm2 starts the second process only when the first one is ready.
-      env: { MOSAIK_LISTEN: '127.0.0.1:0' },
+      env: { MOSAIK_REPLICAS: '3', MOSAIK_LISTEN: '127.0.0.1:0' },
     },
   ],
 }

@@ -21,7 +21,7 @@ const Status = defineFunction<null, { pid: number; orders: number }>('status')
 const app = Fastify({ logger: { level: 'warn' }, return503OnClosing: false })
 const network = await createNetwork('shop', {
   zeroConfig: 'machine', // finds the other processes on a laptop, or under pm2
-  env: true, // reads MOSAIK_BOOTSTRAP, MOSAIK_NETWORK_SECRET, MOSAIK_QUORUM, MOSAIK_DATA_DIR
+  env: true, // reads MOSAIK_BOOTSTRAP, MOSAIK_NETWORK_SECRET, MOSAIK_REPLICAS, MOSAIK_DATA_DIR
   closeOnSignal: { drain },
 })
 const orders = network.collections.writer(Orders)
@@ -89,6 +89,8 @@ createServer((request, response) => {
   if (request.url === '/readyz' && network.isReady && !app.server.listening) response.writeHead(503).end()
   else health(request, response)
 }).listen(Number(process.env['HEALTH_PORT'] ?? 9090))
+// pm2 starts one process at a time, but a new service needs all three.
+setTimeout(() => orders.group.lineage === undefined && process.send?.('ready'), 5_000).unref()
 await network.ready()
 
 mails.work(({ data }) => console.log(`mail: ${data.subject}`), { concurrency: 8 }) // call your mail service here

@@ -25,7 +25,7 @@ spec:
           image: shop:1.0.0
           env:
             - { name: MOSAIK_BOOTSTRAP, value: 'shop-peers:4001' }
-            - { name: MOSAIK_QUORUM, value: '2' }
+            - { name: MOSAIK_REPLICAS, value: '3' }
             - name: MOSAIK_NETWORK_SECRET
               valueFrom:
                 secretKeyRef: { name: shop, key: network-secret }

@@ -6,7 +6,7 @@ metadata:
 spec:
   replicas: 3
   serviceName: shop-peers
-  podManagementPolicy: Parallel # one replica alone is below the quorum, and would never become ready
+  podManagementPolicy: Parallel # one replica alone would never become ready
   selector:
     matchLabels: { app: shop }
   template:
@@ -25,7 +25,7 @@ spec:
           image: shop:1.0.0
           env:
             - { name: MOSAIK_BOOTSTRAP, value: 'shop-peers:4001' }
-            - { name: MOSAIK_QUORUM, value: '2' }
+            - { name: MOSAIK_REPLICAS, value: '3' }
             - { name: MOSAIK_DATA_DIR, value: /data }
             - name: MOSAIK_NETWORK_SECRET
               valueFrom:

@@ -16,7 +16,7 @@ const VARIABLES = {
   MOSAIK_ZERO_CONFIG: 'off',
   MOSAIK_NETWORK_ID: 'shop',
   MOSAIK_BOOTSTRAP: 'shop-peers:4001',
-  MOSAIK_QUORUM: '2',
+  MOSAIK_REPLICAS: '3',
   MOSAIK_NETWORK_SECRET: 'a secret that only this test knows',
 }
 

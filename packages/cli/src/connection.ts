@@ -19,6 +19,8 @@ export function networkOptionsOf({
   relays,
   tags,
   nodeLabel,
+  groupReplicas,
+  joinsExisting,
 }: ConnectionOptions): NetworkOptions {
   const networkSecret = secretOfTexts(networkSecretText, previousNetworkSecretText)
   return {
@@ -27,6 +29,8 @@ export function networkOptionsOf({
     ...(listen.length > 0 && { listen }),
     ...(announce.length > 0 && { announce }),
     ...(zeroConfig !== undefined && { zeroConfig }),
+    ...(groupReplicas !== undefined && { replicas: groupReplicas }),
+    ...(joinsExisting !== undefined && { existing: joinsExisting }),
     ...(relays.length > 0 && { relay: { servers: relays } }),
     discovery: { bootstrap: [...peers], tags: [...tags], ...(nodeLabel !== undefined && { about: { label: nodeLabel } }) },
   }

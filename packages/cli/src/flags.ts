@@ -1,6 +1,6 @@
 import type { NetworkOptions } from '@mosaik/node'
 import { Option } from 'commander'
-import { addresses, hostAndPort, level, list, listening, peers } from './values.ts'
+import { addresses, hostAndPort, level, list, listening, peers, wholeNumber } from './values.ts'
 import type { HostAndPort } from './values.ts'
 
 type ZeroConfigScope = Extract<NetworkOptions['zeroConfig'], string>
@@ -39,6 +39,10 @@ export interface ConnectionOptions extends OutputOptions {
   readonly tags: readonly string[]
   /** Display name of this node. If undefined, the name is made from the program's name or role, and the host name. */
   readonly nodeLabel?: string
+  /** Value of `--replicas`: the network's option `replicas`. */
+  readonly groupReplicas?: number
+  /** Value of `--existing`: the network's option `existing`. */
+  readonly joinsExisting?: boolean
   /** Multiaddrs to listen on. If the list is empty, the program's default applies, or else the library's. */
   readonly listen: readonly string[]
   /** Address at which to serve `/metrics`, `/healthz` and `/readyz`. */
@@ -93,6 +97,8 @@ export function connectionFlags(defaults: ConnectionDefaults = {}, json?: 'event
     new Option('--listen <multiaddr>', 'where to listen, or a port for QUIC and TCP; repeatable')
       .argParser(listening)
       .default([], defaults.listen ?? 'QUIC and TLS on every interface, free ports'),
+    storedAs('groupReplicas', new Option('--replicas <count>', 'number of members that each group normally has').argParser(wholeNumber(1))),
+    storedAs('joinsExisting', new Option('--existing', 'only join running groups, and never help to start one')),
     new Option('--metrics <address>', 'serve /metrics, /healthz and /readyz here: host:port or port').argParser(hostAndPort),
     ...outputFlags(json),
   ]

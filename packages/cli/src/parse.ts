@@ -103,9 +103,9 @@ function refuseFlagBeforeRole(root: Command, [first = '']: readonly string[]): v
 function flagsOf(line: CommandLine): readonly Option[] {
   const shared = line.isLocal === true ? outputFlags(line.json) : connectionFlags(line.defaults, line.json)
   const own = line.flags ?? []
-  // Let a program's own `--network-secret` or `--previous-network-secret` replace the built-in flag. Older programs
-  // defined these flags themselves, before they were built in.
-  const isTaken = ({ long }: Option): boolean => long?.endsWith('-network-secret') === true && own.some((option) => option.long === long)
+  // Older programs may define the flags that were built in later, and their own then apply.
+  const isTaken = ({ long }: Option): boolean =>
+    /-network-secret$|^--replicas$|^--existing$/.test(long ?? '') && own.some((option) => option.long === long)
   return [...own, ...shared.filter((option) => !isTaken(option))]
 }
 

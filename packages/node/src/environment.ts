@@ -54,8 +54,8 @@ export function withGroupVariables(options: NetworkOptions, env: Environment): N
 function existingVariable(env: Environment): boolean | undefined {
   const text = env['MOSAIK_EXISTING']?.trim().toLowerCase()
   if (!text) return undefined
-  const yes = ['true', '1', 'yes', 'on']
-  return yes.includes(check.oneOf('MOSAIK_EXISTING', text, [...yes, 'false', '0', 'no', 'off']))
+  const yes = ['true', '1']
+  return yes.includes(check.oneOf('MOSAIK_EXISTING', text, [...yes, 'false', '0']))
 }
 
 function withCompatibility(groups: NetworkOptions['groups'], env: Environment): NetworkOptions['groups'] {

@@ -34,8 +34,8 @@ const MAX_INTERVALS = 4
 export function onTick(s: State, elapsed: number, heard: ReadonlyMap<PeerId, number> | undefined): void {
   s.now += Math.min(elapsed, s.options.timing.heartbeatInterval)
   ageVacancy(s, elapsed)
-  noteHeadcount(s, elapsed)
   noteBondActivity(s, heard)
+  noteHeadcount(s, elapsed)
   if (s.leading !== undefined) tickLeader(s, s.leading)
   else if (s.lineage !== undefined) tickFollower(s)
   else tickBootstrap(s)

@@ -10,6 +10,11 @@ export function stubContext<Context extends DriverContext = DriverContext>(
 ): Context {
   const [networkId, groupId] = [uniqueId('network') as NetworkId, uniqueId('group') as GroupId]
   const metrics = new GroupMetrics(noMetrics, env.clock, networkId, groupId, { name: undefined, kind: 'group' })
-  const common = { env: { logger: silentLogger, metrics, groupId, ...env }, view: new MemberView(env.clock), wake: () => {} }
+  const common = {
+    env: { logger: silentLogger, metrics, groupId, ...env },
+    view: new MemberView(env.clock),
+    wake: () => {},
+    readiness: { phase: 'ready' },
+  }
   return Object.defineProperties(common, Object.getOwnPropertyDescriptors(parts)) as unknown as Context
 }

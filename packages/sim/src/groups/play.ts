@@ -5,7 +5,7 @@ import { overlongLog } from './invariants/bounded.ts'
 import { bondsUp, type Goal, oneLineage, rightVoters, sameEverywhere } from './invariants/liveness.ts'
 import { allArrives } from './invariants/nothing-lost.ts'
 import { leaveMember, startMember } from './world/lifecycle.ts'
-import { type MemberCall, type MemberRun, type MembersSim, elapse } from './world/members-sim.ts'
+import { type MemberRun, type MembersSim, elapse } from './world/members-sim.ts'
 import { Nemesis, type StaleLeader } from './world/nemesis.ts'
 
 /**
@@ -156,20 +156,8 @@ async function reach(sim: MembersSim, goals: readonly Goal[], within: number): P
 async function freshWrites<Run extends MemberRun>(sim: MembersSim<Run>, write: Script<Run>['writeFresh']): Promise<void> {
   const runs = sim.open.flatMap((proc) => sim.runsIn(proc))
   const before = sim.calls.length
-  const excused = new Set<MemberCall>()
-  const writeOn = async (run: Run, i: number): Promise<void> => {
-    const [term, snapshot] = [run.group.term, run.asked.snapshot]
-    await write(-1 - i, run, WRITE_MS)
-    // A member's very first call may legitimately end without revealing whether it was applied. That can happen if the
-    // leader changes and a snapshot is taken while the call is pending (docs/consistency.md, errors). In that case,
-    // excuse the call and write again. The second call must succeed.
-    const [first, ...others] = sim.calls.filter((call) => call.run === run)
-    if (first?.state !== 'unknown' || others.length > 0 || run.group.term === term || run.asked.snapshot === snapshot) return
-    excused.add(first)
-    await write(-1 - i, run, WRITE_MS)
-  }
-  await Promise.race([Promise.all(runs.map(writeOn)), elapse(sim, WRITE_MS)])
-  const late = sim.calls.slice(before).find((call) => call.client < 0 && call.state !== 'done' && !excused.has(call))
+  await Promise.race([Promise.all(runs.map((run, i) => write(-1 - i, run, WRITE_MS))), elapse(sim, WRITE_MS)])
+  const late = sim.calls.slice(before).find((call) => call.client < 0 && call.state !== 'done')
   if (late !== undefined)
     sim.fail(
       'writes-succeed-again',

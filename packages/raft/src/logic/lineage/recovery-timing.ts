@@ -1,6 +1,6 @@
 import { majorityOf } from '../configuration.ts'
 import { isGoneForGood, missingVoters, presentMembers, reachesQuorum } from '../membership/reachability.ts'
-import type { State } from '../state.ts'
+import { countMembers, type State } from '../state.ts'
 
 /**
  * Minimum time that a member waits before it recovers from a lost majority, in heartbeat intervals. The wait gives the
@@ -81,12 +81,15 @@ export function noteHeadcount(s: State, elapsed: number): void {
     if (age + elapsed > HEADCOUNT_MS) s.headcounts.delete(count)
     else s.headcounts.set(count, age + elapsed)
   }
-  s.headcounts.set(presentMembers(s), 0)
+  // A dead member's bond may outlast the arrival of its replacement, so only those heard since then count.
+  const sinceArrival = s.now - Math.max(...s.peers.values().map(({ since }) => since))
+  const count = countMembers(s, ({ id }) => (s.heard?.get(id.peerId) ?? 0) <= sinceArrival - s.options.timing.heartbeatInterval)
+  s.headcounts.set(count, 0)
 }
 
 /** Called before this member enters a child lineage. */
 export function noteFork(s: State): void {
-  if (!s.recovery.isForced && missingVoters(s).some((voter) => !isGoneForGood(s, voter))) s.forkedAt ??= s.log.commandsUpTo(s.log.lastIndex)
+  if (!s.recovery.isForced && missingVoters(s).some((voter) => !isGoneForGood(s, voter))) s.forkedAt ??= s.log.commandsUpTo(s.commit)
 }
 
 /** Whether other members have already recovered, so that this member should join them instead of waiting for disks. */

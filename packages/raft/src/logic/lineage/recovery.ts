@@ -159,7 +159,9 @@ export function onRecoveryRequest(s: State, peer: Peer, m: BootstrapRequest): vo
   //   counting the wrong voters, because the peer's log may hold a newer set of voters.
   const isAhead = !isUpToDate(s.log.last, m.last)
   const isLost = s.lineage?.id === m.parent && (stuck || (s.leader === undefined && isAhead))
-  const granted = isLost && isFree && !isMine && (isAhead || s.log.lastIndex === 0 || isRecoveryDue(s, 0))
+  // An unforced attempt may never reach `replicas`. Granting it would keep this member from passing the override on.
+  const lacksOverride = recovery.isForced && m.forced !== true
+  const granted = isLost && isFree && !lacksOverride && !isMine && (isAhead || s.log.lastIndex === 0 || isRecoveryDue(s, 0))
   if (granted) {
     recovery.granted = { peerId, at: s.now }
     recovery.ask = undefined

@@ -73,10 +73,7 @@ export class Bursts<Run extends MemberRun> {
    */
   async last(timeout: number): Promise<void> {
     const sim = this.#sim
-    // Pick a member that has already completed a write. A member's very first call is allowed to end with an unknown
-    // outcome, but every write of this burst must succeed.
-    const writers = new Set(sim.calls.filter(({ state }) => state === 'done').map(({ run }) => run))
-    const runs = this.#running().filter((run) => writers.has(run))
+    const runs = this.#running()
     if (!sim.plan.hasBursts || runs.length === 0) return
     await this.#play(this.#draw.pick(runs), this.#draw.int(2, 20), SURE_CLIENT, timeout)
     const failed = sim.calls.find(({ client, state }) => client === SURE_CLIENT && state !== 'done')

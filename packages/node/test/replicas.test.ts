@@ -1,0 +1,172 @@
+import { describe, expect, it } from 'vitest'
+import { withEnvironment } from '../src/environment.ts'
+import { defineMap, fileLog, networkOn, secretKey } from '../src/index.ts'
+import { simWorld } from '../src/testing/index.ts'
+
+const Orders = defineMap('orders')
+const Coupons = defineMap('coupons')
+
+/** Plays a story of a service with default timings. Each replica has `options`, and a disk if it is given a volume. */
+async function play(options, story) {
+  await using world = simWorld({ seed: expect.getState().currentTestName, latency: { min: 0.5, max: 2 } })
+  const running = new Set()
+  const warnings = []
+  const logger = { debug() {}, info() {}, error() {}, warn: (...parts) => warnings.push(parts.join(' ')) }
+  const start = async ({ volume, opens = [Orders], ...own } = {}) => {
+    const endpoint = await world.endpoint('shop', { logger, ...(volume && { secretKey: secretKey(volume) }) })
+    const disk = volume && world.disk(volume).mount({ clock: endpoint.clock })
+    const discovery = { bootstrap: [...running].map(({ node }) => node.local.addresses[0]) }
+    const groups = disk ? { storage: (id) => fileLog(`/${id}`, { disk }) } : {}
+    const node = await networkOn(endpoint, { ...options, ...own, discovery, groups })
+    const [orders, coupons] = opens.map((definition) => node.collections.writer(definition))
+    const replica = { node, endpoint, volume, orders, coupons }
+    running.add(replica)
+    return replica
+  }
+  const kill = (replica) => {
+    running.delete(replica)
+    world.crash(replica.endpoint)
+    if (replica.volume) world.disk(replica.volume).killAll()
+  }
+  const close = async (replica) => {
+    await replica.node.close()
+    kill(replica)
+  }
+  const three = async (onDisk = false) => {
+    const all = []
+    for (const volume of 'abc') all.push(await start(onDisk ? { volume } : {}))
+    await all[0].orders.insert('first', 1)
+    await world.run('15s')
+    return all
+  }
+  const cut = (...side) => world.partition(side.map(({ endpoint }) => endpoint))
+  await world.run(() => story({ world, start, kill, close, three, cut, warnings }), { within: '1h' })
+}
+
+const write = ({ orders }, timeout = '5s') =>
+  orders.insert('later', 2, { timeout }).then(
+    () => orders.get('first') === 1 || 'forked',
+    ({ message }) => message,
+  )
+
+describe('three replicas', () => {
+  it('start only together, and say how many are present', () =>
+    play({ replicas: 3 }, async ({ start }) => {
+      const [a] = [await start(), await start()]
+      expect(await write(a, '20s')).toContain('2 of the 3 members')
+      await start()
+      await a.node.ready({ timeout: '5s' })
+    }))
+
+  it('do not fork in a partition of two against two during a surge', () =>
+    play({ replicas: 3 }, async ({ world, start, three, cut }) => {
+      const [a, , c] = await three()
+      const d = await start()
+      await d.node.ready()
+      cut(c, d)
+      await world.run('1m')
+      expect([await write(a), await write(d)]).toEqual([true, expect.stringContaining('2 of the 3 members that a recovery needs')])
+      await d.orders.group.recover()
+      expect(await write(d)).toBe(true)
+    }))
+
+  it.each([false, true])('recover early once the lost ones are replaced, unless more ran lately: %s', (hasSurged) =>
+    play({ replicas: 3 }, async ({ world, start, kill, three }) => {
+      const [a, ...lost] = await three()
+      if (hasSurged) lost.push(await start())
+      await world.run('3s')
+      lost.forEach(kill)
+      await start()
+      await start()
+      expect((await write(a, '20s')) === true).toBe(!hasSurged)
+      expect(await write(a, '30s')).toBe(true)
+    }),
+  )
+
+  it('with `existing` never start a second lineage', () =>
+    play({ replicas: 3 }, async ({ start, three, cut }) => {
+      const heal = cut(...(await three()))
+      const green = []
+      for (const _ of 'abc') green.push(await start({ existing: true }))
+      expect(await write(green[0], '1m')).toContain('the option existing')
+      heal()
+      expect(await write(green[0], '2m')).toBe(true)
+    }))
+
+  it('stay ready while a release in place adds a collection, and while it is rolled back', () =>
+    play({ replicas: 3 }, async ({ world, start, close, three }) => {
+      const all = await three()
+      for (const opens of [[Orders, Coupons], [Orders]]) {
+        for (const i of [0, 1, 2]) {
+          await close(all[i])
+          await world.run('5s')
+          expect(all.flatMap(({ node }, j) => (j === i ? [] : node.whyNotReady()))).toEqual([])
+          all[i] = await start({ opens })
+          await all[i].node.ready({ timeout: '10s' })
+          if (i === 0 && opens.length === 2) await expect(all[0].coupons.insert('a', 1)).rejects.toThrow('do not have it open')
+        }
+        await all[0].coupons?.insert('a', 1)
+      }
+    }))
+
+  it('are not ready when they are cut off, although one collection is excused', () =>
+    play({ replicas: 3 }, async ({ world, start, three, cut }) => {
+      await three()
+      const d = await start({ opens: [Orders, Coupons] })
+      await d.node.ready({ timeout: '10s' })
+      cut(d)
+      await world.run('10s')
+      expect(d.node.whyNotReady()).toHaveLength(2)
+    }))
+})
+
+describe.each([{}, { replicas: 3 }])('voters on disk with %o', (options) => {
+  it.each(['kill', 'close'])('write as any two after a %s, also beside a client in memory', (end) =>
+    play(options, async (service) => {
+      const [a, b, c] = await service.three(true)
+      const client = await service.start()
+      await service[end](c)
+      await service.world.run('1m')
+      expect(await write(a)).toBe(true)
+      for (const each of [a, client]) service.kill(each)
+      await service.start({ volume: 'c' })
+      expect(await write(b, '15s')).toBe(true)
+      expect(service.warnings.filter((text) => text.includes('work remaining'))).toEqual([])
+    }),
+  )
+
+  it.each(['disk', 'memory'])('are replaced at full pace by new replicas: %s', (storage) =>
+    play(options, async ({ start, close, three }) => {
+      for (const old of await three(true)) {
+        await close(old)
+        const next = await start(storage === 'disk' ? { volume: `new ${old.volume}` } : {})
+        await next.node.ready({ timeout: '10s' })
+        expect(await write(next)).toBe(true)
+      }
+    }),
+  )
+})
+
+it.each([0, 100, 250, 500, 30_000])('three voters on disk scale to one, %i ms apart', (ms) =>
+  play({}, async ({ world, close, three }) => {
+    const [a, b, c] = await three(true)
+    await Promise.all([close(c), world.run(ms).then(() => close(b))])
+    expect(await write(a)).toBe(true)
+  }),
+)
+
+it('close() warns if the writes of a fork go with it', () =>
+  play({}, async ({ close, three, cut, warnings }) => {
+    const [a] = await three()
+    cut(a)
+    expect(await write(a, '1m')).toBe(true)
+    await close(a)
+    expect(warnings.at(-1)).toContain('they lack its writes')
+  }))
+
+it('the variables give the options, and a bad value is named', () => {
+  const env = { MOSAIK_REPLICAS: ' 3\n', MOSAIK_EXISTING: 'True' }
+  expect(withEnvironment({}, env)).toMatchObject({ replicas: 3, existing: true })
+  expect(withEnvironment({ replicas: 5, existing: false }, env)).toMatchObject({ replicas: 5, existing: false })
+  for (const name of Object.keys(env)) expect(() => withEnvironment({}, { [name]: 'three' })).toThrow(new RegExp(`${name}.*three`))
+})
