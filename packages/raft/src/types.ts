@@ -345,6 +345,8 @@ export interface Group<Command, Query, Result, Reply> extends AsyncDisposable {
   /** @internal */
   readonly quorum: number
   /** @internal */
+  readonly isHandingOver: boolean
+  /** @internal */
   readonly office: GroupOffice<Command>
   readonly committed: Watch<Index>
   /** Term and index of the last entry applied on this node. */

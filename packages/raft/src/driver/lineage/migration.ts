@@ -146,7 +146,8 @@ export class LineageMigration {
 
   /** Saves the writes of an ended incarnation for the next lineage. {@link DriverContext.rejoin} explains `isSound`. */
   async remember({ core: { state } }: Incarnation, isSound: boolean): Promise<void> {
-    const { env, applier } = this.#context
+    const { env, applier, resubmission } = this.#context
+    resubmission.leave()
     const { line } = state.log.binding
     if (line.length === 0 || state.lineage === undefined) return
     const entries = await this.#held(state, isSound ? state.log.lastIndex : state.commit)
@@ -289,6 +290,7 @@ export class LineageMigration {
     // values.
     const views = installer.commit()
     const legacy = this.#uncovered(all)
+    resubmission.leave()
     resubmission.enqueue(containmentTestOf(descent), [], () => {})
     // Keep this member's data from its former lineage until the member has caught up with the new lineage.
     //

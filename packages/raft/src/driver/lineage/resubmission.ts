@@ -1,7 +1,7 @@
 import { applyPositionOf } from '../../logic/apply-position.ts'
 import { type CommandsData, sizeOf } from '../../logic/entry.ts'
 import type { StampRange } from '../../logic/lineage/coverage.ts'
-import { MAX_AWAITED } from '../../logic/lineage/unmerged.ts'
+import { MAX_AWAITED, withoutLowWater } from '../../logic/lineage/unmerged.ts'
 import type { Proposal } from '../../logic/messages.ts'
 import type { Applier } from '../applier.ts'
 import type { DriverContext } from '../context.ts'
@@ -107,6 +107,12 @@ export class Resubmission {
     if (proposals.length > 0)
       this.#context.env.logger.info('resubmitting %d batches of commands from an ended Raft log (lineage)', proposals.length)
     if (!this.isBusy) this.#finish()
+  }
+
+  /** Called when this member leaves the lineage that the queued batches were meant for. */
+  leave(): void {
+    this.#batches = [...this.#awaited.values(), ...this.#batches].map(withoutLowWater)
+    this.#awaited.clear()
   }
 
   leaderChanged(hasLeader: boolean): void {

@@ -7,16 +7,9 @@ import type { LogOutline, Lineage } from './lineage.ts'
 export interface UnmergedCommands {
   /** The log entries that hold the commands, oldest first. */
   readonly entries: readonly Entry[]
-  /**
-   * The commands of `entries`, converted to proposals for the surviving lineage. Each batch of commands gets a client
-   * session and a sequence number, and every member derives the same ones. If several members resubmit a batch, the
-   * group therefore recognizes the copies and applies the batch only once.
-   */
+  /** The commands of `entries` as proposals, each under its {@link BatchName}. */
   readonly proposals: readonly CommandsData[]
-  /**
-   * Whether `entries` has all the commands that a merge must carry over, from the absorbed lineage to the surviving
-   * one. False if some of them may already have been pruned from the absorbed lineage's log.
-   */
+  /** False if some of the commands may have been pruned from the absorbed lineage's log. */
   readonly isComplete: boolean
 }
 
@@ -46,7 +39,7 @@ export function unmergedCommandsOf(own: readonly Lineage[], by: LogOutline, entr
     const name = hasMergeName(data) ? data : names.of(entry)
     if (isAgain || isNative(names.of(entry)) || isNative(name)) continue
     left.push(entry)
-    if (hasMergeName(data)) proposals.push(data)
+    if (hasMergeName(data)) proposals.push(isComplete ? data : withoutLowWater(data))
     else {
       const caller = { session, number, lowWater: isComplete ? Math.min(lowWater, recent.lowest(data)) : 0 }
       proposals.push({ kind: 'commands', ...name, lowWater: isComplete ? names.settledBefore(name) : 0, payloads, caller })
@@ -56,8 +49,16 @@ export function unmergedCommandsOf(own: readonly Lineage[], by: LogOutline, entr
 }
 
 /**
- * The id of a batch of commands that is resubmitted to another lineage: a client session name and a sequence number.
- * Both are derived from the batch's position in its original log, so every member computes the same id.
+ * Returns a resubmitted batch that declares no earlier batch finished. Its marks held only in the lineage that they were
+ * computed for. Another lineage may lack the earlier batches, and would take them for duplicates when they arrive.
+ */
+export function withoutLowWater({ kind, session, number, payloads, caller }: CommandsData): CommandsData {
+  return { kind, session, number, lowWater: 0, payloads, ...(caller !== undefined && { caller: { ...caller, lowWater: 0 } }) }
+}
+
+/**
+ * The session and number under which a batch is resubmitted. Both follow from its position in its original log, so the
+ * group recognizes the copies that several members send.
  */
 export type BatchName = Pick<CommandsData, 'session' | 'number'>
 
@@ -78,28 +79,15 @@ export function lastWriteOf(line: readonly Lineage[], entries: readonly Entry[])
 
 const NAME = /^[0-9a-f]{64}$/
 
-/**
- * Whether a batch of commands has already been resubmitted in a merge of lineages, judging by its session name.
- *
- * In a merge, members resubmit the batches of the ended lineage to the surviving one. They give each such batch a
- * session name of 64 hex digits. An ordinary client session never has such a name.
- */
+/** Whether a batch has been resubmitted before. Only the session of a {@link BatchName} has 64 hex digits. */
 export function hasMergeName({ session }: BatchName): boolean {
   return NAME.test(session)
 }
 
-/**
- * Maximum number of command batches that a member has in flight while it resubmits an absorbed lineage's commands to
- * the lineage that survived the merge. Further batches wait.
- */
+/** Maximum number of resubmitted batches that a member has in flight. Further batches wait. */
 export const MAX_AWAITED = 256
 
-/**
- * Returns the client session name under which the command batches of one term are resubmitted after a merge.
- *
- * Several members may resubmit the same batch, and the group recognizes a duplicate by this name and the batch's log
- * index. Every member must therefore derive the same name, so it depends only on the lineage and the term.
- */
+/** Returns the session under which the batches of one term are resubmitted. */
 function nameOf(lineage: LineageId, term: Term): string {
   return deriveId(lineage, `term ${term}`)
 }
@@ -116,10 +104,7 @@ function ownerOf(line: readonly Lineage[], term: Term): LineageId {
   return owner ?? line[0]?.parent ?? (line[0] as Lineage).id
 }
 
-/**
- * Assigns a client session and a sequence number to each log entry that is resubmitted after a merge. The group uses
- * that pair to recognize duplicates. Entries must be passed in log order.
- */
+/** Gives entries their {@link BatchName}. They must be passed in log order. */
 class BatchNamer {
   readonly #line: readonly Lineage[]
   #term: Term = -1
@@ -139,17 +124,7 @@ class BatchNamer {
     return { session: this.#session, number: index }
   }
 
-  /**
-   * Returns the `lowWater` value to send with a batch of commands that is resubmitted from an ended lineage. The value
-   * tells the group that all batches with lower numbers have finished, so the group may discard their cached results. A
-   * batch's number is its log index in the ended lineage.
-   *
-   * The result is the number of the batch that was sent `MAX_AWAITED` batches before this one. That batch must have
-   * finished, because at most `MAX_AWAITED` batches are in flight at once.
-   *
-   * Each term of the old log is resubmitted as a separate client session, so the count restarts with each term. If the
-   * term has fewer than `MAX_AWAITED` earlier batches, the result is 0.
-   */
+  /** Returns a batch's `lowWater`: the number of the batch `MAX_AWAITED` before it in its term, or 0. */
   settledBefore({ number }: BatchName): Index {
     this.#numbers.push(number)
     return this.#numbers.at(-1 - MAX_AWAITED) ?? 0

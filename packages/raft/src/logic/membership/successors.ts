@@ -35,16 +35,15 @@ function isAboutToFollow(s: State, { introduction, since }: Peer): boolean {
 /** Returns the peers that stay in the group and could lead this lineage once they have caught up. */
 export function leaderSuccessors(s: State): Peer[] {
   if (s.log.yieldIndex !== undefined || !reachesEnoughMembers(s)) return []
-  const needsDisk = hasDurableMajority(s)
-  return stayingPeers(s).filter((peer) => peer.mayVote && (!needsDisk || peer.introduction?.durable === true))
+  const { replicas, quorum } = s.options
+  const staying = stayingPeers(s).filter((peer) => peer.mayVote)
+  const disks = staying.filter((peer) => peer.introduction?.durable === true)
+  // So many members in memory are no clients, but the replicas of a release without disks.
+  const areReplicas = quorum > 1 && disks.length === 0 && staying.length >= (replicas === undefined ? 2 * quorum - 1 : quorum)
+  return hasDurableMajority(s) && !areReplicas ? disks : staying
 }
 
-/**
- * Whether a majority of the voters keeps its log on disk.
- *
- * In such a group, a leader hands leadership only to a member that also keeps its log on disk. If there is no such
- * member, the group waits for the voters with a log on disk to return.
- */
+/** Whether most voters are on disk. Such a group waits for them instead of being led by a client in memory. */
 export function hasDurableMajority({ log }: State): boolean {
   return countDurable(log.configuration) >= majorityOf(log.configuration)
 }
