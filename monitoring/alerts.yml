@@ -44,6 +44,31 @@ groups:
             or (mosaik:group:events > 0 unless last_over_time(mosaik:group:events[1h] offset 15m))
           ) * on (network, group) group_left (name, kind) mosaik:group:name
 
+      # A store that fails again soon after each reopening counts as failed throughout.
+      - alert: MosaikGroupFailed
+        expr: max_over_time(mosaik_groups_failed[90s]) > 0
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: '{{ $labels.name }} has failed on {{ $labels.instance }}, so calls fail there.'
+          description: The log of the node and /readyz give the error. If the disk is full, make room, and the group continues by itself.
+
+      - alert: MosaikDiskFilling
+        expr: min without (group) (mosaik_groups_disk_free_bytes / mosaik_groups_disk_size_bytes) < 0.1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: A disk of {{ $labels.instance }} has {{ $value | humanizePercentage }} of its space left.
+          description: Enlarge the volume or remove data. All replicas store the same writes, so check their disks too.
+
+      - alert: MosaikNodeNotReady
+        expr: (mosaik_network_ready == 0) * on (network) group_left (name) mosaik:network:name
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} in the network {{ $labels.name }} is not ready.'
+          description: Read the causes at /readyz, or run `mosaik doctor`.
+
       - alert: MosaikGroupOffline
         expr: (mosaik_groups_raft_online == 0) * on (network, group) group_left (name, kind) mosaik:group:name
         for: 2m

@@ -22,6 +22,7 @@ const BACKGROUND: Samples = {
   [`mosaik_streams_info{${NETWORK},stream="s",name="orders"}`]: '1x120',
   [`mosaik_groups_info{${GROUP},name="invoices",kind="map"}`]: '1x120',
   [`mosaik_groups_raft_term{${GROUP}}`]: '1x120',
+  [`mosaik_groups_disk_size_bytes{${GROUP}}`]: '100x120',
 }
 
 /** With one sample a minute, an alert fires at minute 60 for `bad`, and never for `harmless`. */
@@ -41,6 +42,9 @@ const once = (metric: string): Case => ofGroup(metric, '_x55 1x65', '0x120')
 const steady = (series: string, name: string): Case => ({ series, bad: '0+1x120', harmless: '0x20 0+9x9 81x90', name })
 
 const CASES: Readonly<Record<string, Case>> = {
+  MosaikGroupFailed: { ...ofGroup('', '_x55 1 1 stale 1x60', '_x20 1 stale'), series: `mosaik_groups_failed{${GROUP},name="invoices"}` },
+  MosaikDiskFilling: { ...ofGroup('mosaik_groups_disk_free_bytes', '50x50 9x70', '50x20 5 5 11x90'), name: '' },
+  MosaikNodeNotReady: { series: `mosaik_network_ready{${NETWORK}}`, bad: '1x45 0x70', harmless: '0x5 1x110', name: 'shop' },
   MosaikGroupOffline: ofGroup('mosaik_groups_raft_online', '1x55 0x10', '0 1x20 0 0 1x90'),
   MosaikMajorityLost: once('mosaik_groups_raft_lineages_recovered*'),
   MosaikMemberDiverged: once('mosaik_groups_raft_diverged*'),

@@ -1,5 +1,7 @@
 import { generateSecretKey, MosaikError, secretKey, seedOf } from '@mosaik/core'
 import type { Disk, GroupId, SecretKey } from '@mosaik/core'
+import { retryingBusyFiles } from '@mosaik/core/internal'
+import { systemClock } from '@mosaik/core/system'
 import { fileLog } from '@mosaik/raft'
 import type { LogStore } from '@mosaik/raft'
 
@@ -63,7 +65,7 @@ async function createKey(disk: Disk, directory: string): Promise<SecretKey> {
   if ((await disk.list(directory)).includes(draft)) await disk.remove(`${directory}/${draft}`)
   const file = await disk.open(`${directory}/${draft}`, 'create')
   await file.writeDurably(0, Buffer.from(`${Buffer.from(seedOf(key)).toString('hex')}\n`)).finally(() => file.close())
-  await disk.rename(`${directory}/${draft}`, `${directory}/${KEY_FILE}`)
+  await retryingBusyFiles(disk, systemClock).rename(`${directory}/${draft}`, `${directory}/${KEY_FILE}`)
   await disk.syncDirectory(directory)
   return key
 }

@@ -35,7 +35,7 @@ interface Answer {
 /**
  * Returns a request handler for `node:http`, Express or Fastify that serves three paths:
  *
- * - `/healthz`: 200 while the process responds.
+ * - `/healthz`: 200, or 503 with the reasons if a store has failed in a way that a restart could overcome.
  * - `/readyz`: 200 while `network.isReady`, and otherwise 503 with the reasons.
  * - `/metrics`: the text format of Prometheus, or OpenMetrics if the `Accept` header or `?format=openmetrics` asks for it.
  *
@@ -80,7 +80,10 @@ function sourceOf(network: Network): Source {
 function answerTo({ network, catalog }: Source, method: string, { path, query }: { path: string; query: string }, accept: string): Answer {
   if (!PATHS.has(path)) return answer(404, 'Try /metrics, /healthz or /readyz.\n')
   if (method !== 'GET' && method !== 'HEAD') return answer(405, '', { allow: 'GET, HEAD' })
-  if (path === '/healthz') return answer(200, 'ok\n')
+  if (path === '/healthz') {
+    const stuck = network.groups.failures?.().filter(({ needsRestart }) => needsRestart) ?? []
+    return stuck.length === 0 ? answer(200, 'ok\n') : answer(503, stuck.map(({ reason }) => `${reason}\n`).join(''))
+  }
   if (path === '/readyz') {
     const reasons = network.whyNotReady()
     return answer(reasons.length === 0 ? 200 : 503, [`peers ${catalog.value.size}`, ...reasons, ''].join('\n'))

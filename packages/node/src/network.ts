@@ -8,6 +8,7 @@ import { createFunctions } from '@mosaik/functions'
 import { createInspector } from '@mosaik/inspect'
 import { createGroups } from '@mosaik/raft'
 import { createStreams } from '@mosaik/streams'
+import { reportHealth } from './health-metrics.ts'
 import { closeTimeout, groupsOptions, inspectorOptions } from './options.ts'
 import { unreadyReasons, untilReady } from './readiness.ts'
 import { type Layers, shutDown } from './shutdown.ts'
@@ -66,6 +67,7 @@ export async function buildNetwork(endpoint: Endpoint, options: LayerOptions, li
     const { signal } = waitOptions
     await explained(until(signal === undefined ? ended.signal : AbortSignal.any([signal, ended.signal])), signal, missing)
   }
+  reportHealth(groups, () => reasons().length === 0, ended.signal)
 
   return {
     id: endpoint.networkId,

@@ -310,7 +310,7 @@ export type GroupEvent =
   | { readonly type: 'apart'; readonly peers: readonly PeerId[] }
   /** This member's state or log differs from the majority's. */
   | { readonly type: 'diverged'; readonly peerId: PeerId; readonly index: Index }
-  /** The group has failed on this node. All pending calls reject with `error`. */
+  /** The group has failed on this node. Calls reject with `error`. After a disk error, it continues when the disk works. */
   | { readonly type: 'failed'; readonly error: Error }
   /** The subscriber read too slowly and has missed this many events. */
   | { readonly type: 'lagged'; readonly missed: number }
@@ -452,6 +452,8 @@ export interface Groups extends AsyncDisposable {
    * caught up with it. Only groups with an open handle are included.
    */
   unready(): readonly UnreadyGroup[]
+  /** @internal Returns the groups that have failed on this node, including those that wait to reopen their store. */
+  failures?(): readonly (UnreadyGroup & { readonly name: string | undefined; readonly needsRestart: boolean })[]
   /** Leaves every group, as `Group.close` does, waiting at most `timeout` (default 5 s, at most 10 min). Throws `ERR_INVALID_OPTION`. Idempotent. */
   close(options?: { readonly timeout?: Duration }): Promise<void>
 }

@@ -200,7 +200,7 @@ export class CollectionReplica<State> {
       try {
         return await attempt()
       } catch (error) {
-        if (!isTransient(error)) throw error
+        if (!isTransient(error) || error === this.#ended) throw error
       }
       await sleep(this.clock, RETRY_MS, { signal })
     }
@@ -393,7 +393,7 @@ export function addListener<T>(listeners: Set<T>, listener: T, signal: AbortSign
 
 /** Whether a call has failed in a way that another attempt may overcome. */
 export function isTransient(error: unknown): error is MosaikError {
-  return MosaikError.is(error) && ['ERR_OFFLINE', 'ERR_UNKNOWN', 'ERR_SUPERSEDED', 'ERR_LEASE_LOST'].includes(error.code)
+  return MosaikError.is(error) && ['ERR_OFFLINE', 'ERR_UNKNOWN', 'ERR_SUPERSEDED', 'ERR_LEASE_LOST', 'ERR_STORAGE'].includes(error.code)
 }
 
 function superseded({ lineage, index }: Version, here: Version): MosaikError {

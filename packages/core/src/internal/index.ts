@@ -11,6 +11,8 @@
  */
 export { allPending } from '../async/closing.ts'
 export { bindContext, withoutContext } from '../async/context.ts'
+export { diskTroubleOf, isFileBusy, retryingBusyFiles } from '../io/disk-errors.ts'
+export type { DiskTrouble } from '../io/disk-errors.ts'
 export { callUser } from '../log/logger.ts'
 export { renderError } from '../log/render-error.ts'
 export type { RenderedError } from '../log/render-error.ts'

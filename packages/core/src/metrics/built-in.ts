@@ -9,6 +9,7 @@ export interface MetricDescription {
 
 const GAUGES = {
   'network.info': 'Always 1. The labels of this metric give the name of a network.',
+  'network.ready': '1 while the node is ready, otherwise 0.',
   'network.connections.active': 'Number of open connections to verified peers.',
   'network.connections.relayed': 'Number of open connections to verified peers that pass through a relay.',
   'network.doors': 'UDP ports that are open for hole punching, one for each peer.',
@@ -25,6 +26,9 @@ const GAUGES = {
   'functions.calls.inflight': 'Calls whose implementation is running on this node.',
   'groups.info': 'Always 1. Its labels give the name and kind of a group, or of the collection that the group holds.',
   'groups.active': 'Groups that this node is a member of, including those of collections.',
+  'groups.failed': '1 for each group that has failed on this node, until it works again or is closed.',
+  'groups.disk.free.bytes': "Free space on the disk that holds a group's store.",
+  'groups.disk.size.bytes': "Size of the disk that holds a group's store.",
   'groups.bonds.active': 'Peers that this node has a bond with.',
   'groups.bonds.groups': 'Number of bonded peers, counting each peer once for every group that it shares with this node.',
   'groups.calls.waiting': 'Number of calls to a group that are waiting for their result.',
@@ -134,6 +138,7 @@ const COUNTERS = {
   'groups.misfits': 'Peers that have the key of a group but different settings.',
   'groups.proofs.invalid': 'Peers that failed to prove that they know the key of a group.',
   'groups.tickets.refused': 'Peers that a group rejected because they had no valid ticket. A peer counts again when the reason changes.',
+  'groups.store.failures': "Disk errors after which a group's store had to be reopened.",
   'groups.calls.failed': 'Failed commands and queries, by error code.',
   'groups.raft.elections': 'Elections in which this member was a candidate.',
   'groups.raft.leader.changes': 'Changes of the known leader.',

@@ -130,6 +130,8 @@ export interface DriverContext {
   readonly preference: Preference
   /** The error with which this member was closed or failed. Undefined while it runs. */
   readonly ended: Error | undefined
+  /** The error with which new calls are refused: `ended`, or that of a store that has yet to be reopened. */
+  readonly refusal: Error | undefined
   /** Whether this member still holds writes of a former lineage. New commands and strong reads wait behind those. */
   readonly isHandingOver: boolean
   /** Describes, for error messages, why this member cannot complete calls now. */
@@ -152,7 +154,7 @@ export interface DriverContext {
    * entries.
    */
   rejoin(reason: CloseReason, isSound: boolean): void
-  /** Stops this member with `error`. The node's other groups continue. */
+  /** Stops this member with `error`, for good unless its store can be reopened. The node's other groups continue. */
   fail(error: Error): void
 }
 

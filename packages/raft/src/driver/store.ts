@@ -3,6 +3,7 @@ import { groupHint } from '../group-id.ts'
 import type { GroupKey } from '../group-key.ts'
 import type { HardState, RestoredState } from '../logic/effects.ts'
 import type { SnapshotMeta } from '../logic/snapshot-meta.ts'
+import type { State } from '../logic/state.ts'
 import type { LogEntry, LogStore, NewSnapshot, Opened, OpenOptions } from '../storage/types.ts'
 import { decodeEntryData, lineageShape, memberShape } from '../wire/entry-codec.ts'
 import { snapshotShape } from '../wire/message-codec.ts'
@@ -48,6 +49,7 @@ export class StoreLease {
     const closed = this.#isOpen
       .then((isOpen) => (isOpen ? this.#store.close() : undefined))
       .catch((cause: unknown) => this.#logger.warn('closing the store failed: %o', cause))
+    this.#isOpen = closed.then(() => false)
     const late = Promise.withResolvers<void>()
     const cancel = this.#clock.after(CLOSE_MS, () => {
       this.#logger.warn('the store has not responded for %d ms, and stays locked until it does; check its disk', CLOSE_MS)
@@ -166,6 +168,14 @@ export async function restoreFrom(
   // The core does not need the entries that the snapshot covers.
   const entries = await store.entries(Math.max(store.first, (snapshot?.index ?? 0) + 1), store.last.index)
   return { incarnation, restored: { hardState, snapshot, entries: entries.map(decodeEntry) } }
+}
+
+/** Raises the stored commit index as far as the core that ran `before` knew it, so that the state returns without a leader. */
+export function withKnownCommit(restored: RestoredState, before: Readonly<State> | undefined): RestoredState {
+  const { hardState, entries } = restored
+  if (before === undefined || before.lineage?.id !== hardState.lineage?.id) return restored
+  const last = entries.findLast(({ index, term }) => index <= before.commit && before.log.termAt(index) === term)
+  return { ...restored, hardState: { ...hardState, commit: Math.max(hardState.commit, last?.index ?? 0) } }
 }
 
 function decodeEntry({ index, term, bytes }: LogEntry): RestoredState['entries'][number] {

@@ -1,4 +1,5 @@
 import { check, createSlabAllocator, type Disk, MosaikError, optionNames } from '@mosaik/core'
+import { retryingBusyFiles } from '@mosaik/core/internal'
 import { systemDisk } from '@mosaik/core/system'
 import type { Cursor, Index, Term } from '../logic/types.ts'
 import { endedLog, retainedLineages } from './archive.ts'
@@ -96,7 +97,8 @@ class FileLog implements LogStore {
     try {
       // Wait for a running `close`. Its error is ignored here, because the caller of `close` receives it.
       await this.#closing?.catch(() => {})
-      const { store, opened } = await openDirectoryStore(this.#options, { owner, group })
+      const disk = options.clock === undefined ? this.#options.disk : retryingBusyFiles(this.#options.disk, options.clock)
+      const { store, opened } = await openDirectoryStore({ ...this.#options, disk }, { owner, group })
       this.#store = store
       this.#plan(store)
       return opened

@@ -1,4 +1,4 @@
-import type { DiskSpace, Logger } from '@mosaik/core'
+import type { Clock, DiskSpace, Logger } from '@mosaik/core'
 import type { Cursor, Index, Term } from '../logic/types.ts'
 
 /** One entry of a group's log, as a store sees it. */
@@ -73,6 +73,8 @@ export interface OpenOptions {
   readonly group?: string
   /** Receives the store's warnings. Default: standard error. */
   readonly logger?: Logger
+  /** @internal Times the further attempts on a busy file. Default: none are made. */
+  readonly clock?: Clock
 }
 
 /** Arguments of `LogStore.succeed`, which ends the store's lineage and starts the next one. */

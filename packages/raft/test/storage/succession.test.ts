@@ -108,6 +108,27 @@ it.each(faults)('%s at every call of the disk: the old lineage stays intact, eit
   expect(seen).toEqual(new Set([false, true]))
 })
 
+it('a succession whose sync has failed loses nothing if the power fails while the store is opened again', async () => {
+  const { disk: template, old } = await filled('cached')
+  const mounted = template.mount()
+  const failSync: typeof mounted.open = async (path, mode) => {
+    const file = await mounted.open(path, mode)
+    if (mode === 'create' && path.endsWith('.seg')) template.plan({ call: 2, error: 'EIO' })
+    return file
+  }
+  const failing = fileLog('/log', { disk: { ...mounted, open: failSync } })
+  await failing.open()
+  await expect(failing.succeed?.(begins, next)).rejects.toThrow('EIO')
+  for (let call = 1; call < 30; call++) {
+    const disk = template.copy(call)
+    disk.plan({ call, cut: true })
+    await open(disk).catch(() => {})
+    disk.plan(undefined)
+    disk.cutPower()
+    await assertEither(await open(disk), old)
+  }
+})
+
 it('a crash while an interrupted succession is finished loses nothing either', async () => {
   const { disk: template, old } = await filled('twice')
   for (let seed = 0; seed < 60; seed++) {

@@ -67,7 +67,6 @@ export class PendingProposals {
    * again.
    */
   #mustRetry = false
-  #error: Error | undefined
 
   constructor(context: DriverContext) {
     this.#context = context
@@ -177,7 +176,7 @@ export class PendingProposals {
   /** Returns the error with which a new call must be refused, if any. */
   #refusal(signal: AbortSignal | undefined, commands: readonly unknown[]): { readonly error: unknown } | undefined {
     if (signal?.aborted === true) return { error: signal.reason }
-    if (this.#error !== undefined) return { error: this.#error }
+    if (this.#context.refusal !== undefined) return { error: this.#context.refusal }
     if (this.#calls.size + this.parked < MAX_CALLS) return undefined
     return {
       error: new MosaikError('ERR_OFFLINE', `${MAX_CALLS} calls to this group are already pending; await some of them before making more`, {
@@ -332,9 +331,8 @@ export class PendingProposals {
     if (mustResend || !this.#isFlushDue) this.#proposeNext(mustResend)
   }
 
-  /** Rejects all pending and future calls with `error`. */
+  /** Rejects all pending calls with `error`. */
   fail(error: Error): void {
-    this.#error = error
     for (const call of [...this.#calls.values(), ...this.#levels.parked.keys()]) this.#reject(call, error)
     this.#levels.parked.clear()
     this.#calls.clear()

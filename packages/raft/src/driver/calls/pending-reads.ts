@@ -47,7 +47,6 @@ export class PendingReads {
   #size = 0
   #next = 1
   #hasLeader = false
-  #error: Error | undefined
 
   constructor(context: DriverContext) {
     this.#context = context
@@ -92,7 +91,7 @@ export class PendingReads {
 
   /** Returns the error with which a new query must be refused, if any. */
   #refusal(): Error | undefined {
-    if (this.#error !== undefined || this.#size < MAX_READS) return this.#error
+    if (this.#context.refusal !== undefined || this.#size < MAX_READS) return this.#context.refusal
     return new MosaikError(
       'ERR_OFFLINE',
       `${MAX_READS} strong queries to this group are already pending; await some of them before making more`,
@@ -162,7 +161,6 @@ export class PendingReads {
   }
 
   fail(error: Error): void {
-    this.#error = error
     for (const { reads } of this.#batches.values()) for (const read of reads) if (!read.isOver) this.#fail(read, error)
   }
 

@@ -106,9 +106,10 @@ export class LineageMigration {
     return this.#hasStoredLineages || this.#formerLineages.length > 0 || resubmission.isBusy || contributor.pending.length > 0
   }
 
-  /** Checks whether a restart has interrupted a resubmission. Must be awaited before the first incarnation starts. */
+  /** Checks whether a restart has interrupted a resubmission. Must be awaited each time the store has been opened. */
   async open(): Promise<void> {
     const { store, settings } = this.#context.env
+    this.#mustResume = true
     this.#hasStoredLineages = settings.resubmit && ((await store.ended?.()) ?? []).length > 0
   }
 

@@ -120,6 +120,7 @@ export class GroupMetrics implements TrafficCounter {
   /** Records a new leader, or that no leader is known. */
   leaderChanged(leader: PeerId | undefined): void {
     this.forwards.forget()
+    if (leader === undefined) this.#gauges.get('raft.online')?.set(0)
     if (leader !== undefined && leader !== this.#leader) this.count('raft.leader.changes')
     this.#leader = leader ?? this.#leader
   }

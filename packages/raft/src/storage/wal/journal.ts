@@ -1,4 +1,5 @@
 import { type Disk, type DiskFile, MosaikError } from '@mosaik/core'
+import { isFileBusy } from '@mosaik/core/internal'
 import type { Index, Term } from '../../logic/types.ts'
 import { thrownText, storageError } from '../errors.ts'
 import { WAL_BATCH_BYTES, MAX_WAITING_BYTES } from '../limits.ts'
@@ -70,6 +71,8 @@ export class Journal {
   readonly #options: JournalOptions
   readonly #segments: Segment[]
   #active: ActiveSegment | undefined
+  /** The segment that was active when an old one was too busy to be deleted. Deleting resumes with the next segment. */
+  #busyDuring: ActiveSegment | undefined
   #sequence: number
   #waiting: Batch[] = []
   #current: Batch | undefined
@@ -155,14 +158,18 @@ export class Journal {
    */
   async succeed(start: SegmentStart): Promise<void> {
     try {
-      const { file } = await this.#roll()
+      const { file, segment } = await this.#roll()
       const { block } = encodeWalFrame(
         this.#sequence + 1,
         [{ controls: [{ type: 'start', start }], entries: [] }],
         { end: 0, salt: 0 },
         () => {},
       )
-      await file.writeDurably(0, block)
+      await file.writeDurably(0, block).catch(async (error: unknown) => {
+        // The record may be in the page cache only. The next `open` would trust it, and archive the current log.
+        await this.#options.disk.remove(segment.path).catch(() => {})
+        throw error
+      })
       await this.#options.disk.syncDirectory(this.#options.directory)
       await file.close()
     } catch (cause) {
@@ -207,7 +214,7 @@ export class Journal {
         this.#current = undefined
         this.#waitingBytes -= batch.bytes
         batch.done.resolve()
-        await this.#removeEmpty()
+        if (this.#busyDuring !== this.#active) await this.#removeEmpty()
       } catch (cause) {
         batch.done.reject(this.fail(cause))
       }
@@ -324,9 +331,14 @@ export class Journal {
     const segments = this.#segments
     const front = segments.findIndex((segment) => segment.live > 0 || segment === this.#active?.segment)
     const empty = segments.filter((segment, i) => i < front || segment.isObsolete)
-    for (const segment of empty) {
-      await this.#options.disk.remove(segment.path)
-      segments.splice(segments.indexOf(segment), 1)
+    try {
+      for (const segment of empty) {
+        await this.#options.disk.remove(segment.path)
+        segments.splice(segments.indexOf(segment), 1)
+      }
+    } catch (error) {
+      if (!isFileBusy(error)) throw error
+      this.#busyDuring = this.#active
     }
   }
 }

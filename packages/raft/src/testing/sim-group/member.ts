@@ -70,8 +70,9 @@ export class ClusterMember<M extends SimMachine> implements SimMember<M> {
 
   /** The error with which the group has failed on this member, if any. */
   get failure(): Error | undefined {
-    for (const event of this.events) if (event.type === 'failed') return event.error
-    return undefined
+    // A member that has reopened its store reports a leader again.
+    const last = this.events.findLast(({ type }) => type === 'failed' || type === 'leader')
+    return last?.type === 'failed' ? last.error : undefined
   }
 
   restart(run: Run<M>): void {

@@ -1,0 +1,73 @@
+import { type DiskSpace, type Gauge, type GroupId, metricsScope, shortId } from '@mosaik/core'
+import type { Groups } from '@mosaik/raft'
+
+/**
+ * Sets the gauges for readiness, failed groups and disk space whenever the registry is read, until `signal` aborts. A
+ * group cannot report its own failure, because its series end with it.
+ */
+export function reportHealth(groups: Groups, isReady: () => boolean, signal: AbortSignal): void {
+  const { metrics, networkId } = groups.endpoint
+  const network = shortId(networkId)
+  const measure = spaceMeter(groups)
+  const stopListening = groups.onTransition?.(() => {
+    // Gives the first reader a value.
+    stopListening?.()
+    measure()
+  })
+  let scope = metricsScope(metrics)
+  let raised: Gauge[] = []
+  const reset = (): void => {
+    // A series outlives the scope if another node shares it, or if the registry has no scopes.
+    for (const gauge of raised) gauge.add(-1)
+    scope.close()
+  }
+  const sample = (): void => {
+    reset()
+    scope = metricsScope(metrics)
+    const ready = scope.gauge('mosaik.network.ready', { network })
+    const failed = (groups.failures?.() ?? []).map(({ id, name }) =>
+      scope.gauge('mosaik.groups.failed', { network, group: shortId(id), name: name ?? shortId(id) }),
+    )
+    raised = isReady() ? [ready, ...failed] : failed
+    for (const gauge of raised) gauge.add(1)
+    for (const [id, { space }] of measure()) {
+      if (space === undefined) continue
+      scope.gauge('mosaik.groups.disk.free.bytes', { network, group: shortId(id) }).set(space.free)
+      scope.gauge('mosaik.groups.disk.size.bytes', { network, group: shortId(id) }).set(space.size)
+    }
+    // The registry is running its tasks, and would discard a new one with them.
+    void Promise.resolve().then(() => {
+      if (!signal.aborted) cancel = metrics.beforeText?.(sample)
+    })
+  }
+  let cancel = metrics.beforeText?.(sample)
+  signal.addEventListener('abort', () => {
+    cancel?.()
+    reset()
+  })
+}
+
+interface Measurement {
+  /** Undefined while the disk cannot report its space. */
+  space?: DiskSpace | undefined
+  isPending?: boolean
+}
+
+/** Returns a function that starts to measure each store's disk, and returns the previous results, so it never waits for a disk. */
+function spaceMeter(groups: Groups): () => ReadonlyMap<GroupId, Measurement> {
+  let latest = new Map<GroupId, Measurement>()
+  return () => {
+    const previous = latest
+    latest = new Map()
+    for (const { id, store } of groups.describe()) {
+      const measurement = previous.get(id) ?? {}
+      latest.set(id, measurement)
+      if (store.space === undefined || measurement.isPending === true) continue
+      measurement.isPending = true
+      void Promise.try(() => store.space?.())
+        .catch(() => undefined)
+        .then((space) => Object.assign(measurement, { space, isPending: false }))
+    }
+    return latest
+  }
+}

@@ -1,0 +1,71 @@
+import { expect, it } from 'vitest'
+import { sized } from '../../../../tools/test/time.ts'
+import { fileLog } from '../../src/index.ts'
+import { simGroup, type SimStorage } from '../../src/testing/index.ts'
+import { Journal } from '../group/world.ts'
+
+const storage: SimStorage = ({ disk, endpoint }) => fileLog('/log', { disk: disk.mount({ clock: endpoint.clock }), segmentBytes: 4096 })
+const start = (seed: number, members: number, entries = 4) =>
+  simGroup({ seed, members, storage, machine: () => new Journal(), retention: { entries } })
+
+/** Fails the given call of every disk, and a later one, then cuts the power. Returns false if the workload has fewer calls. */
+async function survives(members: number, call: number): Promise<boolean> {
+  await using cluster = await start(call, members)
+  const { group, disk } = await cluster.settled()
+  const acknowledged: string[] = []
+  const write = async (name: string): Promise<unknown> => {
+    const line = name.padEnd(900)
+    await group.execute(line)
+    return acknowledged.push(line)
+  }
+  const before = disk.calls
+  for (const member of cluster.members) member.disk.plan({ call, error: call % 2 === 0 ? 'EIO' : 'ENOSPC' })
+  await cluster.run(async () => {
+    try {
+      for (let i = 0; i < 8; i++) {
+        await write(`${i}`)
+        await cluster.pass('50ms')
+      }
+    } catch (error) {
+      expect(error).toMatchObject({ code: 'ERR_STORAGE' })
+    }
+  })
+  const isReached = disk.calls - before >= call
+  if (!isReached) expect(disk.paths().join(), 'the workload saves a snapshot').toContain('.snap')
+  disk.plan({ call: 1 + (call % 31), error: 'EIO' })
+  await cluster.pass('2s')
+  for (const member of cluster.members) member.disk.plan(undefined)
+  await cluster.until(() => cluster.members.every(({ groups }) => groups.unready().length === 0), `readiness after call ${call}`)
+  await cluster.run(write('healed'))
+  const lines = [...(await cluster.converged()).machine.lines]
+  expect(lines.filter((line) => acknowledged.includes(line))).toEqual(acknowledged)
+  for (const member of cluster.members) cluster.cutPower(member)
+  for (const member of cluster.members) await cluster.restart(member)
+  expect((await cluster.converged()).machine.lines, `call ${call}`).toEqual(lines)
+  return isReached
+}
+
+it.each([
+  [1, 1],
+  [3, sized(29, 1)],
+])('%d members lose nothing to an error at any disk call and a later power cut', async (members, step) => {
+  let call = 1
+  while (await survives(members, call)) call += step
+  expect(call).toBeGreaterThan(30)
+})
+
+it('a member that reopens its store has its term, identity and state without a leader', async () => {
+  await using cluster = await start(1, 3, 1000)
+  const leader = await cluster.settled()
+  const { group, machine, disk } = leader
+  await cluster.run(group.execute('kept'))
+  await cluster.pass('100ms')
+  const identity = (): unknown => [group.term, group.members.value.map(({ incarnation }) => incarnation)]
+  const before = identity()
+  cluster.partition(leader)
+  disk.plan({ call: 2, error: 'EIO' })
+  await expect(cluster.run(group.execute('uncommitted'))).rejects.toMatchObject({ code: 'ERR_STORAGE' })
+  await cluster.until(() => leader.groups.failures?.().length === 0, 'the reopening', '5s')
+  await cluster.pass('200ms')
+  expect([identity(), machine.lines]).toEqual([before, ['kept']])
+})
