@@ -70,8 +70,8 @@ function namesIn(section: string): ReadonlySet<string> {
 }
 
 function propertiesOf(name: string, source: string): readonly string[] {
-  const [, body = ''] = read(source).split(`export interface ${name} {\n`)
+  const [, parent, body = ''] = read(source).split(new RegExp(`export interface ${name} (extends .*ReplicaOptions.* )?{\n`))
   const properties = Array.from((body.split('\n}')[0] ?? '').matchAll(/^ {2}(?:readonly )?(\w+)\??:/gm), ([, property = '']) => property)
   expect(properties, `${name} in ${source}`).not.toEqual([])
-  return properties
+  return parent === undefined ? properties : [...properties, ...propertiesOf('ReplicaOptions', 'packages/raft/src/types.ts')]
 }

@@ -1,5 +1,5 @@
 import { afterEach, expect, it, vi } from 'vitest'
-import { quorumVariable } from '../src/environment.ts'
+import { withGroupVariables } from '../src/environment.ts'
 import { createNetwork, defineMap } from '../src/index.ts'
 import { simWorld } from '../src/testing/index.ts'
 import type { SimNodeOptions } from '../src/testing/index.ts'
@@ -42,7 +42,7 @@ it.each([
   ['', undefined],
   ['3', 3],
 ])('MOSAIK_QUORUM=%j means %s', (text, quorum) => {
-  expect(quorumVariable({ MOSAIK_QUORUM: text })).toBe(quorum)
+  expect(withGroupVariables({}, { MOSAIK_QUORUM: text }).quorum).toBe(quorum)
 })
 
 it.each(['0', '256', 'two', '1.5'])('createNetwork rejects MOSAIK_QUORUM=%s', async (text) => {

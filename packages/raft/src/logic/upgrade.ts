@@ -81,7 +81,11 @@ export function knowsOlderMember(s: Readonly<State>, level: number): boolean {
  * Returns this member if it is held below `level`. Otherwise returns a voter that ran an older release when its
  * connection broke, and that may still be running.
  */
-function unbondedOlderMember({ absences, options }: Readonly<State>, level: number): PeerId | undefined {
+function unbondedOlderMember({ absences, options, now }: Readonly<State>, level: number): PeerId | undefined {
   if ((options.maxLevel ?? MAX_LEVEL) < level) return options.me.peerId
-  return absences.entries().find(([, absence]) => isOlder(absence, level) && !absence.hasLeft && !absence.isForGood)?.[0]
+  for (const [peerId, absence] of absences) {
+    const mayRun = !absence.hasLeft && !absence.isForGood && now - absence.notedAt <= options.timing.memberGrace
+    if (mayRun && isOlder(absence, level)) return peerId
+  }
+  return undefined
 }

@@ -178,13 +178,13 @@ describe('jobs that write once beside an observer', () => {
   })
 })
 
-it('a newcomer in memory does not take the place of a disk early', async () => {
+it('a newcomer in memory does not take the place of a disk', async () => {
   await using world = new Deployment('disk', { storage: 'durable' })
   const [leader, stayer, leaver] = (await world.found(3)) as [Member, Member, Member]
   await world.start(1, { storage: 'memory' })
   await world.leave(leaver)
-  await world.pass('5s')
-  expect(votersOf(leader)).toEqual(idsOf([leader, stayer]))
+  await world.pass('30s')
+  expect(votersOf(leader)).toEqual(idsOf([leader, stayer, leaver]))
 })
 
 it('a durable newcomer takes the place of a disk, although a member in memory has stayed longer', async () => {

@@ -9,7 +9,7 @@ import { hasRecentAbsence } from './absence.ts'
 import { canCommitWithout, isCaughtUp, isPromotable, isSilent, peerOfVoter } from './follower-health.ts'
 import { isGoneForGood } from './reachability.ts'
 import { keepsSeat } from './seats.ts'
-import { isShuttingDown, leaderSuccessors } from './successors.ts'
+import { isShuttingDown, leaderSuccessors, stayingPeers } from './successors.ts'
 import { fillVacancy } from './vacancy.ts'
 import { byVotingPriority, selectVoters, type VoterCandidate, voterTarget } from './voter-selection.ts'
 
@@ -131,6 +131,8 @@ export function mayLeaveSeated(s: State, peer: Peer): boolean {
   const voter = voterOf(s.log.configuration, peer.id.peerId)
   if (voter === undefined || s.closing !== undefined || !mayReconfigure(s) || !keepsSeat(s, voter) || mayBeShuttingDown(s, voter))
     return false
+  // A learner that is still catching up may be this voter's replacement.
+  if (stayingPeers(s).some((other) => other.mayVote && !isVoterPeer(s, other) && !isCaughtUp(s, other))) return false
   return !s.peers.values().some((other) => isVoterPeer(s, other) && other.isProbed && !isSilent(s, other))
 }
 
@@ -196,8 +198,9 @@ function eligibleMembers(s: State, learners: readonly Peer[]): Candidate[] {
   })
   // A newly joined member waits for `newcomerDelay` before it may vote. Otherwise a short-lived program could become a
   // voter, exit, and leave the group without a majority. The wait is skipped if the member can replace a recently
-  // removed voter.
-  const isNew = (peer: Peer): boolean => peer.isNewcomer(s.now, timing.newcomerDelay)
+  // removed voter, or brings a disk that a group with a quorum still lacks.
+  const lacksDisk = s.options.quorum > 1 && voters.filter(({ durable }) => durable).length < 2 * s.options.quorum - 1
+  const isNew = (peer: Peer): boolean => !(lacksDisk && isDurable(peer)) && peer.isNewcomer(s.now, timing.newcomerDelay)
   const stayed = learners.filter((peer) => !isNew(peer)).map(candidateOf)
   const newcomers = learners.filter(isNew).map(candidateOf)
   const early = fillVacancy(s, stayed, newcomers)

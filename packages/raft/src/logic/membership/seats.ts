@@ -11,7 +11,7 @@ import { ENOUGH_DISKS, voterTarget } from './voter-selection.ts'
 export function keepsSeat(s: State, voter: Voter): boolean {
   const disks = countDurable(s.log.configuration)
   if (!voter.durable || disks < ENOUGH_DISKS || isGoneForGood(s, voter)) return false
-  const seats = voterTarget(Math.max(ENOUGH_DISKS, s.options.replicas ?? 0), s.options.maxVoters)
+  const seats = voterTarget(Math.max(ENOUGH_DISKS, s.options.replicas ?? 2 * s.options.quorum - 1), s.options.maxVoters)
   const replacements = [...s.peers.values()].filter((peer) => isPromotable(s, peer) && peer.introduction?.durable === true)
   return disks + replacements.length <= seats && !isScalingDown(s)
 }

@@ -35,11 +35,12 @@ function isAboutToFollow(s: State, { introduction, since }: Peer): boolean {
 /** Returns the peers that stay in the group and could lead this lineage once they have caught up. */
 export function leaderSuccessors(s: State): Peer[] {
   if (s.log.yieldIndex !== undefined || !reachesEnoughMembers(s)) return []
-  const { replicas, quorum } = s.options
+  const { durable, quorum } = s.options
   const staying = stayingPeers(s).filter((peer) => peer.mayVote)
   const disks = staying.filter((peer) => peer.introduction?.durable === true)
+  const inMemory = staying.length - disks.length + (durable || s.closing !== undefined ? 0 : 1)
   // So many members in memory are no clients, but the replicas of a release without disks.
-  const areReplicas = quorum > 1 && disks.length === 0 && staying.length >= (replicas === undefined ? 2 * quorum - 1 : quorum)
+  const areReplicas = quorum > 1 && disks.length === 0 && inMemory >= quorum
   return hasDurableMajority(s) && !areReplicas ? disks : staying
 }
 

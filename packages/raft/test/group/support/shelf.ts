@@ -174,6 +174,10 @@ export class ShelfWorld implements AsyncDisposable {
     const voters = (): number => this.leader?.group.members.value.filter(({ standing }) => standing === 'voter').length ?? 0
     await this.until(() => voters() === members, `${members} voters`)
     await this.write(0, items)
+    // These entries cause a snapshot with all items, wherever the leader's ticks have put the previous one.
+    await this.pass(500)
+    for (let i = 0; i < 16; i++) await this.run(this.nodes[0]!.group.execute({ from: 0, count: 0, text: '' }))
+    await this.pass(500)
   }
 
   /** Writes `count` items, in commands of at most 5 000 items each. */
