@@ -51,6 +51,7 @@ export const PARTS: readonly Part[] = [
   world('collections', 4),
   world('network', 4),
   world('operations', 8),
+  world('releases', 4),
   world('functions', 4),
   world('map', 2),
   world('locks', 2),

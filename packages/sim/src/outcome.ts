@@ -1,4 +1,4 @@
-export type WorldName = 'collections' | 'functions' | 'groups' | 'jobs' | 'locks' | 'map' | 'network' | 'operations' | 'topic'
+export type WorldName = 'collections' | 'functions' | 'groups' | 'jobs' | 'locks' | 'map' | 'network' | 'operations' | 'releases' | 'topic'
 
 export interface Violation {
   readonly invariant: string

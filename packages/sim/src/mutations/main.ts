@@ -21,6 +21,7 @@ const SEARCH: Readonly<Record<WorldName, number>> = {
   collections: 130,
   network: 30,
   operations: 50,
+  releases: 100,
   functions: 20,
   map: 40,
   locks: 40,

@@ -121,7 +121,7 @@ export class OperationsCluster {
       label: name,
       address: machine.address,
       secretKey: secretKey(`operations ${plan.seed} ${machine.name}`),
-      logger: run.detail === undefined ? false : loggerOf(name, run.detail),
+      logger: run.detail === undefined ? false : printingLogger(name, run.detail),
       metrics: run.gathering.metrics(),
       discovery: { bootstrap: others.flatMap((other) => other.network.local.addresses) },
     })
@@ -349,7 +349,7 @@ function areConnected(a: Process, b: Process, i: number): boolean {
   return a.machine.side === b.machine.side && hasBond(a, b) && hasBond(b, a)
 }
 
-function loggerOf(name: string, print: (line: string) => void): Logger {
+export function printingLogger(name: string, print: (line: string) => void): Logger {
   const level =
     (label: string) =>
     (...args: unknown[]): void =>

@@ -1,0 +1,136 @@
+import { MosaikError } from '@mosaik/node'
+import type { MapWriter } from '@mosaik/node'
+import type { Pod, PodPlatform } from './platform.ts'
+import type { ReleasesRun } from './run.ts'
+
+const WRITE_EVERY_MS = 1_000
+/** The longest time without a write, which allows for `recoveryTimeout` and an election. */
+const RESUME_MS = 50_000
+
+type Handle = MapWriter<string, number>
+
+/** Writes through every pod, and judges the results. */
+export class ReleasesOracle {
+  readonly #run: ReleasesRun
+  readonly #platform: PodPlatform
+  /** The acknowledged keys. `isOrphaned` is set once a release without their Map has started. */
+  readonly #writes: { readonly map: string; readonly key: string; isOrphaned: boolean }[] = []
+  readonly #busy = new Set<Handle>()
+  /** When each handle's latest acknowledged write was called. */
+  readonly #wroteAt = new Map<Handle, number>()
+  /** The lineages that have acknowledged a write in this episode, and when each did so first. */
+  #lineages: { readonly map: string; readonly id: string; readonly since: number }[] = []
+  #mayFork = false
+  #dueSince = 0
+  #keys = 0
+
+  constructor(run: ReleasesRun, platform: PodPlatform) {
+    this.#run = run
+    this.#platform = platform
+    run.every(100, () => this.#observe())
+    run.every(WRITE_EVERY_MS, () => {
+      for (const { maps, isClosing, copy } of platform.processes) {
+        if (isClosing) continue
+        for (const [map, handle] of maps) {
+          for (const key of handle.keys()) copy.keys.add(key)
+          if (!this.#busy.has(handle)) this.#write(map, handle).catch(run.surprise)
+        }
+      }
+    })
+  }
+
+  /** Waits until every running pod has written to each of its Maps. */
+  async expectWrites(): Promise<void> {
+    const since = this.#run.now
+    await this.#run.reach('majority-writes', RESUME_MS, () =>
+      this.#findProblem((handle) =>
+        (this.#wroteAt.get(handle) ?? -1) >= since ? undefined : `accepts no write: ${handle.group.status().missing ?? 'it has a leader'}`,
+      ),
+    )
+  }
+
+  /** Ends an episode. A write to a Map that a release did not open must survive only if a remaining copy has held it. */
+  async expectState(): Promise<void> {
+    const { processes } = this.#platform
+    const due = this.#writes.filter(({ key, isOrphaned }) => !isOrphaned || processes.some(({ copy }) => copy.keys.has(key)))
+    await this.#run.reach('writes-stay', RESUME_MS, () =>
+      this.#findProblem((handle, name) => {
+        const lost = due.filter(({ map, key }) => map === name && !handle.has(key))
+        return lost.length === 0 ? undefined : `lacks ${lost.length} writes, from "${lost[0]?.key}" to "${lost.at(-1)?.key}"`
+      }),
+    )
+    this.#lineages = []
+    this.#mayFork = false
+  }
+
+  #findProblem(problemOf: (handle: Handle, map: string) => string | undefined): string | undefined {
+    for (const { name, process } of this.#platform.pods) {
+      for (const [map, handle] of process?.maps ?? []) {
+        const problem = problemOf(handle, map)
+        if (problem !== undefined) return `${map} on ${name} ${problem}`
+      }
+    }
+    return undefined
+  }
+
+  #observe(): void {
+    const run = this.#run
+    const { pods, processes } = this.#platform
+    const { replicas } = run.plan.service
+    for (const { copy, network } of processes) copy.hasState ||= network.isReady
+    // A volume that its pod does not use is no longer a replica.
+    for (const { release, volume } of pods) volume.hasState &&= release.hasDataDir
+    if (pods.some(({ release }) => !release.hasCoupons)) for (const write of this.#writes) write.isOrphaned ||= write.map === 'coupons'
+
+    const founders = pods.filter(({ process, isJoinOnly }) => process !== undefined && (!isJoinOnly || process.copy.hasState))
+    this.#mayFork ||= founders.length >= replicas + run.majority || pods.some(({ release }) => !release.hasReplicas)
+
+    const sides = [false, true].map((side) => pods.filter((pod) => pod.isCutOff === side && isIntact(pod)))
+    const majority = sides.find((side) => 2 * side.length > Math.max(replicas, pods.length))
+    if (majority === undefined) this.#dueSince = run.now
+    else if (run.now - this.#dueSince > RESUME_MS) {
+      const cause = majority[0]?.process?.network.whyNotReady()
+      run.violate('majority-writes', `${majority.map(({ name }) => name).join(', ')} have not written for ${RESUME_MS} ms: ${cause}`)
+    }
+  }
+
+  async #write(map: string, handle: Handle): Promise<void> {
+    const run = this.#run
+    const calledAt = run.now
+    const key = `${++this.#keys} at ${Math.round(calledAt / 1000)} s`
+    this.#busy.add(handle)
+    try {
+      const { version } = await handle.insert(key, 0)
+      run.count('acknowledged writes')
+      this.#writes.push({ map, key, isOrphaned: false })
+      this.#wroteAt.set(handle, calledAt)
+      if (map === 'orders') this.#dueSince = run.now
+      this.#checkLineage(map, version.lineage, calledAt)
+    } catch (error) {
+      if (!MosaikError.is(error)) throw error
+      run.detail?.(`write "${key}" to ${map}: ${error.message}`)
+    } finally {
+      this.#busy.delete(handle)
+    }
+  }
+
+  /** A fork shows when a lineage accepts a call that began after a later lineage had acknowledged one. */
+  #checkLineage(map: string, id: string, calledAt: number): void {
+    const run = this.#run
+    const lineages = this.#lineages.filter((lineage) => lineage.map === map)
+    const own = lineages.find((lineage) => lineage.id === id)
+    if (own === undefined) {
+      this.#lineages.push({ map, id, since: run.now })
+      run.log(`${map} accepts writes in lineage ${id.slice(0, 8)}`)
+      return
+    }
+    const rival = lineages.find(({ since }) => since > own.since && since < calledAt)
+    if (rival === undefined) return
+    if (this.#mayFork) run.count('writes in permitted forks')
+    else run.violate('one-lineage', `${map} accepts writes in the lineages ${id.slice(0, 8)} and ${rival.id.slice(0, 8)}`)
+  }
+}
+
+function isIntact({ process, release, volume }: Pod): boolean {
+  return process !== undefined && !process.isClosing && process.copy.hasState && !(release.hasDataDir && volume.isFull)
+}

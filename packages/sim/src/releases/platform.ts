@@ -1,0 +1,172 @@
+import type { Endpoint } from '@mosaik/core'
+import { defineMap, fileLog, healthFetchHandler, networkOn, secretKey } from '@mosaik/node'
+import type { MapWriter, Network } from '@mosaik/node'
+import { printingLogger } from '../operations/cluster.ts'
+import type { ServiceRelease } from './plan.ts'
+import type { ReleasesRun } from './run.ts'
+import { StateCopy, Volume } from './volume.ts'
+
+/** The defaults of Kubernetes. */
+const LIVENESS = { periodMs: 10_000, failures: 3 }
+const BACKOFF_MS = [0, 10_000, 20_000, 40_000, 80_000, 160_000]
+const MAX_BACKOFF_MS = 300_000
+
+/** One process of a pod. */
+export interface PodProcess {
+  readonly endpoint: Endpoint
+  readonly network: Network
+  readonly maps: ReadonlyMap<string, MapWriter<string, number>>
+  readonly copy: StateCopy
+  isClosing: boolean
+  failedProbes: number
+}
+
+export interface Pod {
+  readonly name: string
+  readonly release: ServiceRelease
+  /** A release without a data directory leaves it untouched. */
+  volume: Volume
+  /** Whether its next process starts with `existing`. */
+  isJoinOnly: boolean
+  isCutOff: boolean
+  isTerminating: boolean
+  restarts: number
+  process: PodProcess | undefined
+}
+
+/** Runs pods as Kubernetes does: it starts, probes, restarts and terminates their processes. */
+export class PodPlatform {
+  /** Includes the pods that are terminating or down. */
+  pods: readonly Pod[] = []
+  /** Every node that has run. */
+  readonly networks: Network[] = []
+  readonly #run: ReleasesRun
+  #isNewPodCutOff = (): boolean => false
+  #created = 0
+  #volumes = 0
+
+  constructor(run: ReleasesRun) {
+    this.#run = run
+    run.every(LIVENESS.periodMs, () => this.pods.forEach((pod) => this.#probe(pod)))
+  }
+
+  /** The pods that are not terminating. */
+  get wanted(): Pod[] {
+    return this.pods.filter((pod) => !pod.isTerminating)
+  }
+
+  get processes(): PodProcess[] {
+    return this.pods.flatMap((pod) => pod.process ?? [])
+  }
+
+  createVolume(): Volume {
+    return new Volume(this.#run, `v${++this.#volumes}`)
+  }
+
+  async create(release: ServiceRelease, options: { readonly volume?: Volume; readonly isJoinOnly?: boolean } = {}): Promise<void> {
+    const pod: Pod = {
+      name: `p${++this.#created}`,
+      release,
+      volume: options.volume ?? this.createVolume(),
+      isJoinOnly: options.isJoinOnly ?? false,
+      isCutOff: this.#isNewPodCutOff(),
+      isTerminating: false,
+      restarts: 0,
+      process: undefined,
+    }
+    this.pods = [...this.pods, pod]
+    await this.start(pod)
+  }
+
+  /** Starts the pod's process, if it needs one. The process knows the addresses of all others, as from DNS. */
+  async start(pod: Pod): Promise<void> {
+    if (pod.isTerminating || pod.process !== undefined) return
+    const run = this.#run
+    const { hasCoupons, hasDataDir, hasReplicas } = pod.release
+    const endpoint = await run.world.endpoint('releases', {
+      logger: run.detail === undefined ? false : printingLogger(pod.name, run.detail),
+      ...(hasDataDir && { secretKey: secretKey(`releases ${run.plan.seed} ${pod.volume.name}`) }),
+    })
+    this.#separate(pod, endpoint)
+    const disk = hasDataDir ? pod.volume.mount(endpoint.clock) : undefined
+    const network = await networkOn(endpoint, {
+      discovery: { bootstrap: this.processes.flatMap((other) => other.network.local.addresses) },
+      existing: pod.isJoinOnly,
+      ...(hasReplicas ? { replicas: run.plan.service.replicas } : { quorum: run.majority }),
+      ...(disk && { groups: { storage: (id: string) => fileLog(`/data/${id}`, { disk }) } }),
+    })
+    const names = hasCoupons ? ['orders', 'coupons'] : ['orders']
+    const maps = new Map(names.map((name) => [name, network.collections.writer(defineMap<string, number>(name))]))
+    pod.process = { endpoint, network, maps, copy: hasDataDir ? pod.volume : new StateCopy(), isClosing: false, failedProbes: 0 }
+    this.networks.push(network)
+    const place = `${hasDataDir ? `on ${pod.volume.name}` : 'in memory'}${pod.isCutOff ? ', cut off' : ''}`
+    run.log(`start ${pod.name} (${network.local.id.slice(-6)}) with ${names.join(' and ')} ${place}`)
+  }
+
+  kill(pod: Pod): void {
+    if (pod.process === undefined) return
+    this.#run.log(`${pod.name} ${pod.process.isClosing ? 'exits' : 'is killed'}`)
+    this.#run.world.crash(pod.process.endpoint)
+    this.#run.world.disk(pod.volume.name).killAll()
+    pod.process = undefined
+  }
+
+  /** Ends the pod's process as `closeOnSignal` does. */
+  async stop(pod: Pod): Promise<void> {
+    const { process } = pod
+    if (process === undefined) return
+    this.#run.log(`${pod.name} closes`)
+    process.isClosing = true
+    const exit = (): void => {
+      if (pod.process === process) this.kill(pod)
+    }
+    process.network.close().then(exit, this.#run.surprise)
+    await this.#run.reach('rollouts-finish', 30_000, () => (pod.process === process ? `${pod.name} has not closed` : undefined))
+  }
+
+  async terminate(pod: Pod): Promise<void> {
+    pod.isTerminating = true
+    await this.#run.pass(this.#run.plan.service.preStopMs)
+    await this.stop(pod)
+    this.pods = this.pods.filter((other) => other !== pod)
+  }
+
+  /** Separates `pods` from the others. `isNewPodCutOff` chooses the side of each pod that is created before `heal`. */
+  cutOff(pods: readonly Pod[], isNewPodCutOff: () => boolean): void {
+    this.#isNewPodCutOff = isNewPodCutOff
+    for (const pod of pods) pod.isCutOff = true
+    for (const pod of pods) if (pod.process !== undefined) this.#separate(pod, pod.process.endpoint)
+  }
+
+  heal(): void {
+    this.#isNewPodCutOff = () => false
+    for (const pod of this.pods) pod.isCutOff = false
+    this.#run.world.heal()
+  }
+
+  #separate(pod: Pod, endpoint: Endpoint): void {
+    const others = this.pods.filter((other) => other.isCutOff !== pod.isCutOff).flatMap((other) => other.process?.endpoint ?? [])
+    if (others.length > 0) this.#run.world.partition(endpoint, others)
+  }
+
+  #probe(pod: Pod): void {
+    const { process } = pod
+    if (process === undefined || process.isClosing) return
+    const isLive = healthFetchHandler(process.network)(new Request('http://localhost/healthz')).ok
+    process.failedProbes = isLive ? 0 : process.failedProbes + 1
+    if (process.failedProbes === LIVENESS.failures) this.#restart(pod).catch(this.#run.surprise)
+  }
+
+  async #restart(pod: Pod): Promise<void> {
+    this.#run.log(`${pod.name} fails its liveness probe`)
+    this.#run.count('restarts by the liveness probe')
+    await this.stop(pod)
+    await this.backOff(pod)
+  }
+
+  /** Starts the pod's process again, after a pause that grows with each restart. */
+  async backOff(pod: Pod): Promise<void> {
+    await this.#run.pass(BACKOFF_MS[pod.restarts++] ?? MAX_BACKOFF_MS)
+    await this.start(pod)
+  }
+}

@@ -1,0 +1,18 @@
+import { describePlan } from '../operations/plan.ts'
+import type { RunOptions, SeedOutcome } from '../outcome.ts'
+import { ReleaseOperator } from './operator.ts'
+import { drawReleasesPlan } from './plan.ts'
+import { PodPlatform } from './platform.ts'
+import { ReleasesRun } from './run.ts'
+
+/** Runs the simulation of a service on a platform for one seed. `nodes` is the number of replicas. */
+export async function runReleasesSeed(seed: string, options: RunOptions = {}): Promise<SeedOutcome> {
+  const plan = drawReleasesPlan(seed, options.nodes)
+  const run = new ReleasesRun(plan, options)
+  const platform = new PodPlatform(run)
+  const description = [plan.service, plan.first, ...plan.episodes].map(describePlan)
+  const outcome = await run.play('releases', seed, description, () => new ReleaseOperator(run, platform).play())
+  // Open networks would keep the simulation in memory. The closes never finish, because virtual time has stopped.
+  for (const network of platform.networks) network.close().catch(() => {})
+  return outcome
+}

@@ -1,0 +1,47 @@
+import { simWorld } from '@mosaik/node/testing'
+import type { SimWorld } from '@mosaik/node/testing'
+import { createDraw } from '../draw.ts'
+import type { Draw } from '../draw.ts'
+import type { RunOptions } from '../outcome.ts'
+import { RuledRun } from '../ruled-run.ts'
+import type { ReleasesPlan } from './plan.ts'
+
+const STORY_LINES = 60
+
+const RULES = {
+  'rollouts-finish': 'every pod becomes ready without a person, in any release or rollback (docs/deploying.md)',
+  'majority-writes': 'a majority of the replicas that has its state accepts writes (docs/deploying.md)',
+  'writes-stay': 'an acknowledged write survives an operation and one fault (docs/deploying.md)',
+  'one-lineage': 'with `replicas: N`, a second lineage needs N members beside a majority of N (NetworkOptions.replicas)',
+  'no-surprises': 'calls fail only with a MosaikError, and no rejection is unhandled',
+} as const
+
+const COUNTS = [
+  'acknowledged writes',
+  'in place',
+  'surge',
+  'blue/green',
+  'drain',
+  'outage',
+  'rollbacks',
+  'second faults',
+  'refused disk writes',
+  'restarts by the liveness probe',
+  'writes in permitted forks',
+] as const
+
+/** The simulation of one seed: the simulated network and the log. */
+export class ReleasesRun extends RuledRun<keyof typeof RULES, (typeof COUNTS)[number]> {
+  readonly plan: ReleasesPlan
+  readonly world: SimWorld
+  readonly draw: Draw
+  readonly majority: number
+
+  constructor(plan: ReleasesPlan, options: RunOptions) {
+    super({ rules: RULES, counts: COUNTS }, STORY_LINES, options)
+    this.plan = plan
+    this.world = simWorld({ seed: `releases ${plan.seed}`, latency: { min: 1, max: plan.service.maxLatencyMs }, traceLines: 0 })
+    this.draw = createDraw(`releases ${plan.seed} run`)
+    this.majority = Math.floor(plan.service.replicas / 2) + 1
+  }
+}
