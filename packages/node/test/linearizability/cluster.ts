@@ -6,6 +6,8 @@ import { makeLab, publicAddress } from '../../../libp2p/test/nat/lab.ts'
 import type { Lab } from '../../../libp2p/test/nat/lab.ts'
 import type { MemberMessage, MemberOptions, Outcome, Request, Subject } from './messages.ts'
 
+const STOP_MS = 30_000
+
 const hostOf = (member: number): string => `member${member}`
 const ipOf = (member: number): string => publicAddress(member + 1)
 const addressOf = (member: number): string => `/ip4/${ipOf(member)}/udp/4001/quic-v1`
@@ -15,15 +17,27 @@ interface Running {
   readonly pending: Map<number, (outcome: Outcome) => void>
   readonly ended: Promise<void>
   isStarted: boolean
+  wasReady: boolean
+}
+
+export interface ClusterShape {
+  readonly size: number
+  /** The option that the members set. */
+  readonly option: 'quorum' | 'replicas'
 }
 
 /** Members in processes of their own, each in a network namespace behind one router. Members are numbered from 0. */
 export class Cluster implements AsyncDisposable {
-  readonly members: readonly number[]
+  /** The members, and one spare host for a surge. */
+  readonly hosts: readonly number[]
+  spare: number
   /** More than half of the members. */
   readonly quorum: number
   /** Whether all members have become voters since the first start. */
   isFormed = false
+  readonly #shape: ClusterShape
+  /** How often each host has lost its disk and key. */
+  readonly #retirements = new Map<number, number>()
   readonly #lab: Lab
   readonly #directory: string
   readonly #onFailure: (error: Error) => void
@@ -32,32 +46,40 @@ export class Cluster implements AsyncDisposable {
   #requests = 0
 
   /** Creates the namespaces; `start` starts the members. `onFailure` is called when a process ends that was not killed. */
-  static async create(size: number, directory: string, onFailure: (error: Error) => void): Promise<Cluster> {
-    const members = Array.from({ length: size }, (_, i) => i)
-    const lab = await makeLab(Object.fromEntries(members.map((member) => [hostOf(member), 'public'])))
-    return new Cluster(members, lab, directory, onFailure)
+  static async create(shape: ClusterShape, directory: string, onFailure: (error: Error) => void): Promise<Cluster> {
+    const hosts = Array.from({ length: shape.size + 1 }, (_, i) => i)
+    const lab = await makeLab(Object.fromEntries(hosts.map((member) => [hostOf(member), 'public'])))
+    return new Cluster({ ...shape, hosts }, lab, directory, onFailure)
   }
 
-  private constructor(members: readonly number[], lab: Lab, directory: string, onFailure: (error: Error) => void) {
-    this.members = members
-    this.quorum = (members.length >> 1) + 1
+  private constructor(shape: ClusterShape & Pick<Cluster, 'hosts'>, lab: Lab, directory: string, onFailure: (error: Error) => void) {
+    this.#shape = shape
+    this.hosts = shape.hosts
+    this.spare = shape.size
+    this.quorum = (shape.size >> 1) + 1
     this.#lab = lab
     this.#directory = directory
     this.#onFailure = onFailure
   }
 
+  get members(): number[] {
+    return this.hosts.filter((host) => host !== this.spare)
+  }
+
   /** Starts a member with the disk and the key that it had before. Resolves when it accepts calls, or has ended. */
   async start(member: number): Promise<void> {
-    const directory = join(this.#directory, hostOf(member))
+    const directory = join(this.#directory, `${hostOf(member)}.${this.#retirements.get(member) ?? 0}`)
     const bootstrap = this.members.filter((other) => other !== member).map(addressOf)
-    const options: MemberOptions = { directory, listen: addressOf(member), bootstrap, quorum: this.quorum }
+    const { size, option } = this.#shape
+    const sizing = option === 'quorum' ? { quorum: this.quorum } : { replicas: size }
+    const options: MemberOptions = { directory, listen: addressOf(member), bootstrap, size, sizing }
     const program = [process.execPath, '--conditions=@mosaik/source', join(import.meta.dirname, 'member.ts'), JSON.stringify(options)]
     const [command, ...args] = [...this.#lab.on(hostOf(member)), ...program]
     const log = openSync(`${directory}.log`, 'a')
     const child = spawn(command as string, args, { stdio: ['ignore', log, log, 'ipc'] })
     closeSync(log)
     const ended = Promise.withResolvers<void>()
-    const running: Running = { child, pending: new Map(), ended: ended.promise, isStarted: false }
+    const running: Running = { child, pending: new Map(), ended: ended.promise, isStarted: false, wasReady: false }
     this.#running.set(member, running)
     child.on('error', this.#onFailure)
     child.on('message', (message: MemberMessage) => this.#receive(member, running, message))
@@ -70,11 +92,34 @@ export class Cluster implements AsyncDisposable {
     await Promise.race([new Promise((resolve) => child.once('message', resolve)), ended.promise])
   }
 
-  async kill(member: number): Promise<void> {
+  async kill(member: number, signal: 'SIGKILL' | 'SIGTERM' = 'SIGKILL'): Promise<void> {
     const running = this.#running.get(member)
     this.#running.delete(member)
-    running?.child.kill('SIGKILL')
+    running?.child.kill(signal)
     await running?.ended
+  }
+
+  /** Lets a member close, and kills it if it has not ended in time. */
+  async stop(member: number): Promise<void> {
+    const child = this.#running.get(member)?.child
+    const timer = setTimeout(() => {
+      this.#onFailure(new Error(`member ${member} has not closed within ${STOP_MS} ms`))
+      child?.kill('SIGKILL')
+    }, STOP_MS)
+    await this.kill(member, 'SIGTERM')
+    clearTimeout(timer)
+  }
+
+  /** Stops a member for good. The spare takes its place, and its host becomes the spare, with an empty disk. */
+  async retire(member: number): Promise<void> {
+    await this.stop(member)
+    this.#retirements.set(member, (this.#retirements.get(member) ?? 0) + 1)
+    this.spare = member
+  }
+
+  /** Whether the member has been ready since its latest start. */
+  wasReady(member: number): boolean {
+    return this.#running.get(member)?.wasReady === true
   }
 
   signal(member: number, signal: 'SIGSTOP' | 'SIGCONT'): void {
@@ -106,12 +151,13 @@ export class Cluster implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    await Promise.all(this.members.map((member) => this.kill(member)))
+    await Promise.all(this.hosts.map((member) => this.kill(member)))
     await this.#lab[Symbol.asyncDispose]()
   }
 
   #receive(member: number, running: Running, message: MemberMessage): void {
     if (message.type === 'started') running.isStarted = true
+    else if (message.type === 'ready') running.wasReady = true
     else if (message.type === 'formed') this.isFormed = true
     else if (message.type === 'reply') {
       running.pending.get(message.id)?.(message.outcome)

@@ -40,7 +40,7 @@ export class History {
   constructor(cluster: Cluster, prng: Prng) {
     this.#cluster = cluster
     this.#prng = prng
-    for (const member of cluster.members) {
+    for (const member of cluster.hosts) {
       for (const subject of SUBJECTS) this.#clients.push(this.#write(member, subject), this.#read(member, subject, 'weak-read'))
       this.#clients.push(this.#read(member, 'registers', 'read'))
     }
@@ -61,8 +61,9 @@ export class History {
 
   /** Removes every key, which reveals its last value. */
   async drain(): Promise<void> {
+    const member = this.#cluster.members[0] as number
     for (const subject of SUBJECTS) {
-      for (let i = 0; i < KEYS; i++) await this.#call(0, { subject, key: `${subject}/${i}`, kind: 'swap', expected: 0, value: 0 })
+      for (let i = 0; i < KEYS; i++) await this.#call(member, { subject, key: `${subject}/${i}`, kind: 'swap', expected: 0, value: 0 })
     }
   }
 

@@ -21,7 +21,7 @@ import type { Round, Scenario } from './scenarios.ts'
 /** A scenario causes at least this many faults, however short `--seconds` is. */
 const MIN_FAULTS = 4
 const CALM_MS = 3_000
-/** Time for all members to become voters after their processes have started. */
+/** Time for members to become ready, or voters, after their processes have started. */
 const FORM_MS = 60_000
 
 interface Run {
@@ -32,10 +32,10 @@ interface Run {
   readonly interruption: AbortSignal
 }
 
-async function formed(cluster: Cluster, signal: AbortSignal): Promise<void> {
+async function reach(goal: string, holds: () => boolean, signal: AbortSignal): Promise<void> {
   const deadline = performance.now() + FORM_MS
-  while (!cluster.isFormed) {
-    if (performance.now() > deadline) throw new Error(`the members have not all become voters within ${FORM_MS} ms`)
+  while (!holds()) {
+    if (performance.now() > deadline) throw new Error(`waited ${FORM_MS} ms in vain until ${goal}`)
     await sleep(100, undefined, { signal })
   }
 }
@@ -50,6 +50,7 @@ async function causeFaults({ name, fault }: Scenario, cluster: Cluster, history:
     console.log(`${name} at ${elapsed().toFixed(0)} s: ${what} for ${seconds.toFixed(0)} s`)
     return sleep(seconds * 1_000, undefined, { signal })
   }
+  const ready: Round['ready'] = (member) => reach(`member ${member} is ready`, () => cluster.wasReady(member), signal)
   for (let number = 0; ; number++) {
     const undoneAt = elapsed()
     await history.resumed(signal)
@@ -58,7 +59,7 @@ async function causeFaults({ name, fault }: Scenario, cluster: Cluster, history:
     if (number >= MIN_FAULTS && elapsed() >= run.seconds) return
     const leader = cluster.leaderOf(prng.float() < 0.5 ? 'map' : 'registers')
     const ranks = cluster.members.map((member) => ({ member, rank: prng.float() - Number(member === leader) }))
-    await fault({ cluster, number, hold, order: ranks.sort((a, b) => a.rank - b.rank).map(({ member }) => member) })
+    await fault({ cluster, number, hold, ready, order: ranks.sort((a, b) => a.rank - b.rank).map(({ member }) => member) })
   }
 }
 
@@ -66,17 +67,17 @@ async function causeFaults({ name, fault }: Scenario, cluster: Cluster, history:
 async function record(scenario: Scenario, run: Run, directory: string): Promise<{ calls: readonly Call[]; failures: string[] }> {
   const failed = new AbortController()
   const signal = AbortSignal.any([failed.signal, run.interruption])
-  await using cluster = await Cluster.create(scenario.size, directory, (error) => failed.abort(error))
+  await using cluster = await Cluster.create(scenario, directory, (error) => failed.abort(error))
   await Promise.all(cluster.members.map((member) => cluster.start(member)))
   const history = new History(cluster, seededPrng(`${run.seed} ${scenario.name} clients`))
   try {
-    await formed(cluster, signal)
+    await reach('all members vote', () => cluster.isFormed, signal)
     await causeFaults(scenario, cluster, history, run, signal)
     await history.drain()
   } catch (error) {
     failed.abort(error)
   }
-  await Promise.all([history.stop(), ...cluster.members.map((member) => cluster.kill(member))])
+  await Promise.all([history.stop(), ...cluster.hosts.map((member) => cluster.kill(member))])
   return { calls: history.calls, failures: signal.aborted ? [String(signal.reason)] : [] }
 }
 

@@ -28,7 +28,7 @@ const CALL = { timeout: '5s' } as const
 /** Small, so that members that were away receive snapshots. */
 const retention = { entries: 200 }
 
-const { directory, listen, bootstrap, quorum } = JSON.parse(process.argv[2] as string) as MemberOptions
+const { directory, listen, bootstrap, size, sizing } = JSON.parse(process.argv[2] as string) as MemberOptions
 const send = (message: MemberMessage): void => void process.send?.(message)
 process.on('disconnect', () => process.exit())
 
@@ -36,7 +36,8 @@ const network = await createNetwork('linearizability', {
   secretKey: secretKey(directory),
   listen: [listen],
   discovery: { bootstrap },
-  quorum,
+  closeOnSignal: true,
+  ...sizing,
 })
 const map = network.collections.writer(defineMap<string, number>('map'), { storage: fileLog(join(directory, 'map')), retention })
 const registers = network.groups.join({
@@ -76,7 +77,14 @@ process.on('message', ({ id, request }: { id: number; request: Request }) => {
   )
 })
 send({ type: 'started' })
-for (const { members } of [map.group, registers]) {
-  await members.until((all) => all.filter(({ standing }) => standing === 'voter').length === bootstrap.length + 1)
+try {
+  await network.ready()
+  send({ type: 'ready' })
+  for (const { members } of [map.group, registers]) {
+    await members.until((all) => all.filter(({ standing }) => standing === 'voter').length >= size)
+  }
+  send({ type: 'formed' })
+} catch (error) {
+  // A release can close this member before it votes.
+  if (!MosaikError.is(error) || error.code !== 'ERR_CLOSED') throw error
 }
-send({ type: 'formed' })

@@ -19,11 +19,13 @@ export interface MemberOptions {
   readonly directory: string
   readonly listen: string
   readonly bootstrap: readonly string[]
-  readonly quorum: number
+  readonly size: number
+  readonly sizing: { readonly quorum: number } | { readonly replicas: number }
 }
 
 export type MemberMessage =
   | { readonly type: 'started' }
+  | { readonly type: 'ready' }
   /** Sent once, when this member first sees all members vote in both subjects. */
   | { readonly type: 'formed' }
   | { readonly type: 'reply'; readonly id: number; readonly outcome: Outcome }

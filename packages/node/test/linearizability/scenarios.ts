@@ -1,4 +1,4 @@
-import type { Cluster } from './cluster.ts'
+import type { Cluster, ClusterShape } from './cluster.ts'
 
 /** What a scenario needs for one fault. */
 export interface Round {
@@ -9,11 +9,12 @@ export interface Round {
   readonly order: readonly number[]
   /** Lets the fault last for a random number of seconds in this range. */
   readonly hold: (what: string, least: number, most?: number) => Promise<void>
+  /** Waits until a member that has started is ready. */
+  readonly ready: (member: number) => Promise<void>
 }
 
-export interface Scenario {
+export interface Scenario extends ClusterShape {
   readonly name: string
-  readonly size: number
   /** Causes one fault and undoes it. */
   readonly fault: (round: Round) => Promise<void>
 }
@@ -45,8 +46,46 @@ async function partition({ cluster, number, order, hold }: Round): Promise<void>
   cluster.heal()
 }
 
+/** Separates `few` from all other hosts, the first times for longer than `recoveryTimeout`. */
+async function isolate({ cluster, number, hold }: Round, few: readonly number[]): Promise<void> {
+  const many = cluster.hosts.filter((host) => !few.includes(host))
+  cluster.block(few, many)
+  cluster.block(many, few)
+  const what = `cut off ${few.join()}`
+  await (number < 2 ? hold(what, 40) : hold(what, 4, 12))
+  cluster.heal()
+}
+
+/** Replaces every member by one with an empty disk. The first new member and the leader are cut off together. */
+async function surge(round: Round): Promise<void> {
+  const { cluster, order, hold, ready } = round
+  for (const member of order) {
+    await cluster.start(cluster.spare)
+    await ready(cluster.spare)
+    if (member === order[0]) await isolate(round, [member, cluster.spare])
+    await hold(`run ${cluster.spare} beside ${member}`, 0, 3)
+    await cluster.retire(member)
+  }
+}
+
+/** Restarts every member on its disk, each as soon as the one before is ready. */
+async function roll({ cluster, order, hold, ready }: Round): Promise<void> {
+  for (const member of order) {
+    await cluster.stop(member)
+    await hold(`SIGTERM ${member}`, 0, 2)
+    await cluster.start(member)
+    await ready(member)
+  }
+}
+
+function release(round: Round): Promise<void> {
+  if (round.number % 2 === 0) return isolate(round, round.order.slice(0, 1))
+  return round.number % 4 === 1 ? surge(round) : roll(round)
+}
+
 export const SCENARIOS: readonly Scenario[] = [
-  { name: 'kills', size: 3, fault: kill },
-  { name: 'pauses', size: 3, fault: pause },
-  { name: 'partitions', size: 5, fault: partition },
+  { name: 'kills', size: 3, option: 'quorum', fault: kill },
+  { name: 'pauses', size: 3, option: 'quorum', fault: pause },
+  { name: 'partitions', size: 5, option: 'quorum', fault: partition },
+  { name: 'releases', size: 3, option: 'replicas', fault: release },
 ]
