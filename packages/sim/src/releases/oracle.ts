@@ -3,7 +3,7 @@ import type { MapWriter } from '@mosaik/node'
 import type { Pod, PodPlatform } from './platform.ts'
 import type { ReleasesRun } from './run.ts'
 
-const WRITE_EVERY_MS = 1_000
+const WRITE_EVERY_MS = 2_000
 /** The longest time without a write, which allows for `recoveryTimeout` and an election. */
 const RESUME_MS = 50_000
 
@@ -20,6 +20,7 @@ export class ReleasesOracle {
   readonly #wroteAt = new Map<Handle, number>()
   /** The lineages that have acknowledged a write in this episode, and when each did so first. */
   #lineages: { readonly map: string; readonly id: string; readonly since: number }[] = []
+  readonly #voters = new Map<Handle, string>()
   #mayFork = false
   #dueSince = 0
   #keys = 0
@@ -73,7 +74,20 @@ export class ReleasesOracle {
     return undefined
   }
 
+  #logVoters(): void {
+    for (const { name, process } of this.#platform.pods) {
+      for (const [map, handle] of process?.maps ?? []) {
+        if (!handle.group.isLeader) continue
+        const voters = handle.group.members.value.filter(({ standing }) => standing === 'voter')
+        const text = voters.map(({ peerId }) => this.#platform.names.get(peerId)).join(', ')
+        if (this.#voters.get(handle) !== text) this.#run.log(`${name} leads ${map} with the voters ${text}`)
+        this.#voters.set(handle, text)
+      }
+    }
+  }
+
   #observe(): void {
+    this.#logVoters()
     const run = this.#run
     const { pods, processes } = this.#platform
     const { replicas } = run.plan.service

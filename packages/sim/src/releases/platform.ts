@@ -40,6 +40,8 @@ export class PodPlatform {
   pods: readonly Pod[] = []
   /** Every node that has run. */
   readonly networks: Network[] = []
+  /** For each peer id, the latest pod that has had it. */
+  readonly names: Map<string, string> = new Map()
   readonly #run: ReleasesRun
   #isNewPodCutOff = (): boolean => false
   #created = 0
@@ -99,6 +101,7 @@ export class PodPlatform {
     const maps = new Map(names.map((name) => [name, network.collections.writer(defineMap<string, number>(name))]))
     pod.process = { endpoint, network, maps, copy: hasDataDir ? pod.volume : new StateCopy(), isClosing: false, failedProbes: 0 }
     this.networks.push(network)
+    this.names.set(network.local.id, pod.name)
     const place = `${hasDataDir ? `on ${pod.volume.name}` : 'in memory'}${pod.isCutOff ? ', cut off' : ''}`
     run.log(`start ${pod.name} (${network.local.id.slice(-6)}) with ${names.join(' and ')} ${place}`)
   }
