@@ -68,7 +68,9 @@ function drawEpisode(draw: Draw): ReleaseEpisode {
     afterMs: Math.round(draw.around(draw.pick([300, 5_000]))),
     forMs: draw.pick([1_000, 8_000, 20_000, 55_000]),
   }
-  return { idleMs: draw.pick([0, 2_000, 12_000]), operation, fault: operation.type !== 'outage' && draw.chance(0.5) ? fault : undefined }
+  // A release without the data directory gives up disks. With one more lost, only `recover()` helps.
+  const losesMajority = fault.type === 'lost disk' && 'change' in operation && operation.change === 'hasDataDir'
+  return { idleMs: draw.pick([0, 2_000, 12_000]), operation, fault: operation.type !== 'outage' && !losesMajority && draw.chance(0.5) ? fault : undefined }
 }
 
 function drawOperation(draw: Draw): PlatformOperation {

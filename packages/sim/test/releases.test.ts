@@ -1,0 +1,22 @@
+import { expect, it } from 'vitest'
+import { TIME_FACTOR } from '../../../tools/test/time.ts'
+import { runReleasesSeed } from '../src/releases/run-seed.ts'
+import { failureReport } from '../src/report.ts'
+
+const SITUATIONS = ['in place', 'surge', 'blue/green', 'drain', 'outage', 'rollbacks', 'second faults', 'refused disk writes']
+const SEEDS = Array.from({ length: 14 }, (_, i) => i + 1)
+
+it('releases: the seeds pass, and reach every situation', { timeout: 120_000 * TIME_FACTOR }, async () => {
+  const reached = new Set<string>()
+  for (const seed of SEEDS) {
+    const outcome = await runReleasesSeed(String(seed))
+    expect(outcome.violation, failureReport(outcome)).toBeUndefined()
+    for (const [name, count] of Object.entries(outcome.counts)) if (count > 0) reached.add(name)
+  }
+  expect(SITUATIONS.filter((name) => !reached.has(name))).toEqual([])
+})
+
+it('plays the same release for a seed, with and without logs', { timeout: 60_000 * TIME_FACTOR }, async () => {
+  const { hash, events, counts } = await runReleasesSeed('3')
+  expect(await runReleasesSeed('3', { onDetail: () => {} })).toMatchObject({ hash, events, counts })
+})
