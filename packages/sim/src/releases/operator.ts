@@ -6,10 +6,12 @@ import type { ReleasesRun } from './run.ts'
 
 /** The time in which pods must become ready. It includes the longest fault, a backoff and a recovery. */
 const PROGRESS_MS = 180_000
+/** The time until a person steps in. Every fault has ended by then. */
+const PERSON_MS = 100_000
 
 const isReady = (pod: Pod): boolean => pod.process?.network.isReady === true
 
-/** Performs the operations and faults of a plan. It acts on readiness alone, and never calls `recover()`. */
+/** Performs the operations and faults of a plan. It acts on readiness alone. */
 export class ReleaseOperator {
   readonly #run: ReleasesRun
   readonly #platform: PodPlatform
@@ -36,8 +38,33 @@ export class ReleaseOperator {
     await this.#run.pass(idleMs)
     this.#run.log(describePlan(operation))
     this.#run.count(operation.type)
+    this.#platform.ended.length = 0
+    let isOver = false
+    if (fault !== undefined) this.#standBy(operation, () => isOver).catch(this.#run.surprise)
     await Promise.all([fault && this.#cause(fault), this.#perform(operation)])
-    return this.#settle()
+    const settledInMs = await this.#settle()
+    isOver = true
+    return settledInMs
+  }
+
+  /** Voters on disk are awaited without limit. So a person calls `recover()` if a fault has kept them from handing over. */
+  async #standBy(operation: PlatformOperation, isOver: () => boolean): Promise<void> {
+    const run = this.#run
+    const { ended } = this.#platform
+    const changesDataDir = 'change' in operation && operation.change === 'hasDataDir'
+    const discardsVolumes = operation.type === 'surge' || operation.type === 'blue/green'
+    const isMajorityDiscarded = (): boolean =>
+      ended.filter(({ pod, wasHindered }) => (changesDataDir && pod.release.hasDataDir) || (discardsVolumes && wasHindered)).length >= run.majority
+    while (!isOver() && !isMajorityDiscarded()) await run.pass(100)
+    if (isOver()) return
+    this.#oracle.mayNeedRecovery = true
+    if (await run.until(isOver, PERSON_MS, 1_000)) return
+    for (const { group } of this.#platform.processes.flatMap(({ maps }) => [...maps.values()])) {
+      if (group.leader !== undefined) continue
+      run.count('recoveries by hand')
+      run.log('recover()')
+      await group.recover().catch((error: unknown) => run.log(String(error)))
+    }
   }
 
   async #settle(): Promise<number> {

@@ -11,9 +11,11 @@ type Handle = MapWriter<string, number>
 
 /** Writes through every pod, and judges the results. */
 export class ReleasesOracle {
+  /** Whether the platform has given up a majority of the voters that could not hand over. */
+  mayNeedRecovery = false
   readonly #run: ReleasesRun
   readonly #platform: PodPlatform
-  /** The acknowledged keys. `isOrphaned` is set once a release without their Map has started. */
+  /** The acknowledged keys. `isOrphaned` is set once the platform may have discarded their copies. */
   readonly #writes: { readonly map: string; readonly key: string; isOrphaned: boolean }[] = []
   readonly #busy = new Set<Handle>()
   /** When each handle's latest acknowledged write was called. */
@@ -21,6 +23,7 @@ export class ReleasesOracle {
   /** The lineages that have acknowledged a write in this episode, and when each did so first. */
   #lineages: { readonly map: string; readonly id: string; readonly since: number }[] = []
   readonly #voters = new Map<Handle, string>()
+  #isSplitInSurge = false
   #mayFork = false
   #dueSince = 0
   #keys = 0
@@ -50,9 +53,10 @@ export class ReleasesOracle {
     )
   }
 
-  /** Ends an episode. A write to a Map that a release did not open must survive only if a remaining copy has held it. */
+  /** Ends an episode. An orphaned write must survive only if a remaining copy has held it. */
   async expectState(): Promise<void> {
     const { processes } = this.#platform
+    if (this.mayNeedRecovery) for (const write of this.#writes) write.isOrphaned = true
     const due = this.#writes.filter(({ key, isOrphaned }) => !isOrphaned || processes.some(({ copy }) => copy.keys.has(key)))
     await this.#run.reach('writes-stay', RESUME_MS, () =>
       this.#findProblem((handle, name) => {
@@ -62,6 +66,7 @@ export class ReleasesOracle {
     )
     this.#lineages = []
     this.#mayFork = false
+    this.mayNeedRecovery = false
   }
 
   #findProblem(problemOf: (handle: Handle, map: string) => string | undefined): string | undefined {
@@ -101,7 +106,9 @@ export class ReleasesOracle {
 
     const sides = [false, true].map((side) => pods.filter((pod) => pod.isCutOff === side && isIntact(pod)))
     const majority = sides.find((side) => 2 * side.length > Math.max(replicas, pods.length))
-    if (majority === undefined) this.#dueSince = run.now
+    // Among more than `replicas` pods, the larger side of a partition need not have the voters.
+    this.#isSplitInSurge = pods.some(({ isCutOff }) => isCutOff) && (this.#isSplitInSurge || pods.length > replicas)
+    if (majority === undefined || this.#isSplitInSurge || this.mayNeedRecovery) this.#dueSince = run.now
     else if (run.now - this.#dueSince > RESUME_MS) {
       const cause = majority[0]?.process?.network.whyNotReady()
       run.violate('majority-writes', `${majority.map(({ name }) => name).join(', ')} have not written for ${RESUME_MS} ms: ${cause}`)

@@ -42,6 +42,8 @@ export class PodPlatform {
   readonly networks: Network[] = []
   /** For each peer id, the latest pod that has had it. */
   readonly names: Map<string, string> = new Map()
+  /** The pods that have terminated, and whether a partition or a full disk hindered their handover. */
+  readonly ended: { readonly pod: Pod; readonly wasHindered: boolean }[] = []
   readonly #run: ReleasesRun
   #isNewPodCutOff = (): boolean => false
   #created = 0
@@ -130,7 +132,10 @@ export class PodPlatform {
   async terminate(pod: Pod): Promise<void> {
     pod.isTerminating = true
     await this.#run.pass(this.#run.plan.service.preStopMs)
+    const isHindered = (): boolean => pod.volume.isFull || this.pods.some(({ isCutOff }) => isCutOff)
+    const wasHindered = isHindered()
     await this.stop(pod)
+    this.ended.push({ pod, wasHindered: wasHindered || isHindered() })
     this.pods = this.pods.filter((other) => other !== pod)
   }
 

@@ -25,6 +25,7 @@ const COUNTS = [
   'outage',
   'rollbacks',
   'second faults',
+  'recoveries by hand',
   'refused disk writes',
   'restarts by the liveness probe',
   'writes in permitted forks',
