@@ -1,10 +1,14 @@
 import { expect, it } from 'vitest'
 import { TIME_FACTOR } from '../../../tools/test/time.ts'
+import { RELEASES_FAULTS } from '../src/mutations/releases.ts'
 import { runReleasesSeed } from '../src/releases/run-seed.ts'
 import { failureReport } from '../src/report.ts'
 
 const SITUATIONS = ['in place', 'surge', 'blue/green', 'drain', 'outage', 'rollbacks', 'second faults', 'refused disk writes']
-const SEEDS = Array.from({ length: 14 }, (_, i) => i + 1)
+/** Seeds that once found a bug. */
+const REGRESSIONS = [115, 120, 182]
+const RECORDED = RELEASES_FAULTS.map(({ seed }) => seed)
+const SEEDS = new Set([1, 2, 3, 4, 5, 6, ...REGRESSIONS, ...RECORDED])
 
 it('releases: the seeds pass, and reach every situation', { timeout: 120_000 * TIME_FACTOR }, async () => {
   const reached = new Set<string>()

@@ -5,12 +5,14 @@ import { GROUPS_FAULTS } from './groups.ts'
 import type { Mutation } from './mutation.ts'
 import { NETWORK_FAULTS } from './network.ts'
 import { OPERATIONS_FAULTS } from './operations.ts'
+import { RELEASES_FAULTS } from './releases.ts'
 
 export const MUTATIONS: readonly Mutation[] = [
   ...GROUPS_FAULTS.map((fault) => ({ ...fault, world: 'groups' as const })),
   ...COLLECTIONS_FAULTS.map((fault) => ({ ...fault, world: 'collections' as const })),
   ...NETWORK_FAULTS.map((fault) => ({ ...fault, world: 'network' as const })),
   ...OPERATIONS_FAULTS.map((fault) => ({ ...fault, world: 'operations' as const })),
+  ...RELEASES_FAULTS.map((fault) => ({ ...fault, world: 'releases' as const })),
   ...FUNCTIONS_FAULTS.map((fault) => ({ ...fault, world: 'functions' as const })),
   ...MAP_FAULTS.map((fault) => ({ ...fault, world: 'map' as const })),
   ...LOCKS_FAULTS.map((fault) => ({ ...fault, world: 'locks' as const })),

@@ -54,7 +54,8 @@ export class ReleaseOperator {
     const changesDataDir = 'change' in operation && operation.change === 'hasDataDir'
     const discardsVolumes = operation.type === 'surge' || operation.type === 'blue/green'
     const isMajorityDiscarded = (): boolean =>
-      ended.filter(({ pod, wasHindered }) => (changesDataDir && pod.release.hasDataDir) || (discardsVolumes && wasHindered)).length >= run.majority
+      ended.filter(({ pod, wasHindered }) => (changesDataDir && pod.release.hasDataDir) || (discardsVolumes && wasHindered)).length >=
+      run.majority
     while (!isOver() && !isMajorityDiscarded()) await run.pass(100)
     if (isOver()) return
     this.#oracle.mayNeedRecovery = true
@@ -86,6 +87,7 @@ export class ReleaseOperator {
 
   #perform(operation: PlatformOperation): Promise<void> {
     if (operation.type === 'blue/green') return this.#switchOver()
+    if (operation.type === 'even split') return this.#splitEvenly()
     if (operation.type === 'drain') return this.#drain(operation.awayMs)
     if (operation.type === 'outage') return this.#outage(operation)
     return this.#deploy(operation)
@@ -136,6 +138,14 @@ export class ReleaseOperator {
     await this.#gate((pod) => blue.includes(pod))
     await Promise.all(blue.map((pod) => platform.terminate(pod)))
     for (const pod of platform.pods) pod.isJoinOnly = false
+  }
+
+  async #splitEvenly(): Promise<void> {
+    await this.#platform.create(this.#release)
+    await this.#gate()
+    await this.#cause({ type: 'partition', afterMs: 0, forMs: 45_000 })
+    await this.#gate()
+    await this.#platform.terminate(this.#run.draw.pick(this.#platform.wanted))
   }
 
   async #drain(awayMs: number): Promise<void> {

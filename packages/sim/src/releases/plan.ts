@@ -23,6 +23,8 @@ export interface Rollout {
 export type PlatformOperation =
   | Rollout
   | { readonly type: 'blue/green' }
+  /** One more pod starts, and then half of the pods are cut off for longer than `recoveryTimeout`. */
+  | { readonly type: 'even split' }
   | { readonly type: 'drain'; readonly awayMs: number }
   /** A minority is away. On disks, another one fails before it returns. */
   | { readonly type: 'outage'; readonly awayMs: number; readonly isGraceful: boolean; readonly losesDisk: boolean }
@@ -47,6 +49,8 @@ export interface ReleasesPlan {
   readonly episodes: readonly ReleaseEpisode[]
 }
 
+const EVEN_SPLIT: ReleaseEpisode = { idleMs: 0, operation: { type: 'even split' }, fault: undefined }
+
 export function drawReleasesPlan(seed: string, replicas?: number): ReleasesPlan {
   const draw = createDraw(`releases ${seed}`)
   return {
@@ -57,7 +61,7 @@ export function drawReleasesPlan(seed: string, replicas?: number): ReleasesPlan 
       maxLatencyMs: draw.pick([2, 5, 20]),
     },
     first: { hasCoupons: draw.chance(0.4), hasDataDir: draw.chance(0.6), hasReplicas: draw.chance(0.8) },
-    episodes: Array.from({ length: draw.int(1, 3) }, () => drawEpisode(draw)),
+    episodes: [...Array.from({ length: draw.int(1, 3) }, () => drawEpisode(draw)), ...(draw.chance(0.15) ? [EVEN_SPLIT] : [])],
   }
 }
 
@@ -70,7 +74,11 @@ function drawEpisode(draw: Draw): ReleaseEpisode {
   }
   // A release without the data directory gives up disks. With one more lost, only `recover()` helps.
   const losesMajority = fault.type === 'lost disk' && 'change' in operation && operation.change === 'hasDataDir'
-  return { idleMs: draw.pick([0, 2_000, 12_000]), operation, fault: operation.type !== 'outage' && !losesMajority && draw.chance(0.5) ? fault : undefined }
+  return {
+    idleMs: draw.pick([0, 2_000, 12_000]),
+    operation,
+    fault: operation.type !== 'outage' && !losesMajority && draw.chance(0.5) ? fault : undefined,
+  }
 }
 
 function drawOperation(draw: Draw): PlatformOperation {

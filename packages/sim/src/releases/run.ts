@@ -22,6 +22,7 @@ const COUNTS = [
   'surge',
   'blue/green',
   'drain',
+  'even split',
   'outage',
   'rollbacks',
   'second faults',
