@@ -134,21 +134,11 @@ export function onForwardResponse(s: State, m: ForwardResponse): void {
   for (const id of m.refused) s.out.emit({ type: 'refused', id, reason: 'busy' })
 }
 
-/**
- * Keeps a client session's proposals in order when one of them is lost on its way to the leader:
- * 1. After the loss, this class drops the session's later proposals, so that they cannot overtake the lost one.
- * 2. The client resends its proposals, and sets the `again` flag on the first of them.
- * 3. When this class sees that flag, it lets the session's proposals pass again.
- *
- * The leader drops a session's later proposals in the same way after it has refused one.
- */
+/** Drops a session's proposals from a lost one until the next with {@link Proposal.again}, to keep their order. */
 export class LostProposals {
   readonly #sessions = new Set<string>()
 
-  /**
-   * Returns those of the proposals that may be sent. A proposal is left out if an earlier one of the same client
-   * session was lost and has not been resent. Otherwise the later proposal would reach the leader first.
-   */
+  /** Returns those of the proposals that may be sent. */
   pass(proposals: readonly Proposal[]): readonly Proposal[] {
     if (this.#sessions.size === 0) return proposals
     return proposals.filter(({ data: { session }, again }) => {

@@ -226,8 +226,8 @@ export const OPERATIONS_FAULTS: readonly Fault[] = [
   {
     name: 'quorum-ignored',
     file: 'raft/src/logic/state.ts',
-    find: 'if (options.quorum === 1) return true',
-    replacement: 'return true',
+    find: 'return s.options.quorum === 1 ||',
+    replacement: 'return true ||',
     also: [
       { file: 'raft/src/logic/commit.ts', find: 'if (options.quorum === 1) return Infinity', replacement: 'return Infinity' },
       { file: 'raft/src/logic/lineage/recovery.ts', find: 'if (1 + granters.length < s.options.quorum)', replacement: 'if (false)' },

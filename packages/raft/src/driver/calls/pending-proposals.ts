@@ -160,13 +160,7 @@ export class PendingProposals {
     call.reject(error)
   }
 
-  /**
-   * Returns the low-water mark to store in a new call's log entry. The mark is a sequence number below which no command
-   * is pending any more. It is at most `next`, the number that the next command will get.
-   *
-   * Calls that are proposed together get the same mark, even if a higher one would be correct. This saves memory,
-   * because consecutive log entries can share one object only if their marks are equal.
-   */
+  /** Returns a new call's low-water mark, at most `next`. Calls that are proposed together share one, to form a run. */
   #lowest(next: number): number {
     if (this.#isFlushDue && next - this.#low < MAX_STALE_CALLS) return this.#low
     this.#low = this.#calls.firstKey ?? next
@@ -273,12 +267,7 @@ export class PendingProposals {
     if (session === this.#session.name) this.#session.opened()
   }
 
-  /**
-   * Called after an installed snapshot has replaced the state.
-   *
-   * The snapshot's content has been reported to this class before this call. `opened` was called for each client
-   * session in the snapshot, and `applied` for each call whose outcome is in the snapshot.
-   */
+  /** See `ApplyListener.restored`. */
   restored(): void {
     const { state } = this.#context
     if (state !== undefined) this.#session.skipped(applyPositionOf(state))
@@ -395,10 +384,7 @@ export class PendingProposals {
     return call
   }
 
-  /**
-   * Stops counting a call in `#inFlightBytes`. Does nothing unless the call is in flight, which means that it has been
-   * proposed but not yet appended by the leader.
-   */
+  /** Stops counting a call in `#inFlightBytes`, if it is in flight. */
   #arrived(call: AnyCall): void {
     if (call.triedAt !== undefined && !call.accepted) this.#inFlightBytes -= bytesOf(call)
   }
@@ -417,14 +403,7 @@ export class PendingProposals {
     }
   }
 
-  /**
-   * Proposes waiting calls in order, until `WINDOW_BYTES` are in flight.
-   *
-   * Pass `again` when the pending calls are being resent from the start. The first proposal is then marked as a retry.
-   *
-   * The mark matters after a refusal. A leader that has refused one proposal also refuses the client session's later
-   * ones, to keep them in order. It accepts them again once a proposal with this mark arrives.
-   */
+  /** Proposes waiting calls in order, until `WINDOW_BYTES` are in flight. See {@link Proposal.again}. */
   #proposeNext(again = false): void {
     if (this.#waiting.length === 0 || !this.#isAdmitted()) return
     // There is usually only one call. The array is created lazily, since `[call]` allocates less than `[]` and `push`.

@@ -49,13 +49,7 @@ export function tickRecovery(s: State): void {
   else if (s.now >= recovery.retryAt && !awaitsContact(s)) askSurvivors(s)
 }
 
-/**
- * Fetches newer log entries from a peer, so that this member learns who the current voters are.
- *
- * A group that has lost its majority continues in a new (child) lineage, with new voters. A member that has just joined
- * the child may not have received the log entry that names those voters. Without this fetch, it would wait for the old
- * voters, which may all have left.
- */
+/** Fetches newer entries from a peer until this member {@link knowsVoters}. The parent's voters may all have left. */
 function learnVoters(s: State): void {
   if (knowsVoters(s) || s.log.lastIndex === 0 || s.recovery.fetching !== undefined) return
   for (const [peerId, { introduction }] of s.peers) {

@@ -175,9 +175,9 @@ export class ShelfWorld implements AsyncDisposable {
     await this.until(() => voters() === members, `${members} voters`)
     await this.write(0, items)
     // These entries cause a snapshot with all items, wherever the leader's ticks have put the previous one.
-    await this.pass(500)
+    await this.run(this.pass(500))
     for (let i = 0; i < 16; i++) await this.run(this.nodes[0]!.group.execute({ from: 0, count: 0, text: '' }))
-    await this.pass(500)
+    await this.run(this.pass(500))
   }
 
   /** Writes `count` items, in commands of at most 5 000 items each. */
