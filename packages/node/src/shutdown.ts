@@ -18,6 +18,7 @@ export async function shutDown(layers: Layers, timeoutMs: number, onDrained: () 
   const reserveMs = Math.min(timeoutMs / 2, CLOSE_RESERVE_MS)
   const left = (): number => Math.max(1, endsAt - endpoint.clock.monotonic())
   const leftForHandlers = (): number => Math.max(0, endsAt - reserveMs - endpoint.clock.monotonic())
+  const leftUntilAborted = (): number => leftForHandlers() + Math.max(ABORT_MS, Math.min(left(), reserveMs / 4))
 
   const calls = functions.drain?.()
   if (calls !== undefined) {
@@ -26,11 +27,11 @@ export async function shutDown(layers: Layers, timeoutMs: number, onDrained: () 
   }
   // Work loops end before anything closes. Otherwise a job would fail on what it uses, and lose an attempt.
   const loops = collections.drain?.(leftForHandlers())
-  if (loops !== undefined) await atMost(endpoint, leftForHandlers() + Math.max(ABORT_MS, reserveMs / 4), loops)
+  if (loops !== undefined) await atMost(endpoint, leftUntilAborted(), loops)
 
   inspector[Symbol.dispose]()
   const replies = functions.close({ timeout: leftForHandlers() })
-  if (functions.isUsed) await atMost(endpoint, leftForHandlers() + Math.max(ABORT_MS, reserveMs / 4), replies)
+  if (functions.isUsed) await atMost(endpoint, leftUntilAborted(), replies)
   const leases = collections.finish?.(0)
   if (leases !== undefined) await atMost(endpoint, left() / 3, leases)
   onDrained()

@@ -230,7 +230,7 @@ export const OPERATIONS_FAULTS: readonly Fault[] = [
     replacement: 'return true ||',
     also: [
       { file: 'raft/src/logic/commit.ts', find: 'if (options.quorum === 1) return Infinity', replacement: 'return Infinity' },
-      { file: 'raft/src/logic/lineage/recovery.ts', find: 'if (1 + granters.length < s.options.quorum)', replacement: 'if (false)' },
+      { file: 'raft/src/logic/lineage/recovery.ts', find: 'if (1 + granters.length < recoveryQuorum(s))', replacement: 'if (false)' },
     ],
     invariant: 'quorum-excludes',
     seed: 13,

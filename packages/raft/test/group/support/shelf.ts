@@ -176,7 +176,7 @@ export class ShelfWorld implements AsyncDisposable {
     await this.write(0, items)
     // These entries cause a snapshot with all items, wherever the leader's ticks have put the previous one.
     await this.run(this.pass(500))
-    for (let i = 0; i < 16; i++) await this.run(this.nodes[0]!.group.execute({ from: 0, count: 0, text: '' }))
+    for (let i = 0; i < 64; i++) await this.run(this.nodes[0]!.group.execute({ from: 0, count: 0, text: '' }))
     await this.run(this.pass(500))
   }
 
