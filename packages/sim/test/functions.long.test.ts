@@ -20,3 +20,8 @@ it('plays the same run for a seed, with and without logs', { timeout: 60_000 * T
   expect(await runFunctionsSeed('3', { nodes: 3, onDetail: (line) => lines.push(line) })).toMatchObject({ hash, events, counts })
   expect(lines.join('\n')).toMatch(/call 0 of \S+ from n\S+ begins[^]*call 0 of \S+ from n\S+ ends/)
 })
+
+it('a close ends at once if its process has stood still past the timeout', async () => {
+  const outcome = await runFunctionsSeed('456')
+  expect(outcome.violation, failureReport(outcome)).toBeUndefined()
+})
