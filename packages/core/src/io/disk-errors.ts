@@ -7,7 +7,7 @@ const MAX_CAUSES = 8
 
 /**
  * A kind of error that can pass without a change to the stored data:
- * - `full`: there is no space.
+ * - `full`: the disk has no free space.
  * - `busy`: another program has the file open.
  * - `denied`: a permission is missing. Windows also reports some busy files in this way.
  * - `read-only`: the file system is mounted so, perhaps after an error of the device.

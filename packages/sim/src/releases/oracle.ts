@@ -97,7 +97,7 @@ export class ReleasesOracle {
     const { pods, processes } = this.#platform
     const { replicas } = run.plan.service
     for (const { copy, network } of processes) copy.hasState ||= network.isReady
-    // A volume that its pod does not use is no longer a replica.
+    // A volume counts as a copy of the state only while its pod uses it.
     for (const { release, volume } of pods) volume.hasState &&= release.hasDataDir
     if (pods.some(({ release }) => !release.hasCoupons)) for (const write of this.#writes) write.isOrphaned ||= write.map === 'coupons'
 
