@@ -9,7 +9,7 @@ import type { Proposal } from '../../src/logic/messages.ts'
 
 const TOGETHER = 4_096
 const MIB = 1024 * 1024
-const NO_CALLS = { size: 0, isFlushDue: false }
+const NO_CALLS = { isFlushDue: false }
 const NO_LINKS = { calls: NO_CALLS, send: () => {}, afterSends: () => expect.unreachable() }
 const memory = new Uint8Array(2 * MIB)
 
@@ -116,7 +116,7 @@ test('slow appends do not postpone a goodbye', () => {
 })
 
 /** What happens in one turn with two events, of which the first commits `count` entries and the second one more. */
-function turnThatApplies(count: number, calls = NO_CALLS): string[] {
+function turnThatApplies(count: number): string[] {
   const [turns, deferred]: [(() => void)[], (() => void)[]] = [[], []]
   const log: string[] = []
   const clock = { turn: (task: () => void) => void turns.push(task) } as Clock
@@ -127,7 +127,7 @@ function turnThatApplies(count: number, calls = NO_CALLS): string[] {
   const runner = new Runner({
     core: { step: () => (log.push('step'), steps.shift() as Effect[]) },
     clock,
-    calls,
+    calls: NO_CALLS,
     send: ({ message }) => void log.push(message.type),
     afterSends: (task) => void deferred.push(task),
     perform: ({ type }) => void log.push(type),
