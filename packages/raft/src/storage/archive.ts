@@ -50,13 +50,11 @@ export async function archiveEnded(disk: Disk, directory: string, accept: (start
   if (start === undefined || start.since !== number) return
   accept(start)
   const newest = start.ended.at(-1)
-  if (newest !== undefined)
-    await move(
-      disk,
-      directory,
-      newest,
-      names.filter((name) => belongsToLineage(newest, name, start)),
-    )
+  const left = newest === undefined ? [] : names.filter((name) => belongsToLineage(newest, name, start))
+  if (newest !== undefined && left.length > 0) {
+    await makeDurable(disk, directory, segmentPath(directory, number))
+    await move(disk, directory, newest, left)
+  }
   const kept = retainedLineages(start.ended)
   for (const old of start.ended) if (!kept.includes(old)) await remove(disk, `${directory}/${old.directory}`)
 }
@@ -65,8 +63,18 @@ function belongsToLineage({ snapshot }: ArchivedLineage, name: string, { since }
   return (segmentNumber(name) ?? since) < since || name === snapshotName(snapshot) || name === annexName(snapshot)
 }
 
+/** Writes a file again. After a kill or a failed sync it may be in the page cache only, and a sync alone may skip it. */
+async function makeDurable(disk: Disk, directory: string, path: string): Promise<void> {
+  const file = await disk.open(path, 'write')
+  try {
+    await file.writeDurably(0, await file.read(0, await file.size()))
+  } finally {
+    await file.close()
+  }
+  await disk.syncDirectory(directory)
+}
+
 async function move(disk: Disk, directory: string, to: ArchivedLineage, names: readonly string[]): Promise<void> {
-  if (names.length === 0) return
   const into = `${directory}/${to.directory}`
   await disk.makeDirectory(into)
   for (const name of names) await disk.rename(`${directory}/${name}`, `${into}/${name}`)
@@ -83,11 +91,7 @@ async function remove(disk: Disk, directory: string): Promise<void> {
 }
 
 /**
- * Returns a read-only view of an ended lineage's log, which is archived below `root`. The log's files are not read
- * until entries are first requested.
- *
- * `handedOver` becomes a method of the view. It is called to record that none of the log's commands still need to be
- * resubmitted to the current lineage.
+ * Returns a read-only view of a log that is archived below `root`. Its files are read when entries are first requested.
  */
 export function endedLog(disk: Disk, root: string, ended: ArchivedLineage, handedOver: () => Promise<void>): EndedLog {
   const directory = `${root}/${ended.directory}`
@@ -115,19 +119,12 @@ export function endedLog(disk: Disk, root: string, ended: ArchivedLineage, hande
   }
 }
 
-/**
- * Number of bytes to read from the start of a segment file. This covers the segment's header and the header of its
- * first frame.
- */
+/** The bytes at the start of a segment file that cover its header and the header of its first frame. */
 const HEAD_BYTES = 512
 
 /**
- * Reads the start record of a log segment, which holds the state of the store at the beginning of that segment.
- *
- * The record is returned only if the segment could be the first of a new lineage. That requires the segment's first
- * frame to contain the start record and nothing else. For any other segment, the result is undefined.
- *
- * Throws if the segment has a newer format than this version can read.
+ * Returns a segment's start record if its first frame holds nothing else, as in the first segment of a lineage. Throws
+ * if the segment has a newer format than this release can read.
  */
 async function readStart(disk: Disk, directory: string, number: number): Promise<SegmentStart | undefined> {
   const path = segmentPath(directory, number)

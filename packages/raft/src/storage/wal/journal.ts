@@ -158,18 +158,14 @@ export class Journal {
    */
   async succeed(start: SegmentStart): Promise<void> {
     try {
-      const { file, segment } = await this.#roll()
+      const { file } = await this.#roll()
       const { block } = encodeWalFrame(
         this.#sequence + 1,
         [{ controls: [{ type: 'start', start }], entries: [] }],
         { end: 0, salt: 0 },
         () => {},
       )
-      await file.writeDurably(0, block).catch(async (error: unknown) => {
-        // The record may be in the page cache only. The next `open` would trust it, and archive the current log.
-        await this.#options.disk.remove(segment.path).catch(() => {})
-        throw error
-      })
+      await file.writeDurably(0, block)
       await this.#options.disk.syncDirectory(this.#options.directory)
       await file.close()
     } catch (cause) {
