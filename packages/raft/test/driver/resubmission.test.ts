@@ -3,22 +3,44 @@ import { Resubmission } from '../../src/driver/lineage/resubmission.ts'
 import { ClientSessions } from '../../src/logic/client-sessions.ts'
 import { stubContext } from './context.ts'
 
-test('a batch that moves on to a third lineage does not hide the earlier commands of its client there', () => {
+/** Returns a resubmission whose lineage has ended while the client's batch 30 was still queued. */
+function interrupted() {
   const proposed = []
   const env = { clock: { monotonic: () => 0 }, host: { levelOfEncoded: () => 0 }, settings: { forwardTimeout: 1 } }
   const state = { term: 1, applied: 1, log: { termAt: () => 1, lastIndex: 1 } }
-  const incarnation = { runner: { propose: (proposals) => proposed.push(...proposals) } }
-  const resubmission = new Resubmission(stubContext(env, { state, incarnation, gate: { level: 0 } }))
-  const caller = { session: 'client', number: 30, lowWater: 30 }
-  resubmission.enqueue(
-    () => false,
-    [{ kind: 'commands', session: 'term', number: 41, lowWater: 0, payloads: [], caller }],
-    () => {},
-  )
+  const incarnation = { runner: { propose: (proposals) => proposed.push(...proposals.flatMap(({ data }) => data.caller ?? [])) } }
+  const migration = { hasFormerLineages: false }
+  const resubmission = new Resubmission(stubContext(env, { state, incarnation, migration, gate: { level: 0 } }))
+  const enqueue = (number) => {
+    const caller = { session: 'client', number, lowWater: number }
+    resubmission.enqueue(
+      () => false,
+      [{ kind: 'commands', session: 'term', number: number + 11, lowWater: 0, payloads: [], caller }],
+      () => {},
+    )
+  }
+  enqueue(30)
   resubmission.leave()
+  return { resubmission, migration, enqueue, proposed }
+}
+
+test('a batch that moves on to a third lineage does not hide the earlier commands of its client there', () => {
+  const { resubmission, proposed } = interrupted()
   resubmission.leaderChanged(true)
 
   const third = new ClientSessions()
-  third.count(proposed.at(-1).data.caller, 2)
-  expect([third.hasHad({ ...caller, number: 4 }), third.hasHad(caller)]).toEqual([false, true])
+  third.count(proposed[0], 2)
+  expect([third.hasHad({ ...proposed[0], number: 4 }), third.hasHad(proposed[0])]).toEqual([false, true])
+})
+
+test('that batch follows the commands which had reached the second lineage', () => {
+  const { resubmission, migration, enqueue, proposed } = interrupted()
+  migration.hasFormerLineages = true
+  resubmission.leaderChanged(true)
+  migration.hasFormerLineages = false
+  enqueue(29)
+  enqueue(31)
+  resubmission.tick()
+
+  expect(proposed.map(({ number }) => number)).toEqual([29, 30, 31])
 })

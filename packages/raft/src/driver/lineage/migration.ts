@@ -22,7 +22,7 @@ import type { SnapshotManager } from '../snapshot/manager.ts'
 import { encodeStoredState, unreadable } from '../store.ts'
 import type { Contributor } from './contributor.ts'
 import { lineageEvent } from './events.ts'
-import type { Resubmission } from './resubmission.ts'
+import { type Resubmission, wholeSessionsOf } from './resubmission.ts'
 
 /** Number of entries decoded per event-loop iteration. */
 const DECODE_BATCH = 4_096
@@ -104,6 +104,11 @@ export class LineageMigration {
   get isHandingOver(): boolean {
     const { resubmission, contributor } = this.#context
     return this.#hasStoredLineages || this.#formerLineages.length > 0 || resubmission.isBusy || contributor.pending.length > 0
+  }
+
+  /** Whether commands of a former lineage have yet to be queued. They may precede those that are queued already. */
+  get hasFormerLineages(): boolean {
+    return this.#formerLineages.length > 0
   }
 
   /** Checks whether a restart has interrupted a resubmission. Must be awaited each time the store has been opened. */
@@ -251,14 +256,8 @@ export class LineageMigration {
         const founded = left.flatMap(({ data }) => (data.kind === 'founding' ? [{ ...data, id: data.lineage }] : []))
         const own = founded.length > 0 ? founded : [{ id: name as Lineage['id'] }]
         const { proposals, isComplete } = this.#uncovered(unmergedCommandsOf(own, by, left))
-        // Make this member wait for older commands that only other members can resubmit, so that each client session's
-        // commands stay in order. `earlier` tells `enqueue` which commands to wait for.
-        //
-        // There are such commands only if this member has pruned the start of the ended lineage's log (`isComplete` is
-        // false). After a restart, it no longer knows their sequence numbers. So `earlier` lists every possible number
-        // for each session, and `enqueue` narrows that down to the numbers before the commands in `proposals`.
-        const sessions = new Set(isComplete ? [] : proposals.map((batch) => (batch.caller ?? batch).session))
-        const earlier = [...sessions].map((session) => ({ session, from: 1, to: Number.MAX_SAFE_INTEGER, usedAt: 0 }))
+        // After a restart, the numbers of the pruned commands are unknown, so wait for any that precede the proposals.
+        const earlier = isComplete ? [] : wholeSessionsOf(proposals)
         resubmission.enqueue(containmentTestOf(by), proposals, () => this.#done(handedOver()), earlier)
       }
     }

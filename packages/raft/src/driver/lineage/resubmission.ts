@@ -12,16 +12,13 @@ import type { DriverContext } from '../context.ts'
  */
 const CHUNK_BYTES = 1024 * 1024
 /**
- * How long a member waits for its peers to resubmit older commands, in multiples of `forwardTimeout`.
- *
- * After a merge, the commands of the ended lineage are resubmitted in their original order. A member may have pruned
- * the oldest of them from its log. It then waits for peers to resubmit those, before it resubmits the later commands
- * that it still has. The timeout restarts whenever one of the older commands arrives.
+ * How long a member waits for its peers to resubmit one more of the older commands, in multiples of `forwardTimeout`.
  */
 const EARLIER_TRIES = 5
 
 interface ResubmissionContext extends DriverContext {
   readonly applier: Applier
+  readonly migration: { readonly hasFormerLineages: boolean }
 }
 
 /**
@@ -91,13 +88,9 @@ export class Resubmission {
     covered: readonly StampRange[] = [],
   ): void {
     const queued = [...this.#awaited.values(), ...this.#batches].filter((data) => !isNative(data))
-    // Keep commands in their original order. The new `proposals` normally go behind the batches that are already
-    // queued. They go in front if they contain older commands that those batches are waiting for (`#earlier`).
-    //
-    // That happens when the member resubmits the commands of two ended lineages:
-    // 1. It queues the commands of the newer lineage.
-    // 2. Only then does it read the older lineage's log from the store, and queue those commands.
-    const isOlder = this.#earlier !== undefined && fills(this.#earlier.ranges, proposals)
+    // The proposals may be older than the queue: they come from an earlier lineage in the store, or from a lineage that
+    // ended when the first part of the queue had been resubmitted to it.
+    const isOlder = fills([...(this.#earlier?.ranges ?? []), ...before(wholeSessionsOf(queued), queued)], proposals)
     this.#batches = isOlder ? proposals.concat(queued) : queued.concat(proposals)
     this.#awaited.clear()
     this.#triedAt = undefined
@@ -156,7 +149,7 @@ export class Resubmission {
 
   /** Proposes the next batches, or repeats those that were not applied within `forwardTimeout`. */
   tick(): void {
-    if (!this.#hasLeader || !this.isBusy) return
+    if (!this.#hasLeader || !this.isBusy || this.#context.migration.hasFormerLineages) return
     const { env, state } = this.#context
     if (state === undefined || !applyPositionOf(state).isCurrent) return
     const now = env.clock.monotonic()
@@ -173,12 +166,7 @@ export class Resubmission {
     if (earlier === undefined) return false
     const { settings, logger } = this.#context.env
     const missing = this.#context.applier.merger.coverage.countMissing(earlier.ranges)
-    // Exclude time without a leader from the wait for other members to resubmit older commands. That wait is limited,
-    // and no member can resubmit anything without a leader.
-    //
-    // This method is not called while there is no leader. Such a period therefore shows up as a long gap since the
-    // previous call (`lookedAt`). At most one `forwardTimeout` of a gap counts as waiting. To exclude the rest, move
-    // the start of the wait (`since`) forward by that amount.
+    // Nobody can resubmit without a leader, so that time does not count. It shows as a long gap since `lookedAt`.
     earlier.since += Math.max(0, now - earlier.lookedAt - settings.forwardTimeout)
     earlier.lookedAt = now
     if (missing < earlier.missing) Object.assign(earlier, { missing, since: now })
@@ -244,6 +232,12 @@ export class Resubmission {
 
 function keyOf(session: string, number: number): string {
   return `${session} ${number}`
+}
+
+/** Returns every possible command number of the callers' sessions. */
+export function wholeSessionsOf(batches: readonly CommandsData[]): StampRange[] {
+  const sessions = new Set(batches.map((batch) => (batch.caller ?? batch).session))
+  return [...sessions].map((session) => ({ session, from: 1, to: Number.MAX_SAFE_INTEGER, usedAt: 0 }))
 }
 
 /** Whether `batches` contain any of the commands in `ranges`. */
