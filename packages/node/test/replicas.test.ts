@@ -135,6 +135,19 @@ describe.each([{}, { replicas: 3 }])('voters on disk with %o', (options) => {
     }),
   )
 
+  it('survive the death of their leader while a seat changes hands', () =>
+    play(options, async ({ world, start, kill, close, three }) => {
+      const [leader, staying, leaving] = (await three(true)).sort((a, b) => b.orders.group.isLeader - a.orders.group.isLeader)
+      await start({ volume: 'surge' })
+      await world.run('15s')
+      const closed = close(leaving)
+      const voters = () => staying.node.groups.describe()[0].voters.total
+      while (voters() === 3) await world.run(1)
+      kill(leader)
+      await closed
+      expect(await write(staying, '15s')).toBe(true)
+    }))
+
   it.each(['disk', 'memory'])('are replaced at full pace by new replicas: %s', (storage) =>
     play(options, async ({ start, close, three }) => {
       for (const old of await three(true)) {

@@ -1,6 +1,6 @@
 import { appendOwn } from '../append.ts'
 import { advanceCommit } from '../commit.ts'
-import { type Configuration, isVoter, type Voter, voterOf, withoutVoter, withVoter } from '../configuration.ts'
+import { type Configuration, countDurable, isVoter, type Voter, voterOf, withoutVoter, withVoter } from '../configuration.ts'
 import { byReadiness, transferLeadership } from '../leader-transfer.ts'
 import { electionDelayFactor } from '../options.ts'
 import type { Peer } from '../peer.ts'
@@ -11,7 +11,7 @@ import { isGoneForGood } from './reachability.ts'
 import { keepsSeat } from './seats.ts'
 import { isShuttingDown, leaderSuccessors, stayingPeers } from './successors.ts'
 import { fillVacancy } from './vacancy.ts'
-import { byVotingPriority, selectVoters, type VoterCandidate, voterTarget } from './voter-selection.ts'
+import { byVotingPriority, ENOUGH_DISKS, selectVoters, type VoterCandidate, voterTarget } from './voter-selection.ts'
 
 /** Maximum number of voters that a configuration entry can list. */
 const MAX_NAMED = 255
@@ -70,12 +70,8 @@ export function areAllVoters(s: State): boolean {
 }
 
 /**
- * Whether the leader must postpone promoting a learner to voter until that learner responds. `responder` is the peer
- * that has just responded, if any.
- *
- * This matters only when the leader is the only voter. The promotion makes two voters, and a majority of two needs
- * both. Promoting a dead learner would therefore stop the group. So the leader promotes a learner only right after a
- * response has shown that it is alive.
+ * Whether a sole voter must postpone a promotion until the learner is the `responder`. A majority of two needs both, so
+ * promoting a dead learner would stop the group.
  */
 function awaitsResponse(s: State, next: Configuration, responder: Peer | undefined): boolean {
   if (s.log.configuration.voters.length > 1 || s.isQuiescent || isInTransition(s)) return false
@@ -85,9 +81,9 @@ function awaitsResponse(s: State, next: Configuration, responder: Peer | undefin
 /**
  * Returns the next configuration, or undefined if no change is due. It differs from the current one by one voter, so
  * replacing a voter takes two changes. Their order depends on the old voter:
- * - If it is leaving or unresponsive, it is removed first.
- * - If it is healthy but no longer selected, the new voter is added first. The group may then briefly exceed
- *   `maxVoters`.
+ * - If it is healthy and no longer selected, or leaves three voters on disk, the new voter is added first. Four voters
+ *   survive a fault, and two do not. The group may then briefly exceed `maxVoters`.
+ * - Any other voter that is leaving or unresponsive is removed first.
  */
 export function nextConfiguration(s: State): Configuration | undefined {
   const { configuration } = s.log
@@ -101,6 +97,10 @@ export function nextConfiguration(s: State): Configuration | undefined {
   const isReplaceable = (voter: Voter): boolean => leavers.length > 0 || learners.some((peer) => isDurable(peer) || !voter.durable)
   const suspect = removable.find((voter) => isSuspect(s, voter) && isReplaceable(voter) && canCommitWithout(s, voter))
   if (suspect !== undefined) return withoutVoter(configuration, suspect.peerId)
+  const heir = learners.find(isDurable)
+  const isSeatPassed = countDurable(configuration) === ENOUGH_DISKS && leavers.some(({ durable }) => durable)
+  if (heir !== undefined && isSeatPassed && !voters.some((voter) => isSuspect(s, voter)))
+    return withVoter(configuration, { ...heir.id, durable: true })
   const eligible = eligibleMembers(s, learners)
   const electorate = selectVoters(eligible, s.options.maxVoters)
   const missing = s.closing === undefined ? electorate.find((member) => !member.isVoter) : missingSuccessor(s, learners)
