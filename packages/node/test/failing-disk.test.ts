@@ -138,3 +138,34 @@ it('a request for a lock outlasts a disk error', async () => {
   await world.run(locks.acquire('report', { timeout: '1m' }))
   expect(sample(node, 'groups_store_failures')).toBe('1')
 })
+
+it('a request for a lock reports no lost lease while the disk is full', async () => {
+  await using world = simWorld({ seed: 'waiting' })
+  const { node, fault, options } = await start(world)
+  const locks = node.collections.writer(defineLocks('locks'), options())
+  await world.run(node.ready())
+  fault.of = () => 'ENOSPC'
+  const granted = locks.acquire('report')
+  await world.run('5s')
+  fault.of = () => undefined
+  await world.run(granted)
+  expect(sample(node, 'collections_leases_lost')).toBeUndefined()
+})
+
+it.each(['job', 'lock'])('a %s that is newer than the snapshot ends with its lease when the store is reopened', async (kind) => {
+  await using world = simWorld({ seed: 'rewound' })
+  const { node, options } = await start(world)
+  const definition = kind === 'job' ? defineWorkQueue('mail') : defineLocks('locks')
+  const handle = node.collections.writer(definition, { ...options(), retention: { entries: 16 } })
+  const signals: AbortSignal[] = []
+  if (kind === 'job') handle.work(({ signal }) => new Promise(() => signals.push(signal)), { concurrency: 40 })
+  const take = (name: string) => (kind === 'job' ? handle.add(name) : handle.acquire(name).then(({ signal }) => signals.push(signal)))
+  for (let i = 0; i < 40; i++) {
+    if (i === 39) await world.run('2s') // for the snapshot
+    await world.run(take(String(i)))
+  }
+  await world.run('100ms')
+  world.disk('disk').plan({ call: 1, error: 'EIO' })
+  await world.run('4s')
+  expect(signals[39]?.reason).toMatchObject({ code: 'ERR_LEASE_LOST', message: expect.stringContaining('disk error') })
+})

@@ -73,7 +73,7 @@ export class DisplacedLog {
     // configured to hide names.
     const keys = shown.flatMap(({ key }) => key ?? [])
     this.#logger.warn(
-      'collection %s: a merge displaced %d of its values: members that could not reach each other made conflicting writes, and these values lost. The `reset` event of changes() lists them; set `quorum` to prevent conflicting writes%s',
+      'collection %s: a merge displaced %d of its values: members that could not reach each other made conflicting writes, and these values lost. The `reset` event of changes() lists them; set `replicas` to prevent conflicting writes%s',
       this.#name,
       displaced.length,
       keys.length === 0 ? '' : `\nkeys: ${displaced.length > keys.length ? '…, ' : ''}${keys.join(', ')}`,

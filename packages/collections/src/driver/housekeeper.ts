@@ -25,7 +25,7 @@ const ANSWER_MS = 250
 /** How long the first leader after a downtime waits for a second clock, ms. */
 const SECOND_CLOCK_MS = 5_000
 const UNCOUNTED =
-  'collection %s: about %d s without a leader are not counted towards ttl, delay and age, because the other members are absent or their wall clocks disagree; check the clocks, and set quorum so that members start together'
+  'collection %s: about %d s without a leader are not counted towards ttl, delay and age, because the other members are absent or their wall clocks disagree; check the clocks, and set replicas so that members start together'
 
 interface Tick {
   readonly id: number

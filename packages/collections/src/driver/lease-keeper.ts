@@ -95,7 +95,10 @@ class KeptLease implements Lease {
     const { signal } = this.#ending
     replica.signal.addEventListener('abort', () => void this.end(replica.ended as Error), { signal })
     replica.listen(() => this.#checkListed(), signal)
-    replica.onReplaced((cause) => cause === 'superseded' && this.#lose('its Raft log (lineage) has ended in a merge'), signal)
+    replica.onReplaced((cause) => {
+      if (cause === 'superseded') this.#lose('its Raft log (lineage) has ended in a merge')
+      else if (cause === 'rewound' && this.#since !== undefined) this.#lose('its replica is being rebuilt after a disk error or a rejoin')
+    }, signal)
     this.#beatIn(timeout * RENEW_AT)
     this.#open()
   }
@@ -142,7 +145,12 @@ class KeptLease implements Lease {
         if (this.#ending.signal.aborted) return
         if (!isTransient(error)) return void this.end(error as Error)
         this.#cancelBeat()
-        this.#cancelBeat = this.#replica.clock.after(REOPEN_MS, () => this.#lose(`it could not be opened (${error.message})`))
+        const why = `it could not be opened (${error.message})`
+        this.#cancelBeat = this.#replica.clock.after(REOPEN_MS, () => {
+          // A failed store refuses every attempt, and the group reports that itself.
+          if (error.code === 'ERR_STORAGE') void this.end(this.#lostError(why))
+          else this.#lose(why)
+        })
       },
     )
   }

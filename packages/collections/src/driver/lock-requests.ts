@@ -5,7 +5,7 @@ import type { LocksState } from '../machines/locks-state.ts'
 import { type AcquireResult, MAX_LOCK_REQUESTS } from '../machines/locks.ts'
 import type { HeldLock, LockHolder } from '../types/locks.ts'
 import { type Lease, type LeaseKeeper, wallTime } from './lease-keeper.ts'
-import { addListener, type CollectionReplica } from './replica.ts'
+import { addListener, type CollectionReplica, endsLeases } from './replica.ts'
 
 export interface Asked {
   readonly name: string
@@ -50,7 +50,7 @@ export class LockRequests {
     this.#leases = leases
     const onGrant = (request: LockRequest): void => void (request.lease === this.#lease?.id && this.#granted.push(request))
     replica.listen(() => this.#passOnGrants(), closed)
-    replica.onReplaced((cause) => cause !== 'superseded' && this.#checkAll(), closed)
+    replica.onReplaced((cause) => !endsLeases(cause) && this.#checkAll(), closed)
     addListener(replica.machine.state.onGrant, onGrant, closed)
   }
 

@@ -47,8 +47,14 @@ export interface ReplicaInit<State> {
  * - `snapshot`: it has installed a snapshot of its lineage.
  * - `merge`: the state of another lineage was merged into it.
  * - `superseded`: its lineage has ended, and it now holds the state of the lineage that continues.
+ * - `rewound`: it has gone back to an earlier state of its lineage, as after a disk error, and applies entries again.
  */
-export type ReplacementCause = 'snapshot' | 'merge' | 'superseded'
+export type ReplacementCause = 'snapshot' | 'merge' | 'superseded' | 'rewound'
+
+/** Whether a replacement ends this node's leases, because the new state may lack what they hold. */
+export function endsLeases(cause: ReplacementCause): boolean {
+  return cause === 'superseded' || cause === 'rewound'
+}
 
 /**
  * This node's copy of a collection, shared by all its handles. It owns the state machine and the group member,
@@ -69,6 +75,8 @@ export class CollectionReplica<State> {
   #replacement: ReplacementCause | undefined
   /** The lineage to which the current state belongs. */
   #lineage: LineageId | undefined
+  /** The log index of the current state. */
+  #index = 0
   readonly #lineages = new LineageGraph()
   /**
    * Broadcasts the changes to the readers of `changes()`. Each change is published as a function, so that each reader
@@ -324,11 +332,14 @@ export class CollectionReplica<State> {
     this.#init.metrics.size(this.machine.size)
     this.#publishReset()
     const [before, cause] = [this.#lineage, this.#replacement]
+    const { index } = this.group.position.value
+    const isRewound = index < this.#index
     this.#lineage = this.group.lineage
+    this.#index = index
     if (cause === undefined) return
     this.#replacement = undefined
     const isSuperseded = cause === 'snapshot' && before !== undefined && before !== this.#lineage
-    for (const listener of [...this.#replacements]) listener(isSuperseded ? 'superseded' : cause)
+    for (const listener of [...this.#replacements]) listener(isSuperseded ? 'superseded' : isRewound ? 'rewound' : cause)
   }
 
   #publishReset(): void {

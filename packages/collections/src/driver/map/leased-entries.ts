@@ -5,7 +5,7 @@ import type { KeyWrite } from '../../machines/map/arguments.ts'
 import type { MapEntries } from '../../machines/map/entries.ts'
 import type { Committed, Version } from '../../types/index.ts'
 import type { Lease, LeaseKeeper } from '../lease-keeper.ts'
-import { addListener, type CollectionReplica } from '../replica.ts'
+import { addListener, type CollectionReplica, endsLeases } from '../replica.ts'
 
 /** Limits of one `reinsert` command. A single larger entry is sent alone. */
 const [BATCH_ENTRIES, BATCH_BYTES] = [1_024, 1024 * 1024]
@@ -52,7 +52,7 @@ export class LeasedEntries<K, V> implements HistoryListener<V> {
     this.#keeper = keeper
     this.#closed = closed
     addListener(this.#entries.history.listeners, this, closed)
-    replica.onReplaced((cause) => cause !== 'superseded' && this.#reread(), closed)
+    replica.onReplaced((cause) => !endsLeases(cause) && this.#reread(), closed)
   }
 
   needs(id: string): boolean {
