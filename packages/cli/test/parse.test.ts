@@ -217,6 +217,28 @@ describe('networkOptionsOf', () => {
     expect(options.secretKey && peerIdOf(options.secretKey)).toBe(peerIdOf(secretKey('seed')))
   })
 
+  it('passes --replicas and --existing through', () => {
+    const { options } = parseProgram(market, ['buyer', '--replicas', '3', '--existing'], {})
+    expect(networkOptionsOf(options)).toMatchObject({ replicas: 3, existing: true })
+  })
+
+  it("lets a program's variables override those of the library", () => {
+    const env = { MOSAIK_REPLICAS: '3', MOSAIK_EXISTING: 'true', MOSAIK_X_REPLICAS: '5', MOSAIK_X_EXISTING: 'false' }
+    const { options } = parseProgram({ name: 'x', description: 'X.' }, [], env)
+    expect(networkOptionsOf(options)).toMatchObject({ replicas: 5, existing: false })
+  })
+
+  it.each(['0', 'three'])('refuses --replicas %s', (count) => {
+    expect(printed((configure) => parseProgram(market, ['buyer', '--replicas', count], {}, configure))).toContain('1 or more')
+  })
+
+  it("leaves a program's own --replicas and --existing to that program", () => {
+    const flags = [new Option('--replicas <names>', 'its own'), new Option('--existing', 'its own')]
+    const { options } = parseProgram({ name: 'x', description: 'X.', flags }, ['--replicas', 'a,b', '--existing'], {})
+    expect(options).toMatchObject({ replicas: 'a,b', existing: true })
+    expect(Object.keys(networkOptionsOf(options))).toEqual(['zeroConfig', 'discovery'])
+  })
+
   it('passes --relays through', () => {
     const relays = ['/dns4/a/tcp/1/p2p/x', '/dns4/b/tcp/1/p2p/y']
     const options = networkOptionsOf(parseProgram(market, ['buyer'], { MOSAIK_RELAYS: relays.join() }).options)

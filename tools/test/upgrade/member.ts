@@ -12,7 +12,7 @@ export interface MemberArguments {
   readonly library: string
   /** Name of this process, unique in the test. */
   readonly name: string
-  readonly options: { readonly listen: string[]; readonly bootstrap: string[]; readonly dataDir: string }
+  readonly options: { readonly listen: string[]; readonly bootstrap: string[]; readonly dataDir: string; readonly replicas?: number }
   /** The file that exists while a process holds the lock. */
   readonly lockFile: string
   /** Whether the process only reports the stored data. */
@@ -60,7 +60,7 @@ async function drain(): Promise<void> {
 const network = await mosaik.createNetwork('upgrade', { ...options, closeOnSignal: { drain, timeout: '1m' } })
 report({ type: 'listening', addresses: network.local.addresses })
 const { collections, functions, streams } = network
-// These options prevent forks as `quorum` does, but without its wait of 20 s for the first lock.
+// These options prevent forks on the previous release as `quorum` does, but without its wait of 20 s for the first lock.
 const unforked = { consensus: { minMembers: 3, recoveryTimeout: 'never' } } as const
 const map = collections.writer(mosaik.defineMap<string, number>('map', undefined, unforked))
 const queue = collections.writer(mosaik.defineWorkQueue<string>('queue', undefined, unforked))

@@ -43,7 +43,12 @@ class Service implements AsyncDisposable {
     const argument: MemberArguments = {
       library: pathToFileURL(this.#libraries[release]).href,
       name,
-      options: { listen: [place === 1 ? LOOPBACK.quic : LOOPBACK.tls], bootstrap, dataDir: join(this.#directory, String(place)) },
+      options: {
+        listen: [place === 1 ? LOOPBACK.quic : LOOPBACK.tls],
+        bootstrap,
+        dataDir: join(this.#directory, String(place)),
+        ...(release === 'current' && { replicas: PLACES.length }),
+      },
       lockFile: join(this.#directory, 'lock'),
       onlyReads,
     }
@@ -115,7 +120,7 @@ function lost({ all }: Service, feature: Feature, found = ids(all, 'received', f
   return [...new Set(ids(all, 'acknowledged', feature)).difference(new Set(found))].map((id) => `${feature} ${id}`)
 }
 
-it('a service is upgraded from the previous release and rolled back under load, over TLS and QUIC', async () => {
+it('a service is upgraded from the previous release, gains `replicas` and is rolled back under load, over TLS and QUIC', async () => {
   await using service = new Service()
   const { all, running } = service
   for (const place of PLACES) await service.start(place, 'previous')
@@ -158,5 +163,6 @@ it('a service is upgraded from the previous release and rolled back under load, 
       expect(numbers, `items from ${producer.name} on ${consumer.name}`).toEqual(numbers.map((_, i) => (numbers[0] as number) + i))
     }
   }
+  expect(all[PLACES.length]?.stderr).toContain('has quorum 1 and this node has 2')
   for (const { name, stderr } of all) expect(stderr, name).not.toContain(':error')
 })
