@@ -1,3 +1,4 @@
+import { deadline } from '@mosaik/core'
 import { describe, expect, it } from 'vitest'
 import { withEnvironment } from '../src/environment.ts'
 import { defineMap, fileLog, networkOn, secretKey } from '../src/index.ts'
@@ -49,13 +50,21 @@ const write = ({ orders }, timeout = '5s') =>
     ({ message }) => message,
   )
 
+const ready = ({ node, endpoint }, within) =>
+  deadline(
+    endpoint.clock,
+    within,
+    (signal) => node.ready({ signal }),
+    () => new Error('not ready'),
+  )
+
 describe('three replicas', () => {
   it('start only together, and say how many are present', () =>
     play({ replicas: 3 }, async ({ start }) => {
       const [a] = [await start(), await start()]
       expect(await write(a, '20s')).toContain('2 of the 3 members')
       await start()
-      await a.node.ready({ timeout: '5s' })
+      await ready(a, 5_000)
     }))
 
   it('do not fork in a partition of two against two during a surge', () =>
@@ -102,18 +111,43 @@ describe('three replicas', () => {
           await world.run('5s')
           expect(all.flatMap(({ node }, j) => (j === i ? [] : node.whyNotReady()))).toEqual([])
           all[i] = await start({ opens })
-          await all[i].node.ready({ timeout: '10s' })
+          await ready(all[i], 10_000)
           if (i === 0 && opens.length === 2) await expect(all[0].coupons.insert('a', 1)).rejects.toThrow('do not have it open')
         }
         await all[0].coupons?.insert('a', 1)
       }
     }))
 
+  it('let a release raise the version of a collection, but not change its settings', () =>
+    play({ replicas: 3 }, async ({ start, close }) => {
+      const old = []
+      for (const _ of 'abc') old.push(await start({ opens: [Orders, Coupons] }))
+      await ready(old[0], 10_000)
+      const raised = await start({ opens: [Orders, defineMap('coupons', undefined, { version: 2 })] })
+      await ready(raised, 10_000)
+      await close(raised)
+      const changed = await start({ opens: [Orders, defineMap('coupons', undefined, { consensus: 'fast' })] })
+      await expect(ready(changed, 30_000)).rejects.toThrow('not ready')
+    }))
+
+  it('forget a recover() that has failed', () =>
+    play({ replicas: 3 }, async ({ world, start, three, cut }) => {
+      const [a] = await three(true)
+      const heal = cut(a)
+      await world.run('20s')
+      await expect(a.orders.group.recover()).rejects.toThrow('no leader')
+      await world.run('5s')
+      const d = await start({ volume: 'd' })
+      heal()
+      cut(a, d)
+      expect(await write(a, '1m')).toContain('leader')
+    }))
+
   it('are not ready when they are cut off, although one collection is excused', () =>
     play({ replicas: 3 }, async ({ world, start, three, cut }) => {
       await three()
       const d = await start({ opens: [Orders, Coupons] })
-      await d.node.ready({ timeout: '10s' })
+      await ready(d, 10_000)
       cut(d)
       await world.run('10s')
       expect(d.node.whyNotReady()).toHaveLength(2)
@@ -149,13 +183,15 @@ describe.each([{}, { replicas: 3 }])('voters on disk with %o', (options) => {
     }))
 
   it.each(['disk', 'memory'])('are replaced at full pace by new replicas: %s', (storage) =>
-    play(options, async ({ start, close, three }) => {
+    play(options, async ({ world, start, close, three, warnings }) => {
       for (const old of await three(true)) {
         await close(old)
         const next = await start(storage === 'disk' ? { volume: `new ${old.volume}` } : {})
-        await next.node.ready({ timeout: '10s' })
+        await ready(next, 10_000)
         expect(await write(next)).toBe(true)
       }
+      await world.run('2s')
+      expect(warnings.some((text) => text.includes('only in memory'))).toBe(storage === 'memory')
     }),
   )
 })

@@ -1,6 +1,6 @@
 import { commitTo } from '../commit.ts'
 import { isUpToDate } from '../election.ts'
-import { isOfOtherLineage, recoveryQuorum } from '../membership/reachability.ts'
+import { isOfOtherLineage, reachesEnoughMembers, recoveryQuorum } from '../membership/reachability.ts'
 import type { BootstrapResponse, BootstrapRequest } from '../messages.ts'
 import { electionDelayFactor } from '../options.ts'
 import type { Peer } from '../peer.ts'
@@ -33,6 +33,8 @@ export function tickRecovery(s: State): void {
   const { recovery } = s
   if (!needsRecovery(s)) return resetRecovery(s)
   recovery.since ??= s.now
+  // An override that cannot succeed lapses. It would otherwise fork the group when one more member arrives, hours later.
+  recovery.isForced &&= reachesEnoughMembers(s)
   const { electionTimeout } = s.options.timing
   if (recovery.granted !== undefined && s.now - recovery.granted.at >= GRANT_TIMEOUT * electionTimeout) recovery.granted = undefined
   if (recovery.granted !== undefined || s.closing !== undefined || s.installing !== undefined) return
