@@ -80,7 +80,7 @@ export const COLLECTIONS_FAULTS: readonly Fault[] = [
     find: 'let i = 0; i < texts.length; i++',
     replacement: 'let i = texts.length - 1; i >= 0; i--',
     invariant: 'as-a-plain-one',
-    seed: 9,
+    seed: 24,
   },
   {
     name: 'remove-many-counts-arguments',
@@ -136,7 +136,7 @@ export const COLLECTIONS_FAULTS: readonly Fault[] = [
     find: 'const now = tree.clone()',
     replacement: 'const now = tree.clone()\n  if (now.size > 0) now.delete([...now.keys()].at(-1))',
     invariant: 'same-version-same-state',
-    seed: 8,
+    seed: 6,
   },
   {
     name: 'vec-snapshot-drops-item',
@@ -144,7 +144,7 @@ export const COLLECTIONS_FAULTS: readonly Fault[] = [
     find: 'sourceOf(state.sequence, element)',
     replacement: 'sourceOf(state.length > 0 ? state.sequence.remove(state.length - 1) : state.sequence, element)',
     invariant: 'same-version-same-state',
-    seed: 2,
+    seed: 11,
   },
   {
     name: 'snapshot-keeps-old-entries',
@@ -152,7 +152,7 @@ export const COLLECTIONS_FAULTS: readonly Fault[] = [
     find: 'state.tree = tree\n',
     replacement: 'for (const [text, each] of tree.entries()) state.tree.set(text, each, tree.stampOf(text))\n',
     invariant: 'same-version-same-state',
-    seed: 9,
+    seed: 54,
   },
   {
     name: 'snapshot-follows-later-writes',
@@ -160,7 +160,7 @@ export const COLLECTIONS_FAULTS: readonly Fault[] = [
     find: 'const now = tree.clone()',
     replacement: 'const now = tree',
     invariant: 'nobody-fails',
-    seed: 2,
+    seed: 8,
   },
   {
     name: 'keys-in-utf-16-order',
@@ -176,7 +176,7 @@ export const COLLECTIONS_FAULTS: readonly Fault[] = [
     find: 'Math.min(position.value.index, ',
     replacement: 'Math.min(this.group.committed.value, ',
     invariant: 'same-version-same-state',
-    seed: 1,
+    seed: 2,
   },
   {
     name: 'reset-not-reported',

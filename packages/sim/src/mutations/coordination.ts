@@ -16,7 +16,7 @@ export const MAP_FAULTS: readonly Fault[] = [
     find: 'if (!progress.isConfirmed) {',
     replacement: 'if (!progress.isConfirmed && attempt.writes.size > 0) {',
     invariant: 'reads-are-current',
-    seed: 1,
+    seed: 2,
   },
   {
     name: 'merge-drops-increments',
@@ -40,7 +40,7 @@ export const MAP_FAULTS: readonly Fault[] = [
     find: 'else timers.set(text, ttl)',
     replacement: 'else timers.clear(text)',
     invariant: 'at-most-1s-late',
-    seed: 3,
+    seed: 4,
   },
   {
     name: 'timer-fires-early',
@@ -128,7 +128,7 @@ export const JOBS_FAULTS: readonly Fault[] = [
     find: 'if (worker.lease !== lease) continue',
     replacement: 'if (lease) continue',
     invariant: 'leases-end',
-    seed: 1,
+    seed: 2,
   },
   {
     name: 'handed-back-attempt-counts',
@@ -136,7 +136,7 @@ export const JOBS_FAULTS: readonly Fault[] = [
     find: 'this.#dismiss(id, handedBack)',
     replacement: 'this.#dismiss(id, (job) => afterFailure(job, WORKER_LOST, undefined, 0, this.wall))',
     invariant: 'attempts-count',
-    seed: 5,
+    seed: 8,
   },
   {
     name: 'closing-worker-keeps-a-job',
@@ -144,7 +144,7 @@ export const JOBS_FAULTS: readonly Fault[] = [
     find: "registration.giveBack(job, 'closing')",
     replacement: 'return',
     invariant: 'leases-end',
-    seed: 1,
+    seed: 2,
   },
   {
     name: 'blocking-job-moves-on',
@@ -152,7 +152,7 @@ export const JOBS_FAULTS: readonly Fault[] = [
     find: '!withheld.includes(job.lostBy)',
     replacement: 'true',
     invariant: 'one-job-one-replica',
-    seed: 1,
+    seed: 6,
   },
   {
     name: 'delay-is-halved',
@@ -168,7 +168,7 @@ export const JOBS_FAULTS: readonly Fault[] = [
     find: 'if (this.job(id) !== undefined) return false',
     replacement: "if (this.job(id)?.state === 'completed') this.remove(id)\n    if (this.job(id) !== undefined) return false",
     invariant: 'completed-once',
-    seed: 1,
+    seed: 2,
   },
 ]
 

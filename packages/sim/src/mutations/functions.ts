@@ -64,7 +64,7 @@ export const FUNCTIONS_FAULTS: readonly Fault[] = [
     find: "if (number !== 0) this.#frames.control({ type: 'cancel', call: number })",
     replacement: '',
     invariant: 'signals-abort',
-    seed: 1,
+    seed: 2,
   },
   {
     name: 'timer-outlives-close',

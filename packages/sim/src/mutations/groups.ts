@@ -9,7 +9,7 @@ export const GROUPS_FAULTS: readonly Fault[] = [
     replacement:
       '  for (const { id, progress } of s.peers.values())\n    if (progress && !voters.some(({ peerId }) => peerId === id.peerId)) matches.push(progress.match)\n  return matches\n',
     invariant: 'committed-by-a-majority',
-    seed: 2,
+    seed: 4,
   },
   {
     name: 'term-opens-without-no-op',
@@ -17,7 +17,7 @@ export const GROUPS_FAULTS: readonly Fault[] = [
     find: "appendOwn(s, { kind: 'no-op' })",
     replacement: '',
     invariant: 'own-term-commits',
-    seed: 33,
+    seed: 1,
   },
   {
     name: 'acknowledges-before-durable',
@@ -40,8 +40,8 @@ export const GROUPS_FAULTS: readonly Fault[] = [
     file: 'raft/src/logic/read-index.ts',
     find: 'if (confirmed < majorityOf(s.log.configuration)) return',
     replacement: '',
-    invariant: 'linearizable',
-    seed: 16,
+    invariant: 'strong-reads-are-current',
+    seed: 21,
   },
   {
     name: 'read-before-term-commits',
@@ -56,8 +56,8 @@ export const GROUPS_FAULTS: readonly Fault[] = [
     file: 'raft/src/logic/read-index.ts',
     find: 'read.index <= s.applied',
     replacement: 'true',
-    invariant: 'linearizable',
-    seed: 9,
+    invariant: 'strong-reads-are-current',
+    seed: 2,
   },
   {
     name: 'commit-quorum-of-connected-voters',
@@ -98,7 +98,7 @@ export const GROUPS_FAULTS: readonly Fault[] = [
     find: 'commit >= leading.start && ',
     replacement: '',
     invariant: 'one-voter-at-a-time',
-    seed: 18,
+    seed: 4,
   },
   {
     name: 'earlier-term-committed-by-count',
@@ -131,7 +131,7 @@ export const GROUPS_FAULTS: readonly Fault[] = [
     replacement:
       "if (kind === 'snapshot-mark') afterCommit(s, entry)\n    emitApply(s, from, index)\n    from = index + 1\n    if (kind !== 'snapshot-mark') afterCommit(s, entry)",
     invariant: 'nobody-fails',
-    seed: 4,
+    seed: 3,
   },
   {
     name: 'snapshot-without-sessions',
@@ -146,8 +146,8 @@ export const GROUPS_FAULTS: readonly Fault[] = [
     file: 'raft/src/logic/election.ts',
     find: 'sameMember(s.vote, peer.id) || (s.vote === undefined && s.leader === undefined)',
     replacement: 'true',
-    invariant: 'one-leader-a-term',
-    seed: 11,
+    invariant: 'logs-match',
+    seed: 5,
   },
   {
     name: 'vote-for-outdated-log',
@@ -163,7 +163,7 @@ export const GROUPS_FAULTS: readonly Fault[] = [
     find: "if (prevails(own, claim)) appendOwn(s, { kind: 'meet', other })\n    else sendMerge(s, other)",
     replacement: "if (prevails(own, claim)) appendOwn(s, { kind: 'meet', other })\n    else appendOwn(s, { kind: 'yield', to: other })",
     invariant: 'yields-to-a-bound-lineage',
-    seed: 7,
+    seed: 50,
   },
   {
     name: 'call-resolves-on-append',
@@ -187,7 +187,7 @@ export const GROUPS_FAULTS: readonly Fault[] = [
     find: ' || s.log.termAt(entry.index) === entry.term) continue\n    if (entry.index <= s.log.lastIndex) {\n      if (entry.index <= s.commit) {',
     replacement: ') continue\n    if (entry.index <= s.log.lastIndex) {\n      if (false) {',
     invariant: 'committed-stays',
-    seed: 33,
+    seed: 20,
   },
   {
     name: 'previous-entry-not-compared',
@@ -195,7 +195,7 @@ export const GROUPS_FAULTS: readonly Fault[] = [
     find: 'const known = s.log.termAt(previous.index)',
     replacement: 'const known = s.log.termAt(previous.index) === undefined ? undefined : previous.term',
     invariant: 'logs-match',
-    seed: 5,
+    seed: 43,
   },
   {
     name: 'incarnation-outlives-disk',
@@ -203,7 +203,7 @@ export const GROUPS_FAULTS: readonly Fault[] = [
     find: 'stored?.incarnation ?? this.newId()',
     replacement: "stored?.incarnation ?? '0'.repeat(16)",
     invariant: 'leaders-have-it-all',
-    seed: 33,
+    seed: 65,
   },
   {
     name: 'nothing-resubmitted',
@@ -211,7 +211,7 @@ export const GROUPS_FAULTS: readonly Fault[] = [
     find: '.concat(proposals)',
     replacement: '',
     invariant: 'no-silent-loss',
-    seed: 45,
+    seed: 114,
   },
   {
     name: 'hard-state-written-once',
@@ -251,7 +251,7 @@ export const GROUPS_FAULTS: readonly Fault[] = [
     find: '(this.#open ??= this.#begin())',
     replacement: 'this.#batches.values().next().value ?? this.#begin()',
     invariant: 'strong-reads-are-current',
-    seed: 2,
+    seed: 16,
   },
   {
     name: 'reads-share-a-deadline',
@@ -259,7 +259,7 @@ export const GROUPS_FAULTS: readonly Fault[] = [
     find: 'now < read.deadline',
     replacement: 'batch.reads.every(({ deadline }) => now < deadline)',
     invariant: 'calls-fail-alone',
-    seed: 2,
+    seed: 21,
   },
   {
     name: 'feeds-share-an-index',

@@ -223,7 +223,7 @@ export const NETWORK_FAULTS: readonly Fault[] = [
     file: 'streams/src/driver/producer/downstream.ts',
     find: 'this.#write(this.#backlog.shift(), number)',
     replacement: 'this.#write(this.#backlog.next(), number)\n      if (this.#window.items > 0) this.#backlog.shift()',
-    invariant: 'same-reason-at-both-ends',
+    invariant: 'protocol-is-kept',
     seed: 6,
   },
   {

@@ -22,6 +22,8 @@ class JobsWorkload implements KindWorkload<ScriptQueue> {
   readonly #states: StateOracle
   /** The calls of `result` that have not ended. */
   readonly #waits = new Set<{ readonly member: JobsMember; readonly id: string }>()
+  /** The closing workers whose handlers outlast a lease, so that a job which they keep becomes overdue. */
+  readonly #lingering = new Set<WorkerRecord>()
   #harm: ((member: JobsMember) => void) | undefined
 
   constructor(run: JobsRun) {
@@ -91,8 +93,15 @@ class JobsWorkload implements KindWorkload<ScriptQueue> {
     }
     let [worker, loop] = begin()
     member.repeat(8_000, async () => {
+      const isHalfBusy = worker.running.size > 0 && worker.running.size < worker.concurrency
+      if (isHalfBusy) {
+        // These jobs reach the queue just before the worker withdraws its free place.
+        this.#lingering.add(worker)
+        for (let n = 0; n < 4; n++) member.spawn(() => this.#add(member))
+        await member.sleep(1)
+      }
       worker.isOpen = false
-      const timeout = draw.pick([1, 300, 4_000, LONG_CLOSE_MS])
+      const timeout = draw.pick(isHalfBusy ? [300, LONG_CLOSE_MS, LONG_CLOSE_MS] : [1, 300, 4_000, LONG_CLOSE_MS])
       worker.isPatient = timeout === LONG_CLOSE_MS
       await loop.close({ timeout })
       if (member.isRunning) [worker, loop] = begin()
@@ -105,6 +114,7 @@ class JobsWorkload implements KindWorkload<ScriptQueue> {
     if (ms > 1_000) job.progress(job.attempt)
     if (job.data.isHarmful === true) worker.member.endpoint.clock.after(0, () => this.#harm?.(worker.member))
     await worker.member.sleep(ms, job.signal)
+    if (this.#lingering.has(worker) && !job.signal.aborted) await worker.member.sleep(this.#run.plan.leaseMs + 3_000, job.signal)
     const isPostponed = job.attempt === 1 && worker.member.draw.chance(0.05)
     const outcome = isPostponed ? 'postponed' : job.attempt > failures ? 'returned' : isFatal ? 'fatal' : 'threw'
     this.#runs.ended(worker, run, outcome)

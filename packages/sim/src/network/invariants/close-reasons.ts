@@ -1,3 +1,4 @@
+import { CloseReasons } from '@mosaik/core'
 import type { NetworkInvariant } from '../world/network-sim.ts'
 import type { ConsumerChannel, ProducerChannel } from '../world/records.ts'
 
@@ -8,6 +9,18 @@ import type { ConsumerChannel, ProducerChannel } from '../world/records.ts'
  * The value must exceed 3.7 s, because a connection is dropped only after that much silence.
  */
 const AFTERMATH_MS = 5_000
+
+/** A consumer reconnects after it has refused a message, which would hide the producer's mistake from the other checks. */
+export const protocolKept: NetworkInvariant = {
+  name: 'protocol-is-kept',
+  rule: 'no channel between correct nodes ends with ProtocolViolation (docs/protocol/streams.md)',
+  watch: (_sim, fail) => ({
+    onConsumerChannelEnd: ({ run, ended }) => {
+      if (ended?.reason.code === CloseReasons.ProtocolViolation.code)
+        fail(`a channel of consumer ${run.id} on ${run.proc.name} has ended: ${ended.reason.detail}`)
+    },
+  }),
+}
 
 /** Both ends of a channel report the same close reason, unless a fault intervened. */
 export const closeReasons: NetworkInvariant = {

@@ -3,7 +3,7 @@ import { admission } from './admission.ts'
 import { advertised } from './advertised.ts'
 import { bounds } from './bounds.ts'
 import { catalogs } from './catalogs.ts'
-import { closeReasons } from './close-reasons.ts'
+import { closeReasons, protocolKept } from './close-reasons.ts'
 import { criteria } from './criteria.ts'
 import { dates } from './dates.ts'
 import { departures } from './departures.ts'
@@ -23,7 +23,7 @@ import { versions } from './versions.ts'
 
 /** The safety invariants, which must hold at every moment. The liveness goals are in `liveness.ts`. */
 export const NETWORK_INVARIANTS: readonly NetworkInvariant[] = [
-  order, gaps, reading, criteria, admission, closeReasons, graceful, bounds, online,
+  order, gaps, reading, criteria, admission, closeReasons, protocolKept, graceful, bounds, online,
   versions, departures, dates, networks, truth, events, catalogs, syncing, advertised,
   settled, progress, gauges,
 ] // prettier-ignore
