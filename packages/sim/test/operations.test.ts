@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest'
 import { TIME_FACTOR } from '../../../tools/test/time.ts'
+import { OPERATIONS_FAULTS } from '../src/mutations/operations.ts'
 import { runOperationsSeed } from '../src/operations/run-seed.ts'
 import { failureReport } from '../src/report.ts'
 
@@ -16,8 +17,9 @@ const SITUATIONS = [
   'recoveries by hand',
 ]
 
-/** Seeds 38 to 50 play the fixed scenarios. */
-const SEEDS = Array.from({ length: 50 }, (_, i) => i + 1).filter((seed) => seed <= 20 || seed >= 38)
+/** Seeds 38 to 53 play the fixed scenarios. */
+const FIRST = Array.from({ length: 53 }, (_, i) => i + 1).filter((seed) => seed <= 20 || seed >= 38)
+const SEEDS = new Set([...FIRST, ...OPERATIONS_FAULTS.map(({ seed }) => seed)])
 
 it('operations: 20 drawn plans and the fixed scenarios pass, and reach every situation', { timeout: 120_000 * TIME_FACTOR }, async () => {
   const reached = new Set<string>()

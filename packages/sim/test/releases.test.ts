@@ -4,11 +4,25 @@ import { RELEASES_FAULTS } from '../src/mutations/releases.ts'
 import { runReleasesSeed } from '../src/releases/run-seed.ts'
 import { failureReport } from '../src/report.ts'
 
-const SITUATIONS = ['in place', 'surge', 'blue/green', 'drain', 'outage', 'rollbacks', 'second faults', 'refused disk writes']
+const SITUATIONS = [
+  'in place',
+  'surge',
+  'blue/green',
+  'drain',
+  'outage',
+  'rollbacks',
+  'second faults',
+  'refused disk writes',
+  'failed syncs',
+  'busy files',
+  'restarts by the liveness probe',
+]
 /** Seeds that once found a bug. */
 const REGRESSIONS = [115, 120, 182]
+/** A disk fails for so long that the liveness probe restarts its pod. */
+const RESTARTED = 108
 const RECORDED = RELEASES_FAULTS.map(({ seed }) => seed)
-const SEEDS = new Set([1, 2, 3, 4, 5, 6, ...REGRESSIONS, ...RECORDED])
+const SEEDS = new Set([1, 2, 3, 4, 5, 6, RESTARTED, ...REGRESSIONS, ...RECORDED])
 
 it('releases: the seeds pass, and reach every situation', { timeout: 120_000 * TIME_FACTOR }, async () => {
   const reached = new Set<string>()

@@ -20,7 +20,7 @@ const SEARCH: Readonly<Record<WorldName, number>> = {
   groups: 130,
   collections: 130,
   network: 30,
-  operations: 50,
+  operations: 53,
   releases: 100,
   functions: 20,
   map: 40,

@@ -38,7 +38,7 @@ export const OPERATIONS_FAULTS: readonly Fault[] = [
     find: 'if (isAdopted && isConflict) this.#displace(',
     replacement: 'if (false) this.#displace(',
     invariant: 'nothing-lost',
-    seed: 12,
+    seed: 25,
   },
   {
     name: 'state-not-contributed',
@@ -86,8 +86,8 @@ export const OPERATIONS_FAULTS: readonly Fault[] = [
     file: 'raft/src/logic/membership/departure.ts',
     find: 's.peers.has(s.leader)) return true',
     replacement: 's.peers.has(s.leader)) return false',
-    invariant: 'writes-continue',
-    seed: 3,
+    invariant: 'no-needless-lineage',
+    seed: 4,
   },
   {
     name: 'former-leader-leaves-during-election',
@@ -95,7 +95,7 @@ export const OPERATIONS_FAULTS: readonly Fault[] = [
     find: 'return holdsVote(s, s.options.me) && reachesQuorum(s)',
     replacement: 'return false',
     invariant: 'writes-continue',
-    seed: 3,
+    seed: 20,
   },
   {
     name: 'close-gives-up-after-4-s',
@@ -258,5 +258,33 @@ export const OPERATIONS_FAULTS: readonly Fault[] = [
     replacement: '',
     invariant: 'calls-fail-alone',
     seed: 1,
+  },
+  {
+    name: 'fork-is-dropped-silently',
+    file: 'raft/src/driver/shutdown.ts',
+    find: 'if (leavesForkBehind(s))',
+    replacement: 'if (false)',
+    invariant: 'nothing-lost',
+    seed: 51,
+  },
+  {
+    name: 'node-without-ticket-is-awaited',
+    file: 'raft/src/driver/incarnation.ts',
+    find: ' && this.membership.admits(entry)',
+    replacement: '',
+    invariant: 'replicas-converge',
+    seed: 52,
+  },
+  {
+    name: 'low-water-outlives-its-lineage',
+    file: 'raft/src/driver/lineage/resubmission.ts',
+    find: '.map(withoutLowWater)',
+    replacement: '',
+    also: [
+      { file: 'raft/src/driver/lineage/resubmission.ts', find: ' || this.#context.migration.hasFormerLineages', replacement: '' },
+      { file: 'raft/src/driver/lineage/resubmission.ts', find: ', ...before(wholeSessionsOf(queued), queued)', replacement: '' },
+    ],
+    invariant: 'nothing-lost',
+    seed: 53,
   },
 ]

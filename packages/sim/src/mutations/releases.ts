@@ -11,6 +11,14 @@ export const RELEASES_FAULTS: readonly Fault[] = [
     seed: 1,
   },
   {
+    name: 'reopened-collection-blocks-readiness',
+    file: 'raft/src/logic/lineage/readiness.ts',
+    find: 'minMembers : reachesQuorum(s))',
+    replacement: 'minMembers : true)',
+    invariant: 'rollouts-finish',
+    seed: 11,
+  },
+  {
     name: 'absent-disk-loses-its-seat',
     file: 'raft/src/logic/membership/seats.ts',
     find: 'if (!voter.durable || disks <',
@@ -23,6 +31,9 @@ export const RELEASES_FAULTS: readonly Fault[] = [
     file: 'raft/src/logic/membership/successors.ts',
     find: 'const areReplicas = quorum > 1',
     replacement: 'const areReplicas = false',
+    also: [
+      { file: 'raft/src/logic/membership/vacancy.ts', find: 'inMemory + onDisk >=', replacement: 'inMemory + Math.max(onDisk, disks) >=' },
+    ],
     invariant: 'majority-writes',
     seed: 35,
   },
@@ -32,6 +43,23 @@ export const RELEASES_FAULTS: readonly Fault[] = [
     find: '.then(() => this.#start())',
     replacement: '.then(() => {})',
     invariant: 'rollouts-finish',
+    seed: 3,
+  },
+  {
+    name: 'busy-file-fails-the-store',
+    file: 'raft/src/storage/wal/journal.ts',
+    find: 'if (!isFileBusy(error)) throw error',
+    replacement: 'throw error',
+    also: [{ file: 'core/src/io/disk-errors.ts', find: 'retried(() => disk.remove(path))', replacement: 'disk.remove(path)' }],
+    invariant: 'sound-disks-work',
+    seed: 3,
+  },
+  {
+    name: 'failed-group-has-no-series',
+    file: 'node/src/health-metrics.ts',
+    find: 'groups.failures?.() ?? []',
+    replacement: '[]',
+    invariant: 'failures-show',
     seed: 3,
   },
   {

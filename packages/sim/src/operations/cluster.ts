@@ -32,6 +32,7 @@ export interface Process {
   readonly machine: ClusterMachine
   readonly network: Network
   readonly replicas: readonly ObservedReplica[]
+  readonly warnings: readonly string[]
   state: 'running' | 'paused' | 'closing' | 'ended'
 }
 
@@ -117,11 +118,17 @@ export class OperationsCluster {
     const others = this.processes.filter(({ state }) => state === 'running' || state === 'paused')
     run.log(`start ${name}${this.sides > 1 ? ` on side ${machine.side}` : ''}`)
     run.count('processes')
+    const warnings: string[] = []
+    const logger = printingLogger(name, run.detail)
+    const warn: Logger['warn'] = (...args) => {
+      warnings.push(format(...args))
+      logger.warn(...args)
+    }
     const network = await world.node('operations', {
       label: name,
       address: machine.address,
       secretKey: secretKey(`operations ${plan.seed} ${machine.name}`),
-      logger: run.detail === undefined ? false : printingLogger(name, run.detail),
+      logger: { ...logger, warn },
       metrics: run.gathering.metrics(),
       discovery: { bootstrap: others.flatMap((other) => other.network.local.addresses) },
     })
@@ -131,7 +138,7 @@ export class OperationsCluster {
       copy.isAlive = true
       return new ObservedReplica(run, name, this.#open(network, machine, oracle.kind), oracle, copy)
     })
-    const process: Process = { name, machine, network, replicas, state: 'running' }
+    const process: Process = { name, machine, network, replicas, warnings, state: 'running' }
     this.processes.push(process)
     if (this.sides > 1) this.#cutOff(process)
     return process
@@ -349,10 +356,10 @@ function areConnected(a: Process, b: Process, i: number): boolean {
   return a.machine.side === b.machine.side && hasBond(a, b) && hasBond(b, a)
 }
 
-export function printingLogger(name: string, print: (line: string) => void): Logger {
+export function printingLogger(name: string, print: ((line: string) => void) | undefined): Logger {
   const level =
     (label: string) =>
     (...args: unknown[]): void =>
-      print(`${name} ${label}: ${format(...args)}`)
+      print?.(`${name} ${label}: ${format(...args)}`)
   return { debug: level('debug'), info: level('info'), warn: level('warn'), error: level('error') }
 }

@@ -1,3 +1,5 @@
+import { defineMap, groupKey } from '@mosaik/node'
+import { createPass, passValidator } from '../network/actors/pass.ts'
 import type { OperationsCluster, Process, ProcessRole } from './cluster.ts'
 import type { Load } from './load.ts'
 import type { Operator } from './operator.ts'
@@ -57,6 +59,9 @@ const SCENARIOS: readonly Scenario[] = [
   { play: lateJoinersInFork },
   { play: refusedLock, system: { kinds: ['map'] } },
   { play: closeDuringMerge },
+  { play: closeAfterHeal, system: { writers: 3 } },
+  { play: nodeWithoutTicket, system: { writers: 2 } },
+  { play: mergeDuringResubmission, system: { writers: 3 } },
 ]
 
 /**
@@ -292,6 +297,82 @@ async function closeDuringMerge(stage: ScenarioContext): Promise<void> {
   await cluster.end(merging(), 'close', false)
 }
 
+/** Scenario: a member that has continued alone is closed just after the network heals. It must merge or warn. */
+async function closeAfterHeal(stage: ScenarioContext): Promise<void> {
+  const { run, cluster } = stage
+  const [other, alone] = cluster.writers as [Process, Process]
+  await run.pass(PROMOTED_MS)
+  await fork(stage, { isByHand: false })
+  await add(stage, alone, 3)
+  const written = replicaOf(alone).shown()
+  cluster.heal()
+  await run.pass(run.draw.around(500))
+  await cluster.end([alone], 'close', false)
+  const isMerged = await run.until(() => replicaOf(other).shown() === written, REPLICA_CALL_MS)
+  if (!isMerged && !alone.warnings.some((text) => text.includes('closed with work remaining')))
+    run.violate('nothing-lost', `${alone.name} has closed without merging its writes, and without a warning`)
+}
+
+/** Scenario: a node opens a collection whose ticket it lacks. It cannot be a member, so the founder must not wait for it. */
+async function nodeWithoutTicket({ run, cluster }: ScenarioContext): Promise<void> {
+  const [founder, stranger] = cluster.writers as [Process, Process]
+  const guarded = defineMap('guarded', {}, { requireTicket: passValidator })
+  founder.network.discovery.addTicket(createPass('never'))
+  stranger.network.collections.reader(guarded)
+  await run.pass(run.draw.int(500, 2_000))
+  const { group } = founder.network.collections.writer(guarded)
+  await run.reach('replicas-converge', 5_000, () => (group.isOnline ? undefined : `${founder.name} waits beside a node without a ticket`))
+}
+
+/**
+ * Scenario: a plain group has three lineages. A member resubmits its commands to the second, and moves on to the third
+ * before it has finished. It has more commands than the 256 that can be in flight.
+ */
+async function mergeDuringResubmission({ run, cluster }: ScenarioContext): Promise<void> {
+  const [first, second, third] = cluster.writers as [Process, Process, Process]
+  run.availability.allow('fork', 'the network is cut')
+  const connectSecond = run.world.partition(first.network, second.network)
+  const connectThird = run.world.partition(third.network)
+  const counters = [new Counter(), new Counter(), new Counter()] as const
+  // The lineage with more commands survives a merge.
+  const counts = [300, 310, 700] as const
+  await Promise.all(
+    cluster.writers.map(async ({ network }, i) => {
+      const group = network.groups.join({ key: groupKey('counter'), machine: counters[i] as Counter, resubmit: true })
+      for (let n = 0; n < (counts[i] as number); n++) await group.execute(1, { timeout: LONG_TIMEOUT_MS })
+    }),
+  )
+  connectSecond()
+  await run.until(() => counters[1].total >= counts[1] + 256, LONG_TIMEOUT_MS, 1)
+  run.world.shapePath(first.network, second.network, { latency: 400 })
+  connectThird()
+  // The second member has the first 256 commands too. It must not bring them before the first member sends the rest.
+  await run.until(() => counters[1].total >= counts[2], LONG_TIMEOUT_MS, 1)
+  void run.pass(3_000).then(run.world.partition(second.network, third.network))
+  const expected = counts[0] + counts[1] + counts[2]
+  await run.reach('nothing-lost', LONG_TIMEOUT_MS, () => {
+    const wrong = counters.find(({ total }) => total !== expected)
+    return wrong && `a member has applied ${wrong.total} of ${expected} commands`
+  })
+}
+
+class Counter {
+  readonly name = 'counter'
+  total = 0
+  apply(amount: number): void {
+    this.total += amount
+  }
+  query(): number {
+    return this.total
+  }
+  snapshot(): number {
+    return this.total
+  }
+  install(total: number): void {
+    this.total = total
+  }
+}
+
 /**
  * Starts a writer and fills its collection with 2 MB of data. Then starts a second process with the given `role`, and
  * limits the link between the two to `bandwidth` bytes per second. Returns both processes.
@@ -311,13 +392,13 @@ async function joinLargeState(stage: ScenarioContext, role: ProcessRole, bandwid
  * Splits the network into two sides, with the processes assigned to them in turn. Then waits until each side has its
  * own leader.
  */
-async function fork({ run, cluster, operator }: ScenarioContext): Promise<void> {
+async function fork({ run, cluster, operator }: ScenarioContext, { isByHand = true } = {}): Promise<void> {
   run.availability.allow('fork', 'the network is cut')
   await run.pass(100)
   for (const [i, { machine }] of cluster.running.entries()) machine.side = i % 2
   cluster.partition(2)
   await run.pass(6_000)
-  operator.recover()
+  if (isByHand) operator.recover()
   await run.until(() => cluster.running.every(isOnline), LONG_TIMEOUT_MS)
 }
 

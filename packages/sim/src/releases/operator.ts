@@ -182,7 +182,15 @@ export class ReleaseOperator {
     const run = this.#run
     if (type !== 'new pods cut off') await run.pass(afterMs)
     const size = platform.pods.length
-    const sizes = { kill: 1, 'lost disk': 1, 'full disk': 1, 'all disks full': size, partition: size >> 1, 'new pods cut off': 0 }
+    const sizes = {
+      kill: 1,
+      'lost disk': 1,
+      'full disk': 1,
+      'failing disk': 1,
+      'all disks full': size,
+      partition: size >> 1,
+      'new pods cut off': 0,
+    }
     const victims = run.draw.some(platform.pods, sizes[type])
     run.log(`fault: ${type} ${victims.map(({ name }) => name).join(', ')}`)
     run.count('second faults')
@@ -192,12 +200,13 @@ export class ReleaseOperator {
     for (const pod of killed) platform.kill(pod)
     for (const pod of victims) {
       if (type === 'lost disk') pod.volume = platform.createVolume()
-      pod.volume.isFull = type === 'full disk' || type === 'all disks full'
+      if (type === 'full disk' || type === 'all disks full') pod.volume.trouble = 'full'
+      if (type === 'failing disk') pod.volume.trouble = 'failing'
     }
     await run.pass(forMs)
     run.log('the fault ends')
     platform.heal()
-    for (const { volume } of victims) volume.isFull = false
+    for (const { volume } of victims) volume.trouble = undefined
     for (const pod of killed) await platform.backOff(pod)
   }
 }

@@ -108,7 +108,12 @@ export class ReleasesOracle {
     const majority = sides.find((side) => 2 * side.length > Math.max(replicas, pods.length))
     // Among more than `replicas` pods, the larger side of a partition need not have the voters.
     this.#isSplitInSurge = pods.some(({ isCutOff }) => isCutOff) && (this.#isSplitInSurge || pods.length > replicas)
-    if (majority === undefined || this.#isSplitInSurge || this.mayNeedRecovery) this.#dueSince = run.now
+    // A pod in memory does not take the seat of the disk that it replaces, so the other disks are needed (docs/deploying.md).
+    const isDiskAwaited =
+      this.#platform.ended.some(({ pod }) => pod.release.hasDataDir) &&
+      pods.some(({ release }) => !release.hasDataDir) &&
+      pods.some((pod) => pod.release.hasDataDir && !isIntact(pod))
+    if (majority === undefined || isDiskAwaited || this.#isSplitInSurge || this.mayNeedRecovery) this.#dueSince = run.now
     else if (run.now - this.#dueSince > RESUME_MS) {
       const cause = majority[0]?.process?.network.whyNotReady()
       run.violate('majority-writes', `${majority.map(({ name }) => name).join(', ')} have not written for ${RESUME_MS} ms: ${cause}`)
@@ -130,8 +135,19 @@ export class ReleasesOracle {
     } catch (error) {
       if (!MosaikError.is(error)) throw error
       run.detail?.(`write "${key}" to ${map}: ${error.message}`)
+      if (error.code === 'ERR_STORAGE') this.#checkFailure(map, handle, error)
     } finally {
       this.#busy.delete(handle)
+    }
+  }
+
+  #checkFailure(map: string, handle: Handle, error: Error): void {
+    for (const { name, process, volume } of this.#platform.pods) {
+      if (process?.maps.get(map) !== handle || process.isClosing) continue
+      const what = `${map} on ${name} has failed: ${error.message}`
+      if (!volume.hasFailed) this.#run.violate('sound-disks-work', what)
+      if (!new RegExp(`^mosaik_groups_failed.*"${map}".* 1$`, 'm').test(process.network.metrics.text()))
+        this.#run.violate('failures-show', `no series shows that ${what}`)
     }
   }
 
@@ -153,5 +169,5 @@ export class ReleasesOracle {
 }
 
 function isIntact({ process, release, volume }: Pod): boolean {
-  return process !== undefined && !process.isClosing && process.copy.hasState && !(release.hasDataDir && volume.isFull)
+  return process !== undefined && !process.isClosing && process.copy.hasState && !(release.hasDataDir && volume.trouble !== undefined)
 }

@@ -30,7 +30,7 @@ export type PlatformOperation =
   | { readonly type: 'outage'; readonly awayMs: number; readonly isGraceful: boolean; readonly losesDisk: boolean }
 
 export interface SecondFault {
-  readonly type: 'kill' | 'lost disk' | 'full disk' | 'all disks full' | 'partition' | 'new pods cut off'
+  readonly type: 'kill' | 'lost disk' | 'full disk' | 'all disks full' | 'failing disk' | 'partition' | 'new pods cut off'
   readonly afterMs: number
   readonly forMs: number
 }
@@ -43,8 +43,14 @@ export interface ReleaseEpisode {
 
 export interface ReleasesPlan {
   readonly seed: string
-  /** `preStopMs` is how long a terminating pod runs before it gets its signal. */
-  readonly service: { readonly replicas: number; readonly preStopMs: number; readonly maxLatencyMs: number }
+  readonly service: {
+    readonly replicas: number
+    /** How long a terminating pod runs before it gets its signal. */
+    readonly preStopMs: number
+    readonly maxLatencyMs: number
+    /** Whether a virus scanner keeps files busy. The logs are then short, so that files are deleted often. */
+    readonly hasScanner: boolean
+  }
   readonly first: ServiceRelease
   readonly episodes: readonly ReleaseEpisode[]
 }
@@ -53,31 +59,36 @@ const EVEN_SPLIT: ReleaseEpisode = { idleMs: 0, operation: { type: 'even split' 
 
 export function drawReleasesPlan(seed: string, replicas?: number): ReleasesPlan {
   const draw = createDraw(`releases ${seed}`)
+  const disks = draw.under('drives')
   return {
     seed,
     service: {
       replicas: replicas ?? (draw.chance(0.1) ? 5 : 3),
       preStopMs: draw.pick([0, 0, 1_000, 5_000]),
       maxLatencyMs: draw.pick([2, 5, 20]),
+      hasScanner: disks.chance(0.2),
     },
     first: { hasCoupons: draw.chance(0.4), hasDataDir: draw.chance(0.6), hasReplicas: draw.chance(0.8) },
-    episodes: [...Array.from({ length: draw.int(1, 3) }, () => drawEpisode(draw)), ...(draw.chance(0.15) ? [EVEN_SPLIT] : [])],
+    episodes: [...Array.from({ length: draw.int(1, 3) }, () => drawEpisode(draw, disks)), ...(draw.chance(0.15) ? [EVEN_SPLIT] : [])],
   }
 }
 
-function drawEpisode(draw: Draw): ReleaseEpisode {
+function drawEpisode(draw: Draw, disks: Draw): ReleaseEpisode {
   const operation = drawOperation(draw)
   const fault: SecondFault = {
     type: draw.pick(['kill', 'lost disk', 'full disk', 'all disks full', 'partition', 'partition', 'new pods cut off']),
     afterMs: Math.round(draw.around(draw.pick([300, 5_000]))),
     forMs: draw.pick([1_000, 8_000, 20_000, 55_000]),
   }
+  // The longest failure outlasts the liveness probe.
+  const failure: SecondFault = { ...fault, type: 'failing disk', forMs: disks.pick([2_000, 8_000, 70_000]) }
+  const fallback = operation.type !== 'outage' && disks.chance(0.2) ? failure : undefined
   // A release without the data directory gives up disks. With one more lost, only `recover()` helps.
   const losesMajority = fault.type === 'lost disk' && 'change' in operation && operation.change === 'hasDataDir'
   return {
     idleMs: draw.pick([0, 2_000, 12_000]),
     operation,
-    fault: operation.type !== 'outage' && !losesMajority && draw.chance(0.5) ? fault : undefined,
+    fault: operation.type !== 'outage' && !losesMajority && draw.chance(0.5) ? fault : fallback,
   }
 }
 

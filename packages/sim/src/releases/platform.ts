@@ -42,7 +42,7 @@ export class PodPlatform {
   readonly networks: Network[] = []
   /** For each peer id, the latest pod that has had it. */
   readonly names: Map<string, string> = new Map()
-  /** The pods that have terminated, and whether a partition or a full disk hindered their handover. */
+  /** The pods that have terminated, and whether a partition or their disk hindered their handover. */
   readonly ended: { readonly pod: Pod; readonly wasHindered: boolean }[] = []
   readonly #run: ReleasesRun
   #isNewPodCutOff = (): boolean => false
@@ -87,6 +87,7 @@ export class PodPlatform {
     if (pod.isTerminating || pod.process !== undefined) return
     const run = this.#run
     const { hasCoupons, hasDataDir, hasReplicas } = pod.release
+    const { hasScanner } = run.plan.service
     const endpoint = await run.world.endpoint('releases', {
       logger: run.detail === undefined ? false : printingLogger(pod.name, run.detail),
       ...(hasDataDir && { secretKey: secretKey(`releases ${run.plan.seed} ${pod.volume.name}`) }),
@@ -97,10 +98,11 @@ export class PodPlatform {
       discovery: { bootstrap: this.processes.flatMap((other) => other.network.local.addresses) },
       existing: pod.isJoinOnly,
       ...(hasReplicas ? { replicas: run.plan.service.replicas } : { quorum: run.majority }),
-      ...(disk && { groups: { storage: (id: string) => fileLog(`/data/${id}`, { disk }) } }),
+      ...(disk && { groups: { storage: (id: string) => fileLog(`/data/${id}`, { disk, ...(hasScanner && { segmentBytes: 4_096 }) }) } }),
     })
     const names = hasCoupons ? ['orders', 'coupons'] : ['orders']
-    const maps = new Map(names.map((name) => [name, network.collections.writer(defineMap<string, number>(name))]))
+    const options = hasScanner ? { retention: { entries: 8, resubmitBytes: 0 } } : {}
+    const maps = new Map(names.map((name) => [name, network.collections.writer(defineMap<string, number>(name), options)]))
     pod.process = { endpoint, network, maps, copy: hasDataDir ? pod.volume : new StateCopy(), isClosing: false, failedProbes: 0 }
     this.networks.push(network)
     this.names.set(network.local.id, pod.name)
@@ -132,7 +134,7 @@ export class PodPlatform {
   async terminate(pod: Pod): Promise<void> {
     pod.isTerminating = true
     await this.#run.pass(this.#run.plan.service.preStopMs)
-    const isHindered = (): boolean => pod.volume.isFull || this.pods.some(({ isCutOff }) => isCutOff)
+    const isHindered = (): boolean => pod.volume.trouble !== undefined || this.pods.some(({ isCutOff }) => isCutOff)
     const wasHindered = isHindered()
     await this.stop(pod)
     this.ended.push({ pod, wasHindered: wasHindered || isHindered() })

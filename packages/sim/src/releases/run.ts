@@ -13,6 +13,8 @@ const RULES = {
   'majority-writes': 'a majority of the replicas that has its state accepts writes (docs/deploying.md)',
   'writes-stay': 'an acknowledged write survives an operation and one fault (docs/deploying.md)',
   'one-lineage': 'with `replicas: N`, a second lineage needs N members beside a majority of N (NetworkOptions.replicas)',
+  'sound-disks-work': 'a busy file does not fail a store (docs/reference/groups.md, a failing disk)',
+  'failures-show': 'a failed store shows in the series that the alert MosaikGroupFailed reads (docs/reference/metrics.md)',
   'no-surprises': 'calls fail only with a MosaikError, and no rejection is unhandled',
 } as const
 
@@ -28,6 +30,8 @@ const COUNTS = [
   'second faults',
   'recoveries by hand',
   'refused disk writes',
+  'failed syncs',
+  'busy files',
   'restarts by the liveness probe',
   'writes in permitted forks',
 ] as const
