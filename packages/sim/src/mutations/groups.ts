@@ -48,7 +48,7 @@ export const GROUPS_FAULTS: readonly Fault[] = [
     file: 'raft/src/logic/read-index.ts',
     find: 'if (s.commit < s.leading.start) return',
     replacement: '',
-    invariant: 'linearizable',
+    invariant: 'strong-reads-are-current',
     seed: 42,
   },
   {
@@ -154,7 +154,7 @@ export const GROUPS_FAULTS: readonly Fault[] = [
     file: 'raft/src/logic/election.ts',
     find: "if (!isUpToDate(m.last, s.log.last)) return 'denied'",
     replacement: '',
-    invariant: 'leaders-have-it-all',
+    invariant: 'one-leader-a-term',
     seed: 43,
   },
   {
