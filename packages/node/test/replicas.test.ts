@@ -126,6 +126,7 @@ describe('three replicas', () => {
       const raised = await start({ opens: [Orders, defineMap('coupons', undefined, { version: 2 })] })
       await ready(raised, 10_000)
       await close(raised)
+      await start() // a worker, which does not use the collection
       const changed = await start({ opens: [Orders, defineMap('coupons', undefined, { consensus: 'fast' })] })
       await expect(ready(changed, 30_000)).rejects.toThrow('not ready')
     }))
@@ -140,6 +141,22 @@ describe('three replicas', () => {
       const d = await start({ volume: 'd' })
       heal()
       cut(a, d)
+      expect(await write(a, '1m')).toContain('leader')
+    }))
+
+  it('forget a recover() that has failed because a peer still had the leader', () =>
+    play({ replicas: 3 }, async ({ world, start, three, cut }) => {
+      const [a, ...others] = (await three(true)).sort((x, y) => x.orders.group.isLeader - y.orders.group.isLeader)
+      const bridge = await start()
+      await world.run('5s')
+      world.partition(
+        a.endpoint,
+        others.map(({ endpoint }) => endpoint),
+      )
+      await world.run('20s')
+      await expect(a.orders.group.recover()).rejects.toThrow('no leader')
+      await world.run('5s')
+      cut(a, bridge)
       expect(await write(a, '1m')).toContain('leader')
     }))
 

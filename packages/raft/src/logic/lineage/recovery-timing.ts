@@ -104,7 +104,7 @@ function hasLivingChild(s: State): boolean {
  * Whether every peer has introduced itself with a `hello` message, and none of the peers in this member's lineage
  * reports having a leader.
  */
-function isLeaderless(s: State): boolean {
+export function isLeaderless(s: State): boolean {
   for (const { introduction } of s.peers.values()) {
     if (introduction === undefined || (introduction.led && introduction.lineage === s.lineage?.id)) return false
   }

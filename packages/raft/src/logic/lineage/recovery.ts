@@ -10,7 +10,7 @@ import type { Cursor } from '../types.ts'
 import { awaitsContact, newLineageId, createLineage } from './bootstrap.ts'
 import { followChild, abandonEmptyLineage } from './join.ts'
 import { abandonFetch, fetchFrom } from './recovery-fetch.ts'
-import { isRecoveryDue, needsRecovery, knowsVoters, noteFork } from './recovery-timing.ts'
+import { isLeaderless, isRecoveryDue, needsRecovery, knowsVoters, noteFork } from './recovery-timing.ts'
 import { tickRejoin } from './rejoin.ts'
 
 const GRANT_TIMEOUT = 2
@@ -33,8 +33,8 @@ export function tickRecovery(s: State): void {
   const { recovery } = s
   if (!needsRecovery(s)) return resetRecovery(s)
   recovery.since ??= s.now
-  // An override that cannot succeed lapses. It would otherwise fork the group when one more member arrives, hours later.
-  recovery.isForced &&= reachesEnoughMembers(s)
+  // An override that cannot succeed lapses. It would otherwise fork the group in another incident, hours later.
+  recovery.isForced &&= reachesEnoughMembers(s) && isLeaderless(s)
   const { electionTimeout } = s.options.timing
   if (recovery.granted !== undefined && s.now - recovery.granted.at >= GRANT_TIMEOUT * electionTimeout) recovery.granted = undefined
   if (recovery.granted !== undefined || s.closing !== undefined || s.installing !== undefined) return
