@@ -136,7 +136,7 @@ export const COLLECTIONS_FAULTS: readonly Fault[] = [
     find: 'const now = tree.clone()',
     replacement: 'const now = tree.clone()\n  if (now.size > 0) now.delete([...now.keys()].at(-1))',
     invariant: 'same-version-same-state',
-    seed: 6,
+    seed: 9,
   },
   {
     name: 'vec-snapshot-drops-item',
