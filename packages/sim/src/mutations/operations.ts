@@ -255,7 +255,7 @@ export const OPERATIONS_FAULTS: readonly Fault[] = [
     name: 'calls-ignore-their-signal',
     file: 'raft/src/driver/calls/pending-proposals.ts',
     find: 'if (signal !== undefined) this.#aborts.add(signal, call)',
-    replacement: '',
+    replacement: 'Object.assign(call, { signal: undefined })',
     invariant: 'calls-fail-alone',
     seed: 1,
   },
