@@ -85,7 +85,7 @@ describe('the explanation of an unavailable group', () => {
     const disk = (i: number): Partial<JoinOptions> =>
       i === 0 ? { storage: fileLog('/log', { disk: mixed.sim.disk('d').mount({ clock: mixed.sim.clock }) }) } : {}
     expect(missing(await cutOff(mixed, disk))).toContain(
-      '; no recovery, since a missing voter has its log on disk and may return (lineage ',
+      '; no recovery, since a missing voter has its log on disk and may return; call recover() if it is gone for good (lineage ',
     )
     await using watched = new GroupWorld('watched')
     await watched.voters(2)

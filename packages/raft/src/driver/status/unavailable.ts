@@ -89,7 +89,8 @@ function prospects(s: State): string {
   const left = voterWaitDeadline(s) - s.now
   if (recoveryTimeout === Number.POSITIVE_INFINITY && lost.every(({ durable }) => !durable))
     return '; no recovery, since recoveryTimeout is set to never'
-  if (left === Number.POSITIVE_INFINITY) return '; no recovery, since a missing voter has its log on disk and may return'
+  if (left === Number.POSITIVE_INFINITY)
+    return '; no recovery, since a missing voter has its log on disk and may return; call recover() if it is gone for good'
   return left > 0 ? `; recovery in ${seconds(left)}` : '; recovery is under way'
 }
 
