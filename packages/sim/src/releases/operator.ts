@@ -1,3 +1,4 @@
+import type { MapWriter } from '@mosaik/node'
 import { describePlan } from '../operations/plan.ts'
 import { ReleasesOracle } from './oracle.ts'
 import type { PlatformOperation, ReleaseEpisode, Rollout, SecondFault, ServiceRelease } from './plan.ts'
@@ -60,12 +61,14 @@ export class ReleaseOperator {
     if (isOver()) return
     this.#oracle.mayNeedRecovery = true
     if (await run.until(isOver, PERSON_MS, 1_000)) return
-    for (const { group } of this.#platform.processes.flatMap(({ maps }) => [...maps.values()])) {
-      if (group.leader !== undefined) continue
-      run.count('recoveries by hand')
-      run.log('recover()')
-      await group.recover().catch((error: unknown) => run.log(String(error)))
-    }
+    for (const { group } of this.#platform.processes.flatMap(({ maps }) => [...maps.values()])) await this.#recover(group)
+  }
+
+  async #recover(group: MapWriter<string, number>['group']): Promise<void> {
+    if (group.leader !== undefined) return
+    this.#run.count('recoveries by hand')
+    this.#run.log('recover()')
+    await group.recover().catch((error: unknown) => this.#run.log(String(error)))
   }
 
   async #settle(): Promise<number> {
@@ -103,6 +106,18 @@ export class ReleaseOperator {
     this.#run.log('rollback')
     this.#run.count('rollbacks')
     await this.#roll(previous, rollout)
+    if (rollout.type === 'surge' && previous.hasDataDir && previous.hasCoupons && !next.hasCoupons) await this.#recoverDropped(previous)
+  }
+
+  /** The surge has discarded volumes of a dropped collection. If those were its majority, a person calls `recover()`. */
+  async #recoverDropped(release: ServiceRelease): Promise<void> {
+    const run = this.#run
+    const platform = this.#platform
+    const groups = (): MapWriter<string, number>['group'][] => platform.processes.flatMap(({ maps }) => maps.get('coupons')?.group ?? [])
+    const isLed = (): boolean => !platform.pods.some((pod) => pod.isTerminating) && groups().some(({ leader }) => leader !== undefined)
+    if (await run.until(isLed, PERSON_MS, 1_000)) return
+    if (platform.ended.filter(({ pod }) => pod.release === release).length < run.majority) return
+    for (const group of groups()) await this.#recover(group)
   }
 
   /** Replaces the pods of other releases, the newest first. Stops as soon as it has started `limit` pods. */
