@@ -19,7 +19,7 @@ const SITUATIONS = [
 ]
 /** Seeds that once found a bug. */
 const REGRESSIONS = [115, 120, 182]
-/** A disk fails for so long that the liveness probe restarts its pod. */
+/** The seed in which a long disk failure makes the liveness probe restart a pod. */
 const RESTARTED = 108
 const RECORDED = RELEASES_FAULTS.map(({ seed }) => seed)
 const SEEDS = new Set([1, 2, 3, 4, 5, 6, RESTARTED, ...REGRESSIONS, ...RECORDED])
