@@ -129,8 +129,8 @@ export const PARTS: readonly Part[] = [
     covered: /^(kept .+)$/m,
   },
   { name: 'large-merge', least: 90, weight: 0, command: () => node('packages/node/test/large-merge/main.ts'), covered: /^(merged .+)$/m },
-  { name: 'suites', least: 240, weight: 0, command: () => vitest('campaign'), covered: TESTS },
-  { name: 'full-size', least: 660, weight: 0, command: () => vitest('full-size'), covered: TESTS },
+  { name: 'suites', least: 300, weight: 0, command: () => vitest('campaign'), covered: TESTS },
+  { name: 'full-size', least: 960, weight: 0, command: () => vitest('full-size'), covered: TESTS },
   { name: 'latency', least: 300, weight: 0, command: () => vitest('latency'), covered: TESTS },
   {
     name: 'properties',

@@ -6,7 +6,7 @@ import type { TestSpecification } from 'vitest/node'
  * small.
  */
 const SLOW = [
-  /\/(?:sim\/test\/(?:groups|collections|network|operations)|group\/(?:chaos|contribution)|storage\/(?:crash|suite))\.test\.ts$/,
+  /\/(?:group\/contribution|storage\/(?:crash|suite))\.test\.ts$/,
   /(?:\.long|\.nat|\/(?:faults|commands|install|programs|restarts|kills|upgrade)\.process)\.test\.ts$/,
 ]
 

@@ -132,7 +132,7 @@ describe('a live node', () => {
     expect(metric(victim.metrics, 'mosaik.discovery.gossip.announced') - renewals).toBeLessThan(60)
   })
 
-  test.each([1, 2, 3])('is not unreachable because one neighbour cannot reach it (seed %d)', async (seed) => {
+  test.each(sized([1], [1, 2, 3]))('is not unreachable because one neighbour cannot reach it (seed %d)', async (seed) => {
     await using world = simWorld({ seed: `nat ${seed}` })
     const nodes = await network(world, 10)
     const [one] = nodes as [Node]
@@ -174,7 +174,7 @@ test('a process that is stopped is unreachable, and is not when it goes on', asy
   expect(shown([victim, ...nodes])).toEqual(new Set())
 })
 
-test.each([1, 2, 3])('each side of a partition marks the other unreachable until it heals (seed %d)', async (seed) => {
+test.each(sized([1], [1, 2, 3]))('each side of a partition marks the other unreachable until it heals (seed %d)', async (seed) => {
   await using world = simWorld({ seed: `halves ${seed}` })
   const nodes = await network(world, 12)
   const [left, right] = [nodes.slice(0, 7), nodes.slice(7)]

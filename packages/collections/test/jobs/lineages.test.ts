@@ -1,5 +1,6 @@
 import { fileLog, type SnapshotItem } from '@mosaik/raft'
 import { describe, expect, it } from 'vitest'
+import { sized } from '../../../../tools/test/time.ts'
 import type { OpenOptions } from '../../src/index.ts'
 import { workQueueMachine } from '../../src/machines/jobs/machine.ts'
 import { id, Replica } from '../machines/kit.ts'
@@ -60,7 +61,7 @@ async function restrict(world: QueueWorld, queue: Queue): Promise<(other: Queue)
 }
 
 describe('limits, times, stacks, dates and a pause', () => {
-  it.each([4, 4_096])('outlast a restart from a disk, with a log of %i entries', async (entries) => {
+  it.each(sized([4], [4, 4_096]))('outlast a restart from a disk, with a log of %i entries', async (entries) => {
     await using world = new QueueWorld('limits on disk')
     const disk = world.sim.disk('disk')
     const stored = () => ({ storage: fileLog('/log', { disk: disk.mount({ clock: world.sim.clock }) }), retention: { entries } })

@@ -1,5 +1,6 @@
 import { CloseReasons, peerIdOf, secretKey } from '@mosaik/core'
 import { describe, expect, test } from 'vitest'
+import { sized } from '../../../../tools/test/time.ts'
 import { createBonds } from '../../src/bond/bonds.ts'
 import { BondWorld, bytesOf, FAST, frames, metric } from './support/world.ts'
 import type { Node, TestGroup } from './support/world.ts'
@@ -96,7 +97,7 @@ describe.each(['a', 'b'] as const)('%s sends over a link that queues for longer 
   })
 })
 
-test.each([1, 2, 3, 4])('a partition and its end, seed %i', async (seed) => {
+test.each(sized([1], [1, 2, 3, 4]))('a partition and its end, seed %i', async (seed) => {
   await using world = new BondWorld(`partition ${seed}`)
   const nodes = await world.network(4)
   const groups = nodes.map((node) => world.join(node, 'g'))
@@ -113,7 +114,7 @@ test.each([1, 2, 3, 4])('a partition and its end, seed %i', async (seed) => {
   }
 })
 
-test.each([1, 2, 3])('connections that break are replaced at once, seed %i', async (seed) => {
+test.each(sized([1], [1, 2, 3]))('connections that break are replaced at once, seed %i', async (seed) => {
   await using s = await bonded(`break ${seed}`)
   for (let i = 0; i < 5; i++) {
     s.world.sim.breakConnection(s.a.node.endpoint, s.b.node.endpoint)

@@ -53,7 +53,7 @@ async function rest(cluster: Callers, ms: number): Promise<void> {
   }
 }
 
-test.each(Array.from({ length: sized(12, 24) }, (_, i) => i))(
+test.each(Array.from({ length: sized(6, 24) }, (_, i) => i))(
   'whatever is late, lost or sent twice, a command is applied as often as its caller is told: seed %i',
   async (seed) => {
     const group = groupOf(`once ${seed}`, VOTERS, { limits: LIMITS })

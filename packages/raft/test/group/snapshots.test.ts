@@ -1,6 +1,7 @@
 import { decodeCanonical } from '@mosaik/core'
 import type { Logger } from '@mosaik/core'
 import { expect, it } from 'vitest'
+import { sized } from '../../../../tools/test/time.ts'
 import { fileLog } from '../../src/storage/file-log.ts'
 import { memoryLog } from '../../src/storage/memory-log.ts'
 import type { LogStore } from '../../src/storage/types.ts'
@@ -156,7 +157,7 @@ it('members compute the same root after applying, installing or restoring from d
 })
 
 it('power is cut while a snapshot is stored, and while one is installed', SLOW, async () => {
-  for (let seed = 1; seed <= 4; seed++) {
+  for (let seed = 1; seed <= sized(1, 4); seed++) {
     await using world = new ShelfWorld(`power ${seed}`)
     await world.filled(3, 20_000, (i) => ({ storage: diskOf(world, `disk ${i}`) }))
     const disk = world.sim.disk('late')

@@ -4,7 +4,7 @@ import { sized, TIME_FACTOR } from '../../../../tools/test/time.ts'
 import { Cluster, textOf } from './cluster.ts'
 import type { Node, NodeOptions } from './cluster.ts'
 
-const seeds = Number(process.env['RAFT_SEEDS'] ?? sized(30, 60))
+const seeds = Number(process.env['RAFT_SEEDS'] ?? sized(12, 60))
 const first = Number(process.env['RAFT_FIRST_SEED'] ?? 1)
 const NAMES = ['a', 'b', 'c', 'd', 'e', 'f']
 

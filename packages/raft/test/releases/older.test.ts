@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest'
+import { sized } from '../../../../tools/test/time.ts'
 import { KINDS } from './kinds.ts'
 import { current, levelOne, released, ungathered, unstamped } from './mixed.ts'
 import { diverge, MANY, play, running } from './upgrade.ts'
@@ -22,7 +23,7 @@ describe.each([
   ['0.2.0', unstamped],
   ['0.4.0', ungathered],
 ])('a group of %s', (version, old) => {
-  it.each(['memory', 'disk'] as const)('keeps working beside a member of this release, which says what to do: %s', (storage) =>
+  it.each(sized(['disk'], ['memory', 'disk']))('keeps working beside a member of this release, which says what to do: %s', (storage) =>
     play(`${version} beside`, storage, KINDS.Map, async (group) => {
       const [a, b, c] = await group.begin(old)
       const run = await group.replace(c, current, 'closed')
@@ -50,7 +51,7 @@ describe.each([
       expect(running(late).lines()).toEqual([])
     }))
 
-  it.each(['closed', 'killed'] as const)('is %s as a whole, starts with this release, and can then merge', (how) =>
+  it.each(sized(['killed'], ['closed', 'killed']))('is %s as a whole, starts with this release, and can then merge', (how) =>
     play(`${version} whole`, 'disk', KINDS.Map, async (group) => {
       const [a, , c] = await group.begin(old)
       await restartAll(group, how)

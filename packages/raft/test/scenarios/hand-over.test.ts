@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest'
+import { sized } from '../../../../tools/test/time.ts'
 import { fileLog } from '../../src/index.ts'
 import { simGroup } from '../../src/testing/index.ts'
 import type { SimGroupOptions, SimStorage } from '../../src/testing/index.ts'
@@ -10,19 +11,22 @@ function start(options: Partial<SimGroupOptions<Journal>>) {
   return simGroup({ seed: 1, machine: () => new Journal(), consensus: 'fast', resubmit: true, ...options })
 }
 
-it.each([1, 2, 3, 4])("a session's commands arrive in order when one member has only the end of the log (seed %d)", async (seed) => {
-  await using cluster = await start({ seed, retention: { entries: 8 } })
-  const [a, b, c] = cluster.members
-  cluster.partition([a!, b!])
-  await cluster.run(c!.group.execute('forked', { timeout: '30s' }))
-  for (const line of lines('line', 600)) await cluster.run(c!.group.execute(line))
-  const late = await cluster.add()
-  await cluster.run(late.group.position.until(({ index }) => index > 600))
-  await cluster.run(c!.group.execute('last'))
-  cluster.heal()
-  await cluster.until(() => a!.machine.lines.length >= 602, 'the merge')
-  expect((await cluster.converged()).machine.lines).toEqual(['forked', ...lines('line', 600), 'last'])
-})
+it.each(sized([1, 2], [1, 2, 3, 4]))(
+  "a session's commands arrive in order when one member has only the end of the log (seed %d)",
+  async (seed) => {
+    await using cluster = await start({ seed, retention: { entries: 8 } })
+    const [a, b, c] = cluster.members
+    cluster.partition([a!, b!])
+    await cluster.run(c!.group.execute('forked', { timeout: '30s' }))
+    for (const line of lines('line', 600)) await cluster.run(c!.group.execute(line))
+    const late = await cluster.add()
+    await cluster.run(late.group.position.until(({ index }) => index > 600))
+    await cluster.run(c!.group.execute('last'))
+    cluster.heal()
+    await cluster.until(() => a!.machine.lines.length >= 602, 'the merge')
+    expect((await cluster.converged()).machine.lines).toEqual(['forked', ...lines('line', 600), 'last'])
+  },
+)
 
 it('a child whose log no longer reaches back to the fork continues, and its parent hands over', async () => {
   await using cluster = await start({ seed: 'direction', retention: { entries: 8, resubmitBytes: 0 } })

@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest'
+import { sized } from '../../../../tools/test/time.ts'
 import { GroupWorld } from '../group/world.ts'
 
 /** One-way latency. A round trip must stay below the election timeout, or two nodes could not elect a leader. */
@@ -10,7 +11,7 @@ function subsets(followers: number): readonly (readonly number[])[] {
   return [[], ...all.map((i) => all.slice(0, i + 1)), ...all.slice(1).map((i) => all.slice(i))]
 }
 
-describe.each([2, 3, 4, 5, 7])('the leader of %i members is killed right after execute has returned', (size) => {
+describe.each(sized([2, 3, 4], [2, 3, 4, 5, 7]))('the leader of %i members is killed right after execute has returned', (size) => {
   it.each(subsets(size - 1).map((slow) => ({ slow })))('followers $slow are slow: nothing acknowledged is missing', async ({ slow }) => {
     await using world = new GroupWorld(`crash ${size} ${slow.join()}`)
     const nodes = await world.voters(size)

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict'
 import { MosaikError } from '@mosaik/core'
 import { simDisk, type DiskFault, type SimDisk } from '@mosaik/core/testing'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { sized } from '../../../../tools/test/time.ts'
 import { fileLog } from '../../src/storage/file-log.ts'
 import type { Opened } from '../../src/storage/types.ts'
 import { History, isTyped, work } from './history.ts'
@@ -74,7 +75,7 @@ describe('a fault at the n-th call of the disk, for every n', () => {
 })
 
 it('a power cut in any order of sectors, for many seeds', async () => {
-  for (let seed = 0; seed < 150; seed++) {
+  for (let seed = 0; seed < sized(50, 150); seed++) {
     const disk = simDisk({ seed: `order ${seed}` })
     disk.plan({ call: 20 + seed, cut: true })
     const history = await run(disk, `order ${seed}`)

@@ -1,6 +1,7 @@
 import type { MapWriter, TopicWriter, WorkQueueWriter } from '@mosaik/collections'
 import { sleep } from '@mosaik/core'
 import { describe, expect, it } from 'vitest'
+import { sized } from '../../../../tools/test/time.ts'
 import { current, type Join, levelOne, type Part, type Place, RETAINED } from './mixed.ts'
 import { MANY, play, running, type Upgrade } from './upgrade.ts'
 
@@ -55,7 +56,7 @@ describe.each<[string, Join]>([
   ['Topic', events],
   ['Map with ttl', links],
 ])('a %s of 0.5.1', (kind, join) => {
-  it.each(['memory', 'disk'] as const)('is upgraded and rolled back member by member, %s', (storage) =>
+  it.each(sized(['disk'], ['memory', 'disk']))('is upgraded and rolled back member by member, %s', (storage) =>
     play(kind, storage, join, async (group) => {
       const places = await group.begin(levelOne)
       for (const program of [current, levelOne]) {

@@ -1,11 +1,10 @@
 import { seededPrng } from '@mosaik/core'
 import type { Prng } from '@mosaik/core'
 import { expect, it } from 'vitest'
-import { sized } from '../../../../tools/test/time.ts'
 import { GroupWorld } from './world.ts'
 import type { Node } from './world.ts'
 
-const SEEDS = Number(process.env['GROUP_SEEDS'] ?? sized(6, 20))
+const SEEDS = Number(process.env['GROUP_SEEDS'] ?? 20)
 const FIRST = Number(process.env['GROUP_FROM'] ?? 1)
 const ROUNDS = 12
 const WRITES = 12

@@ -1,0 +1,94 @@
+import { expect, it, vi } from 'vitest'
+import { sized, TIME_FACTOR } from '../../../tools/test/time.ts'
+import { FUNCTION_COUNTS } from '../src/functions/rules.ts'
+import { MUTATIONS } from '../src/mutations/list.ts'
+import type { WorldName } from '../src/outcome.ts'
+import { failureReport } from '../src/report.ts'
+import { WORLDS } from '../src/worlds.ts'
+
+vi.setConfig({ testTimeout: 120_000 * TIME_FACTOR })
+
+/** Seeds that once found a bug, or that reach a rare situation. */
+const KEPT = {
+  groups: [
+    161, // a snapshot names the parent for entries that only the child has committed
+    345, // a new leader and a snapshot overtake a member's first call
+    435, // the run ends while a member saves the snapshot that follows a burst
+  ],
+  collections: [966], // a member follows its lineage into a child while it is fetching that child's state
+  network: [450], // a node whose clock was set back sends its entry to a node that can admit it
+  functions: [456], // a process stands still past the timeout of its close
+  operations: Array.from({ length: 16 }, (_, i) => 38 + i), // the fixed scenarios
+  releases: [108, 115, 120, 182], // in 108, a long disk failure makes the liveness probe restart a pod
+}
+const FIRST = Array.from({ length: sized(1, 20) }, (_, i) => i + 1)
+
+const GATHERED = ['bursts', 'calls gathered', 'reads gathered']
+const OPERATIONS = [
+  'timed writes',
+  'bursts',
+  'calls gathered',
+  'forks',
+  'lineage changes',
+  'displaced values',
+  'snapshots installed',
+  'kills during a merge',
+  'closes during a merge',
+  'recoveries by hand',
+]
+const RELEASES = [
+  'in place',
+  'surge',
+  'blue/green',
+  'drain',
+  'outage',
+  'rollbacks',
+  'second faults',
+  'refused disk writes',
+  'failed syncs',
+  'busy files',
+  'restarts by the liveness probe',
+]
+
+/** Checks the seeds of some worlds, and returns how often they have reached each situation. */
+async function play(...worlds: WorldName[]): Promise<Map<string, number>> {
+  const totals = new Map<string, number>()
+  for (const world of worlds) {
+    const recorded = MUTATIONS.filter((mutation) => mutation.world === world).map(({ seed }) => seed)
+    for (const seed of new Set([...FIRST, ...recorded, ...(KEPT[world] ?? [])])) {
+      const outcome = await WORLDS[world](String(seed))
+      expect(outcome.violation, failureReport(outcome)).toBeUndefined()
+      for (const [name, count] of Object.entries(outcome.counts)) totals.set(name, (totals.get(name) ?? 0) + count)
+    }
+  }
+  return totals
+}
+
+it.each([
+  ['network', []],
+  ['groups', GATHERED],
+  ['collections', GATHERED],
+  ['operations', sized([], OPERATIONS)],
+  ['releases', sized([], RELEASES)],
+  ['functions', sized([], FUNCTION_COUNTS)],
+])('%s: the seeds pass, and reach their situations', async (world, situations) => {
+  const totals = await play(world)
+  expect(situations.filter((name) => !totals.get(name))).toEqual([])
+})
+
+it('map, locks, jobs and topic: the seeds pass, and reach their situations', async () => {
+  const totals = await play('map', 'locks', 'jobs', 'topic')
+  expect(sized([], [...totals.keys()]).filter((name) => !totals.get(name))).toEqual([])
+})
+
+it.each([
+  ['operations', '3', {}, /w1\w* debug: [^]*: leader w[^]*: acknowledged/],
+  ['releases', '3', {}, /debug: /],
+  ['functions', '3', { nodes: 3 }, /call 0 of \S+ from n\S+ begins[^]*call 0 of \S+ from n\S+ ends/],
+  ['jobs', '13', { nodes: 2 }, /starts attempt 1 of job 0/],
+])('%s plays the same run for a seed, with and without logs', async (world, seed, options, logged) => {
+  const lines: string[] = []
+  const { hash, events, counts } = await WORLDS[world](seed, options)
+  expect(await WORLDS[world](seed, { ...options, onDetail: (line) => lines.push(line) })).toMatchObject({ hash, events, counts })
+  expect(lines.join('\n')).toMatch(logged)
+})
