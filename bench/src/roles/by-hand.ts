@@ -23,7 +23,8 @@ export function byHand(): KeyedStateMachine<readonly Entry[], null, null, string
     query: () => null,
     source: () => treeSource(tree, (value) => value),
     receiver: () =>
-      treeReceiver<string>(
+      treeReceiver(
+        createKeyTree<string>(),
         (aside, key, bytes) => void aside.set(key, decodeCanonical(bytes) as string),
         (aside) => void (tree = aside),
       ),

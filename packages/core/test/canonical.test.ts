@@ -1,5 +1,6 @@
 import { canonical, canonicalInto, canonicalPooled, compareBytes, decodeCanonical, MosaikError } from '@mosaik/core'
 import type { CanonicalValue } from '@mosaik/core'
+import { decodePartly } from '@mosaik/core/internal'
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { caught } from './support/caught.ts'
@@ -150,6 +151,7 @@ describe('decodeCanonical', () => {
     const error = caught(() => decodeCanonical(bytesOf(text)))
     expect(error.code).toBe('ERR_PROTOCOL')
     expect(error.message).toContain(reason)
+    expect(caught(() => decodePartly(bytesOf(text), 'encoded')).message).toBe(error.message)
   }) // prettier-ignore
 
   test('a byte order mark is text like any other', () => expect(decodeCanonical(canonical('\ufeffa'))).toBe('\ufeffa'))
@@ -211,14 +213,17 @@ describe('decodeCanonical', () => {
 
   test('accepts only bytes that canonical would write, and throws ERR_PROTOCOL otherwise', () => {
     const judge = (bytes: Uint8Array): void => {
+      const layout = bytes.length % 2 === 0 ? 'encoded' : () => 'encoded'
       let value: CanonicalValue
       try {
         value = decodeCanonical(bytes)
       } catch (error) {
         expect(MosaikError.is(error, 'ERR_PROTOCOL'), String(error)).toBe(true)
+        expect(caught(() => decodePartly(bytes, layout)).message).toBe(error.message)
         return
       }
       expect(compareBytes(canonical(value), bytes)).toBe(0)
+      expect(compareBytes(canonical(decodePartly(bytes, layout)), bytes)).toBe(0)
     }
     fc.assert(fc.property(fc.uint8Array({ maxLength: 60 }), judge), { numRuns: 5000 })
     const mutation = fc.record({ at: fc.nat(), to: fc.integer({ min: 0, max: 255 }), cut: fc.nat({ max: 3 }), repeat: fc.nat({ max: 2 }) })

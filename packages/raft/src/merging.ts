@@ -130,6 +130,8 @@ export interface MergingStateMachine<Command, Query, Result, Reply> extends Keye
   levelOf?(command: Command): number
   /** Returns the command to send in place of `command` while the group is below its level, if there is one. */
   fallback?(command: Command): Command | undefined
+  /** @internal Returns a decoded command in the form in which the application sees it. */
+  reveal?(command: Command): Command
   /**
    * The level of a group that is founded without an older member. Any other group rises to it after an hour without
    * such a member. Default 0.

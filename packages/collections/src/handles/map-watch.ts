@@ -2,7 +2,8 @@ import { ReaderPace } from '@mosaik/core/internal'
 import type { CollectionReplica } from '../driver/replica.ts'
 import { isWithin, type KeyInterval } from '../logic/keys/key-range.ts'
 import { ChangeQueue, type EntryChange, type HistoryListener } from '../logic/map/history.ts'
-import type { KeyTree } from '../logic/structures/key-tree.ts'
+import type { RecordTree } from '../logic/structures/record-tree.ts'
+import type { Stored } from '../logic/values/stored.ts'
 import type { MapEntries } from '../machines/map/entries.ts'
 import { within } from '../machines/map/tree-map.ts'
 import type { MapEvent, Version } from '../types/index.ts'
@@ -18,7 +19,7 @@ export interface WatchInit<K, V> {
 }
 
 /** The iterator that `watch` returns. It collects changes from its creation on, and copies values only when it yields them. */
-export class MapWatcher<K, V> implements AsyncIterableIterator<MapEvent<K, V>>, HistoryListener<V> {
+export class MapWatcher<K, V> implements AsyncIterableIterator<MapEvent<K, V>>, HistoryListener<Stored<V>> {
   readonly #init: WatchInit<K, V>
   readonly #entries: MapEntries<K, V>
   readonly #pace: ReaderPace
@@ -26,9 +27,9 @@ export class MapWatcher<K, V> implements AsyncIterableIterator<MapEvent<K, V>>, 
   /** The version to continue from, until the replica has reached it or is known never to reach it. */
   #since: Version | undefined
   /** The state at the call, until it has been yielded. */
-  #initial: { readonly tree: KeyTree<V>; readonly version: Version } | undefined
+  #initial: { readonly tree: RecordTree<Stored<V>>; readonly version: Version } | undefined
   /** The changes that the reader has not taken yet. Undefined after a gap, when the next event must be a `reset`. */
-  #queue: ChangeQueue<V> | undefined
+  #queue: ChangeQueue<Stored<V>> | undefined
 
   constructor(init: WatchInit<K, V>) {
     const { replica, since, signal, closed } = init
@@ -70,7 +71,7 @@ export class MapWatcher<K, V> implements AsyncIterableIterator<MapEvent<K, V>>, 
     return Promise.resolve({ done: true, value: undefined })
   }
 
-  changed(change: EntryChange<V>): void {
+  changed(change: EntryChange<Stored<V>>): void {
     const queue = this.#queue
     if (queue === undefined || !isWithin(this.#init.interval, change.text)) return
     queue.push(change)
@@ -106,7 +107,7 @@ export class MapWatcher<K, V> implements AsyncIterableIterator<MapEvent<K, V>>, 
     const { replica, interval } = this.#init
     const entries = this.#entries
     if (this.#initial === undefined && this.#queue !== undefined) {
-      const changes: EntryChange<V>[] = []
+      const changes: EntryChange<Stored<V>>[] = []
       const index = this.#queue.shift(changes)
       return {
         type: changes.some(({ cause }) => cause === 'write') ? 'write' : 'expire',

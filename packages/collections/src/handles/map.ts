@@ -6,6 +6,7 @@ import { transactionsOf } from '../driver/map/driver.ts'
 import type { TransactionCall } from '../driver/map/transactions.ts'
 import { ALL_KEYS, intervalOf, isWithin, type KeyInterval } from '../logic/keys/key-range.ts'
 import { findKeyText, keyOfText } from '../logic/keys/key-text.ts'
+import type { Stored } from '../logic/values/stored.ts'
 import { MapAttempt, type Body, type CheckedLifetime, isPromise } from '../machines/map/attempt.ts'
 import { type EntryEnding, type MapEntries, NEVER } from '../machines/map/entries.ts'
 import { within } from '../machines/map/tree-map.ts'
@@ -66,7 +67,7 @@ export class MapReaderHandle<K, V>
     const isReverse = check.boolean('reverse', given.reverse, { default: false })
     const limit = given.limit === Infinity ? Infinity : check.integer('limit', given.limit, { min: 0, default: Infinity })
     const now = tree.clone()
-    const copied = ([text, stored]: [string, V]): [K, V] => [key.valueOf(keyOfText(text)), value.copy(stored)]
+    const copied = ([text, stored]: [string, Stored<V>]): [K, V] => [key.valueOf(keyOfText(text)), value.copy(stored)]
     return { [Symbol.iterator]: () => within(now, interval, isReverse).take(limit).map(copied) }
   }
 

@@ -67,7 +67,8 @@ export function locksMachine(options: MachineOptions): CollectionMachine<LocksSt
     size: () => state.table.heldLocks,
     source: () => treeSource(locks.tokens, (token) => token),
     receiver: (replaced, _, stamps) =>
-      treeReceiver<number>(
+      treeReceiver(
+        createKeyTree<number>(),
         (tree, key, bytes, stamp) => tree.set(key, decode(key, bytes), stamp),
         (tree, dropped) => {
           locks.tokens = tree

@@ -52,7 +52,8 @@ export function priorityQueueMachine<P, K, V>(
     source: () => treeSource(state.trees.byKey, (slot) => slotData(slot, elements)),
     receiver: (replaced, misfit, stamps) => {
       const aside = new QueueIndexes<P, V>()
-      return treeReceiver<QueueSlot<P, V>>(
+      return treeReceiver(
+        createKeyTree<QueueSlot<P, V>>(),
         (_, text, bytes, stamp) => aside.set(decodeSlot(text, bytes, elements, misfit), stamp),
         (_, dropped) => {
           state.trees = aside

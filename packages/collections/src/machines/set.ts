@@ -34,7 +34,8 @@ export function setMachine<T>(options: MachineOptions, type?: Datum<T>): Collect
     size: () => state.size,
     source: () => treeSource(state.tree, undefined),
     receiver: (replaced, misfit, stamps) =>
-      treeReceiver<undefined>(
+      treeReceiver(
+        createKeyTree<undefined>(),
         (tree, text, bytes, stamp) => tree.set(text, keyed.decode(text, bytes, misfit), stamp),
         (tree, dropped) => {
           state.tree = tree

@@ -1,4 +1,5 @@
 import { canonicalPooled, type CanonicalValue, decodeCanonical, type PeerId } from '@mosaik/core'
+import { decodePartly, type Layout } from '@mosaik/core/internal'
 import { invalidDatum } from '../logic/invalid.ts'
 import { type Control, CONTROL_NAMES, type ControlName } from '../logic/jobs/controls.ts'
 import {
@@ -16,6 +17,7 @@ import { keyOfText } from '../logic/keys/key-text.ts'
 import { givenRetentionArgument } from '../logic/retention.ts'
 import { type Argument, asArray } from '../logic/values/argument.ts'
 import type { Element, ReportMisfit } from '../logic/values/element.ts'
+import type { StoredElement } from '../logic/values/stored.ts'
 import type { JobState, Repeat } from '../types/work-queue.ts'
 
 // The encodings of a WorkQueue's records, in commands and in snapshots. docs/protocol/work-queue.md has the layouts.
@@ -24,9 +26,14 @@ type Data = CanonicalValue | undefined
 
 /** The types of a queue's data and results. */
 export interface JobElements {
-  readonly data: Element<unknown>
-  readonly result: Element<unknown>
+  readonly data: StoredElement<unknown>
+  readonly result: StoredElement<unknown>
 }
+
+/** A job's data is the first item of its spec, and its result the only item of a list. */
+const FIRST: Layout = (index) => (index === 0 ? 'encoded' : undefined)
+const REPORT: Layout = (index) => (index === 3 ? FIRST : undefined)
+const ENTRY: Layout = (index) => (index === 0 || index === 9 ? FIRST : undefined)
 
 /** The part of a schedule that its caller gives. */
 export type ScheduleTimes = Pick<Schedule, 'repeat' | 'interval'>
@@ -36,6 +43,7 @@ export function specArgument(element: Element<unknown>): Argument<JobSpec> {
   const { inspect } = element
   return {
     name: 'job',
+    layout: FIRST,
     accept: (spec) => specData(spec as JobSpec, (spec as JobSpec).data as CanonicalValue),
     receive: (data) => specOf(asArray(data, 'a job', 5, 5), element),
     inspect: inspect && ((spec, report) => inspect(spec.data, report)),
@@ -71,10 +79,11 @@ export function reportsArgument(element: Element<unknown>): Argument<readonly At
   }
   return {
     name: 'reports',
+    layout: () => REPORT,
     accept: (reports) => reports as CanonicalValue,
     receive: (data) => asArray(data, 'reports').map((report) => reportOf(report, element)),
     inspect: inspect && ((reports, misfit) => reports.forEach((report) => inspectOne(report, misfit))),
-    copy: (reports) => reports,
+    copy: (reports) => reports.map((each) => (each[2] === 'complete' ? [each[0], each[1], each[2], each[3].map(element.copy)] : each)),
   }
 }
 
@@ -136,7 +145,7 @@ function laterFields(job: Job): CanonicalValue[] {
 
 /** Decodes the snapshot item of an entry. Throws `ERR_INVALID_DATUM` or `ERR_PROTOCOL` if it is malformed. */
 export function decodeQueueEntry(key: string, bytes: Uint8Array, elements: JobElements, misfit?: ReportMisfit): QueueEntry {
-  const [name, data] = [keyOfText(key), decodeCanonical(bytes)]
+  const [name, data] = [keyOfText(key), decodePartly(bytes, ENTRY)]
   if (typeof name === 'number') return controlOf(name, data)
   const entry = typeof name === 'string' ? jobOf(name, data, elements) : scheduleOf(text(asArray(name, 'a key', 1, 1)[0]), data, elements)
   if (misfit === undefined) return entry

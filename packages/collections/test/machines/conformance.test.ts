@@ -4,6 +4,7 @@ import { stateMachineSuite } from '@mosaik/raft/testing'
 import { describe, it } from 'vitest'
 import { cellMachine, mapMachine, onceMachine, priorityQueueMachine, setMachine, vecMachine } from '../../src/machines/index.ts'
 import type { CollectionMachine, CollectionCommand } from '../../src/machines/index.ts'
+import { revealing } from './kit.ts'
 
 type Draw<T> = (prng: Prng) => T
 
@@ -101,7 +102,7 @@ for (const capacity of [undefined, 4]) {
   stateMachineSuite(`priority queue of ${capacity ?? 'any size'}`, () => ({ create, command: queueCommands }), { describe, it }, options)
 }
 stateMachineSuite('vec', () => ({ create: () => vecMachine({ id }), command: vecCommands }), { describe, it }, options)
-stateMachineSuite('map', () => ({ create: () => mapMachine({ id }), command: mapCommands }), { describe, it }, options)
+stateMachineSuite('map', () => ({ create: () => revealing(mapMachine({ id })), command: mapCommands }), { describe, it }, options)
 stateMachineSuite('set', () => ({ create: () => setMachine({ id }), command: setCommands }), { describe, it }, options)
 stateMachineSuite('cell', () => ({ create: () => cellMachine({ id }), command: cellCommands }), { describe, it }, options)
 stateMachineSuite('once', () => ({ create: () => onceMachine({ id }), command: commands({ write: [value] }) }), { describe, it }, options)

@@ -77,3 +77,13 @@ export function textOf(value: unknown): string {
   if (typeof value === 'object' && value !== null) return `{${Object.entries(value).map(([k, v]) => `${JSON.stringify(k)}:${textOf(v)}`).toSorted().join(',')}}` // prettier-ignore
   return `${typeof value} ${typeof value === 'string' ? JSON.stringify(value) : String(value)}`
 }
+
+/** Wraps a machine that leaves values encoded, so that its commands and replies are those that a program sees. */
+export function revealing<State>(machine: CollectionMachine<State>): CollectionMachine<State> {
+  const { command, reply } = new Replica(machine).codecs
+  return {
+    ...machine,
+    codecs: { reply, command: { encode: command.encode, decode: (bytes) => machine.reveal?.(command.decode(bytes)) as CollectionCommand } },
+    apply: (given, context) => reply.decode(reply.encode(machine.apply(command.decode(command.encode(given)), context))),
+  }
+}

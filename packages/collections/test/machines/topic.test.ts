@@ -7,7 +7,7 @@ import { EntryLog } from '../../src/logic/structures/entry-log.ts'
 import type { CollectionCommand } from '../../src/machines/index.ts'
 import { topicMachine } from '../../src/machines/topic/machine.ts'
 import type { TopicState } from '../../src/machines/topic/state.ts'
-import { hexOf, id, Replica } from './kit.ts'
+import { hexOf, id, Replica, revealing } from './kit.ts'
 import { SetCoverage, Stamped } from './stamped.ts'
 
 const ALL = [Infinity, Infinity, Infinity]
@@ -20,7 +20,7 @@ function command(prng: Prng): CollectionCommand {
   if (of(0, 1, 2) === 0) return { method: 'seek', args: [of('x', 'ü'), of(null, 0, 3, 9)] }
   return { method: 'append', args: [of<unknown>(1, 'text', { a: [1n] }), of(null, 'p', 'ü', '\0'), [of(2, 9, Infinity), of(20, 99), 5]] }
 }
-stateMachineSuite('topic', () => ({ create, command }), { describe, it }, { histories: 4, commands: 60 })
+stateMachineSuite('topic', () => ({ create: () => revealing(create()), command }), { describe, it }, { histories: 4, commands: 60 })
 
 it('EntryLog and its clones agree with an array', () => {
   const step = fc.oneof(

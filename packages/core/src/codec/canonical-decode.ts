@@ -1,7 +1,9 @@
+import { isUtf8 } from 'node:buffer'
 import { MosaikError } from '../check/error.ts'
 import { CANONICAL_BIGINT_BYTES, CANONICAL_DEPTH } from './canonical-encode.ts'
 import type { CanonicalLimits, CanonicalValue } from './canonical-encode.ts'
 import { dateOfSeconds } from './dates.ts'
+import { Encoded, isScalarHead, type Layout } from './encoded.ts'
 import { MAX_SHORT_TEXT, shortName, shortText } from './short-text.ts'
 import { typedArrayOf } from './typed-arrays.ts'
 
@@ -17,6 +19,10 @@ const [FIRST_SHORT_HEAD, LAST_SHORT_HEAD] = [0x60, 0x77]
  * memory, because V8 then reserves room for 17 elements.
  */
 const SMALL_ARRAY = 16
+/** Text of more bytes is checked by a native call. */
+const LONG_TEXT = 128
+const MAX_SHARED_TEXT = 2_048
+const PROTO_HEAD = FIRST_SHORT_HEAD + '__proto__'.length
 const REPLACED = '\ufffd'
 const MAX_SAFE = BigInt(Number.MAX_SAFE_INTEGER)
 const utf8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
@@ -25,7 +31,8 @@ const utf8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
  * input.
  */
 const scratch = Buffer.allocUnsafeSlow(2_048)
-const scratchView = new DataView(scratch.buffer)
+/** Holds the bytes of a float while it is read. */
+const float = new DataView(new ArrayBuffer(8))
 
 /**
  * Decodes canonical CBOR strictly: it accepts only bytes that `canonical` would have written. Equal values therefore
@@ -38,27 +45,119 @@ const scratchView = new DataView(scratch.buffer)
  * by the input's length.
  */
 export function decodeCanonical(bytes: Uint8Array, limits: CanonicalLimits = {}): CanonicalValue {
-  const reader = new Reader(bytes, limits.depth ?? CANONICAL_DEPTH)
-  const value = reader.value(0)
-  if (reader.position !== bytes.length) refuse(`${bytes.length - reader.position} bytes after the value`)
-  return value
+  const isCopied = !(bytes instanceof Buffer) && bytes.length <= scratch.length
+  if (isCopied) scratch.set(bytes)
+  return new Reader(isCopied ? scratch : asBuffer(bytes), 0, bytes.length, limits.depth).whole(undefined)
+}
+
+/** Like `decodeCanonical`, for a part of a buffer. A text in the result may keep `MAX_SHARED_TEXT` bytes in memory. */
+export function decodeCanonicalAt(bytes: Buffer, start: number, end: number): CanonicalValue {
+  const reader = new Reader(bytes, start, end)
+  const major = (bytes[start] as number) >> 5
+  if ((major === 4 || major === 5) && end - start <= MAX_SHARED_TEXT) reader.latin1 = bytes.toString('latin1', start, end)
+  return reader.whole(undefined)
+}
+
+/**
+ * Like `decodeCanonical`, and with the same errors, but only checks the parts that `layout` names. Each becomes an
+ * {@link Encoded} that shares its memory with `bytes`.
+ */
+export function decodePartly(bytes: Uint8Array, layout: Layout, limits: CanonicalLimits = {}): CanonicalValue {
+  return new Reader(asBuffer(bytes), 0, bytes.length, limits.depth).whole(layout)
+}
+
+function asBuffer(bytes: Uint8Array): Buffer {
+  return bytes instanceof Buffer ? bytes : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
 }
 
 class Reader {
   position = 0
+  /** The input as one string, or empty. Slicing ASCII texts from it is faster than decoding each. */
+  latin1 = ''
   readonly #bytes: Buffer
-  readonly #view: DataView
   readonly #end: number
   readonly #depth: number
 
-  constructor(bytes: Uint8Array, depth: number) {
-    const { length } = bytes
-    const isSmall = length <= scratch.length
-    if (isSmall) scratch.set(bytes)
-    this.#bytes = isSmall ? scratch : Buffer.from(bytes.buffer, bytes.byteOffset, length)
-    this.#view = isSmall ? scratchView : new DataView(bytes.buffer, bytes.byteOffset, length)
-    this.#end = length
+  constructor(bytes: Buffer, start: number, end: number, depth: number = CANONICAL_DEPTH) {
+    this.#bytes = bytes
+    this.position = start
+    this.#end = end
     this.#depth = depth
+  }
+
+  whole(layout: Layout): CanonicalValue {
+    const value = this.#part(layout, 0)
+    if (this.position !== this.#end) refuse(`${this.#end - this.position} bytes after the value`)
+    return value
+  }
+
+  #part(layout: Layout, depth: number): CanonicalValue {
+    const start = this.position
+    if (layout === undefined || start === this.#end) return this.value(depth)
+    const initial = this.#bytes[start] as number
+    if (layout === 'encoded') {
+      if (isScalarHead(initial)) return this.value(depth)
+      this.#check(depth)
+      return new Encoded(this.#bytes, start, this.position) as unknown as CanonicalValue
+    }
+    if (initial >> 5 !== 4 || depth >= this.#depth) return this.value(depth)
+    const length = this.#length()
+    this.#need(length)
+    const items = length <= SMALL_ARRAY ? new Array<CanonicalValue>(length) : []
+    for (let i = 0; i < length; i++) items[i] = this.#part(layout(i, items), depth + 1)
+    return items
+  }
+
+  /** Passes over a value, and refuses what `value` would refuse. It builds no text, list or object. */
+  #check(depth: number): void {
+    this.#need(1)
+    const major = (this.#bytes[this.position] as number) >> 5
+    if (major < 2 || major > 5 || depth >= this.#depth) this.value(depth)
+    else if (major === 2) this.#skip(this.#length())
+    else if (major === 3) this.#checkText(this.#length())
+    else if (major === 5) this.#checkRecord(this.#length(), depth + 1)
+    else {
+      const length = this.#length()
+      this.#need(length)
+      for (let i = 0; i < length; i++) this.#check(depth + 1)
+    }
+  }
+
+  #checkText(length: number): void {
+    const start = this.#skip(length)
+    const end = this.position
+    if (!this.#isShortAscii(start, end) && !isUtf8(this.#bytes.subarray(start, end))) this.#strictText(start, end)
+  }
+
+  #isShortAscii(start: number, end: number): boolean {
+    if (end - start > LONG_TEXT) return false
+    const bytes = this.#bytes
+    let bits = 0
+    for (let at = start; at < end; at++) bits |= bytes[at] as number
+    return bits < 0x80
+  }
+
+  #checkRecord(length: number, depth: number): void {
+    this.#need(2 * length)
+    let previousStart = 0
+    let previousEnd = 0
+    for (let i = 0; i < length; i++) {
+      const start = this.position
+      this.#check(depth)
+      if (i > 0 && !this.#ascends(previousStart, previousEnd, start)) refuse('keys out of order or repeated')
+      previousStart = start
+      previousEnd = this.position
+      if ((this.#bytes[start] as number) >> 5 !== 3) refuse('an object key that is not text')
+      if (this.#bytes[start] === PROTO_HEAD && shortName(this.#bytes, start + 1, previousEnd) === '__proto__')
+        refuse('a property called __proto__')
+      this.#check(depth)
+    }
+  }
+
+  /** Reads the header of a string, list or object. */
+  #length(): number {
+    const length = this.#argument((this.#bytes[this.position++] as number) & 31)
+    return typeof length === 'bigint' ? refuse('a length beyond the end') : length
   }
 
   value(depth: number): CanonicalValue {
@@ -88,13 +187,10 @@ class Reader {
     this.#need(size)
     const at = this.position
     this.position += size
-    if (size === 8) {
-      const value = this.#view.getBigUint64(at)
-      if (value < 0x1_0000_0000n) return refuse('a head longer than needed')
-      return value <= MAX_SAFE ? Number(value) : value
-    }
-    const value = size === 1 ? (this.#bytes[at] as number) : size === 2 ? this.#view.getUint16(at) : this.#view.getUint32(at)
-    const least = size === 1 ? 24 : size === 2 ? 0x100 : 0x10000
+    let value = 0
+    for (let i = 0; i < size; i++) value = value * 256 + (this.#bytes[at + i] as number)
+    if (value > Number.MAX_SAFE_INTEGER) return this.#bytes.readBigUInt64BE(at)
+    const least = size === 1 ? 24 : size === 2 ? 0x100 : size === 4 ? 0x10000 : 0x1_0000_0000
     return value >= least ? value : refuse('a head longer than needed')
   }
 
@@ -102,29 +198,33 @@ class Reader {
     if (initial === 0xf4) return false
     if (initial === 0xf5) return true
     if (initial === 0xf6) return null
-    const at = this.position
     if (initial === 0xf9) {
-      this.#skip(2)
-      const value = this.#view.getFloat16(at)
-      return floatOf(value, !Number.isNaN(value) || this.#view.getUint16(at) === 0x7e00)
+      const value = this.#float(2).getFloat16(0)
+      return floatOf(value, !Number.isNaN(value) || float.getUint16(0) === 0x7e00)
     }
     if (initial === 0xfa) {
-      this.#skip(4)
-      const value = this.#view.getFloat32(at)
+      const value = this.#float(4).getFloat32(0)
       return floatOf(value, Math.f16round(value) !== value && !Number.isNaN(value))
     }
     if (initial === 0xfb) {
-      this.#skip(8)
-      const value = this.#view.getFloat64(at)
+      const value = this.#float(8).getFloat64(0)
       return floatOf(value, Math.fround(value) !== value && !Number.isNaN(value))
     }
     return refuse(`the simple value 0x${initial.toString(16)}`)
   }
 
-  #text(length: number, readShort = shortText): string {
+  #float(size: number): DataView {
+    const at = this.#skip(size)
+    for (let i = 0; i < size; i++) float.setUint8(i, this.#bytes[at + i] as number)
+    return float
+  }
+
+  #text(length: number): string {
     const start = this.#skip(length)
     const end = this.position
-    const short = length <= MAX_SHORT_TEXT ? readShort(this.#bytes, start, end) : undefined
+    const first = this.#end - this.latin1.length
+    if (start >= first && this.#isShortAscii(start, end)) return this.latin1.slice(start - first, end - first)
+    const short = length <= MAX_SHORT_TEXT ? shortText(this.#bytes, start, end) : undefined
     if (short !== undefined) return short
     const text = this.#bytes.toString('utf8', start, end)
     // U+FFFD in the result may stand for invalid UTF-8, or be part of valid text. The strict decoder can tell which,
@@ -171,7 +271,8 @@ class Reader {
     const initial = this.#bytes[this.position] as number
     if (initial < FIRST_SHORT_HEAD || initial > LAST_SHORT_HEAD) return this.value(depth)
     this.position++
-    return this.#text(initial - FIRST_SHORT_HEAD, shortName)
+    const start = this.#skip(initial - FIRST_SHORT_HEAD)
+    return shortName(this.#bytes, start, this.position) ?? this.#strictText(start, this.position)
   }
 
   #tagged(tag: number, depth: number): CanonicalValue {

@@ -2,6 +2,7 @@ import { compareBytes } from '../id/unique-id.ts'
 import { ByteWriter } from './byte-writer.ts'
 import { checkPropertyName, checkText, dataForm, NotData } from './data-form.ts'
 import { millisecondsOfDate } from './dates.ts'
+import { Encoded } from './encoded.ts'
 import { refusal, TooDeep } from './explain.ts'
 import { typedArrayBytes, typedArrayTag } from './typed-arrays.ts'
 import type { TypedArray } from './typed-arrays.ts'
@@ -139,6 +140,7 @@ function writeObject(out: ByteWriter, value: object, depth: number): void {
     for (let i = 0; i < value.length; i++) write(out, value[i], depth)
     return
   }
+  if (value instanceof Encoded) return out.bytes(value.view())
   if (value instanceof Uint8Array) {
     out.head(2, value.length)
     return out.bytes(value)

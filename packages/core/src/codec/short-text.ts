@@ -8,7 +8,7 @@ const CACHED_NAMES = 1_024
 /** Reusable argument arrays for `String.fromCharCode`, one for each length. */
 const codes = Array.from({ length: MAX_SHORT_TEXT + 1 }, (_, length) => Array.from({ length }, () => 0))
 /**
- * Cache of recently read property names, indexed by a hash of their bytes. A new name evicts the one with the same
+ * Cache of recently read property names, indexed by a hash of some bytes. A new name evicts the one with the same
  * hash.
  */
 const names = Array.from({ length: CACHED_NAMES }, () => '')
@@ -26,8 +26,8 @@ export function shortText(bytes: Uint8Array, start: number, end: number): string
  * must intern (look up and deduplicate) each new string before using it as a property name.
  */
 export function shortName(bytes: Uint8Array, start: number, end: number): string | undefined {
-  let hash = 0
-  for (let at = start; at < end; at++) hash = (hash * 31 + (bytes[at] as number)) % CACHED_NAMES
+  const sample = ((bytes[start] as number) * 31 + (bytes[(start + end) >> 1] as number)) * 31 + (bytes[end - 1] as number)
+  const hash = (sample * 31 + end - start) & (CACHED_NAMES - 1)
   const cached = names[hash] as string
   let isSame = cached.length === end - start
   for (let i = 0; isSame && i < cached.length; i++) isSame = cached.charCodeAt(i) === bytes[start + i]

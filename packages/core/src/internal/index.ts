@@ -11,6 +11,9 @@
  */
 export { allPending } from '../async/closing.ts'
 export { bindContext, withoutContext } from '../async/context.ts'
+export { decodeCanonicalAt, decodePartly } from '../codec/canonical-decode.ts'
+export { Encoded, isScalarHead } from '../codec/encoded.ts'
+export type { Layout } from '../codec/encoded.ts'
 export { diskTroubleOf, isFileBusy, retryingBusyFiles } from '../io/disk-errors.ts'
 export type { DiskTrouble } from '../io/disk-errors.ts'
 export { callUser } from '../log/logger.ts'

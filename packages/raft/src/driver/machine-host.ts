@@ -129,14 +129,14 @@ export class MachineHost {
 
   levelOfEncoded(payloads: readonly Uint8Array[]): number {
     if (this.#levels.levelOf === undefined && this.#levels.needsUpgrade === undefined) return 0
-    return this.levelOf(payloads.map((payload) => this.decodeCommand(payload)))
+    return this.levelOf(payloads.map((payload) => this.#commands.decode(payload)))
   }
 
   /** Replaces each command above level `limit` with its fallback, if it has one. Also returns the level of the result. */
   fallbackOf(given: readonly Uint8Array[], limit: number): { readonly payloads: readonly Uint8Array[]; readonly level: number } {
     let level = 0
     const payloads = given.map((payload) => {
-      const command = this.decodeCommand(payload)
+      const command = this.#commands.decode(payload)
       const older = this.levelOf([command]) > limit ? this.#levels.fallback?.(command) : undefined
       level = Math.max(level, this.levelOf([older ?? command]))
       return older === undefined ? payload : this.#commands.encode(older)
@@ -144,8 +144,10 @@ export class MachineHost {
     return { payloads, level }
   }
 
+  /** Decodes a command for the application. */
   decodeCommand(payload: Uint8Array): unknown {
-    return this.#commands.decode(payload)
+    const command = this.#commands.decode(payload)
+    return this.#levels.reveal?.(command) ?? command
   }
 
   /** Applies one command, and returns its reply in the form that a client session stores. Throws `ERR_GROUP_FAILED`. */

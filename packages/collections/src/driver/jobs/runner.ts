@@ -57,7 +57,7 @@ export class AttemptRunner {
     const { data } = replica.machine.state.queue.elements
     const attempt = new JobAttempt(job, registration)
     this.#running.set(job.id, attempt)
-    const misfit = job.spec.isCheckable === true ? data.schema?.misfit(job.spec.data) : undefined
+    const misfit = job.spec.isCheckable === true ? data.schema?.misfit(data.open(job.spec.data)) : undefined
     if (misfit !== undefined) return this.#reject(attempt, misfit)
     if (timeout !== undefined) attempt.cancelTimeout = replica.clock.after(timeout, () => this.#onTimeout(attempt, timeout))
     let result: unknown

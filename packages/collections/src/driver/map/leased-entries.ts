@@ -1,6 +1,7 @@
 import { deadline, MosaikError, sleep } from '@mosaik/core'
 import type { LineageId } from '@mosaik/raft'
 import type { EntryChange, HistoryListener } from '../../logic/map/history.ts'
+import { detached, type Stored, storedSizeOf } from '../../logic/values/stored.ts'
 import type { KeyWrite } from '../../machines/map/arguments.ts'
 import type { MapEntries } from '../../machines/map/entries.ts'
 import type { Committed, Version } from '../../types/index.ts'
@@ -14,7 +15,7 @@ const MAX_ENDED = 32
 
 /** What a handle remembers of a leased entry, so that it can insert the entry again. */
 interface Owned<V> {
-  readonly value: V
+  readonly value: Stored<V>
   /** Id of the lease under which the entry was stored. */
   readonly lease: string
   /** A log position at which the entry has existed. */
@@ -26,7 +27,7 @@ interface Owned<V> {
 }
 
 /** Keeps track of the entries that one handle of a Map has leased, and inserts them again after a lost lease. */
-export class LeasedEntries<K, V> implements HistoryListener<V> {
+export class LeasedEntries<K, V> implements HistoryListener<Stored<V>> {
   readonly #replica: CollectionReplica<MapEntries<K, V>>
   readonly #entries: MapEntries<K, V>
   readonly #keeper: LeaseKeeper
@@ -97,7 +98,7 @@ export class LeasedEntries<K, V> implements HistoryListener<V> {
     if (isConditional) this.#undecided.set(answered, matcher)
   }
 
-  changed({ text, cause, index }: EntryChange<V>): void {
+  changed({ text, cause, index }: EntryChange<Stored<V>>): void {
     if (cause !== 'lease') this.#look(text, index)
   }
 
@@ -122,7 +123,7 @@ export class LeasedEntries<K, V> implements HistoryListener<V> {
     if (lease === undefined || (lease !== this.#lease?.id && lease !== givenUp?.lease && !this.#writing.has(lease))) return
     const { serial, ms = Infinity } = time.timers.get(text) ?? {}
     const endsAt = before !== undefined && before.serial === serial ? before.endsAt : this.#replica.clock.monotonic() + ms
-    const owned = { value: tree.get(text) as V, lease, lineage: this.#replica.group.lineage, index, serial, endsAt }
+    const owned = { value: detached(tree.get(text) as Stored<V>), lease, lineage: this.#replica.group.lineage, index, serial, endsAt }
     if (lease === this.#lease?.id) {
       this.#held.set(text, owned)
       this.#lost.delete(text)
@@ -194,7 +195,7 @@ export class LeasedEntries<K, V> implements HistoryListener<V> {
     let bytes = 0
     for (const [text, owned] of this.#lost) {
       if (undecided.some((matches) => matches(text))) continue
-      bytes += text.length + this.#entries.value.sizeOf(owned.value)
+      bytes += text.length + storedSizeOf(owned.value)
       if (batch.size === BATCH_ENTRIES || (batch.size > 0 && bytes > BATCH_BYTES)) break
       batch.set(text, owned)
       if (owned.endsAt > now)

@@ -107,7 +107,7 @@ export function findKeyText<K>({ dataOf, schema }: Element<K>, key: K, keys: { h
  * tree search and no schema call. If it is not found, the schema parses the key, which may convert it, and the result
  * is looked up.
  */
-export function findValue<K, V>(element: Element<K>, key: K, tree: SortedTree<V>): V | undefined {
+export function findValue<K, V>(element: Element<K>, key: K, tree: Pick<SortedTree<V>, 'get'>): V | undefined {
   const text = tryKeyText(key, element.dataOf)
   const value = text === undefined ? undefined : tree.get(text)
   if (value !== undefined) return value
@@ -119,7 +119,7 @@ export function findValue<K, V>(element: Element<K>, key: K, tree: SortedTree<V>
  * Whether the tree contains a key. The key is first looked up as given, which takes only one tree search. If that
  * fails, the key is passed through the schema and looked up again.
  */
-export function hasKey<K, V>(element: Element<K>, key: K, tree: SortedTree<V>): boolean {
+export function hasKey<K, V>(element: Element<K>, key: K, tree: Pick<SortedTree<V>, 'has'>): boolean {
   const text = tryKeyText(key, element.dataOf)
   if (text !== undefined && tree.has(text)) return true
   const other = outputText(element, key)

@@ -1,5 +1,5 @@
 import type { Coverage } from '@mosaik/raft'
-import type { KeyTree } from '../structures/key-tree.ts'
+import type { StampedTree } from '../structures/key-tree.ts'
 import { NO_STAMP, type PackedStamp, type StampColumns, StampTable, type WriteId } from './stamp-table.ts'
 
 /**
@@ -115,14 +115,14 @@ export class Stamper {
    * Writes an entry to the tree, and records the id of the current write with it (its stamp). Returns the previous
    * value. `isPlain` is true if the write does not depend on the previous value.
    */
-  set<V>(tree: KeyTree<V>, key: string, value: V, isPlain: boolean = true): V | undefined {
+  set<V>(tree: StampedTree<V>, key: string, value: V, isPlain: boolean = true): V | undefined {
     const previous = tree.set(key, value, this.stamp(isPlain))
     this.drop(tree.droppedStamp)
     return previous
   }
 
   /** Removes an entry. Returns its value. */
-  delete<V>(tree: KeyTree<V>, key: string): V | undefined {
+  delete<V>(tree: StampedTree<V>, key: string): V | undefined {
     const previous = tree.delete(key)
     this.drop(tree.droppedStamp)
     return previous

@@ -7,6 +7,29 @@ export interface Columns<V> extends StampColumns {
   readonly values: readonly V[]
 }
 
+/** Columns whose keys and values are listed on first use. */
+export class LazyColumns<V> implements Columns<V> {
+  readonly stamps: readonly PackedStamp[]
+  #keys: string[] | (() => string[])
+  #values: V[] | (() => V[])
+
+  constructor(stamps: readonly PackedStamp[], listKeys: () => string[], listValues: () => V[]) {
+    this.stamps = stamps
+    this.#keys = listKeys
+    this.#values = listValues
+  }
+
+  get keys(): readonly string[] {
+    if (typeof this.#keys === 'function') this.#keys = this.#keys()
+    return this.#keys
+  }
+
+  get values(): readonly V[] {
+    if (typeof this.#values === 'function') this.#values = this.#values()
+    return this.#values
+  }
+}
+
 const END: Columns<never> = { values: [], stamps: [] }
 
 /**

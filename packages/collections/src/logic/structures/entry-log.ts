@@ -1,6 +1,6 @@
 import { canonicalInto, type CanonicalValue } from '@mosaik/core'
 import type { PackedStamp } from '../stamps/stamp-table.ts'
-import type { Columns } from './cursor.ts'
+import { type Columns, LazyColumns } from './cursor.ts'
 import { Sequence } from './sequence.ts'
 import { SortedTree } from './sorted-tree.ts'
 
@@ -40,16 +40,7 @@ class Chunk {
     const isWhole = from === 0 && to === CHUNK_ENTRIES
     const list = <T>(at: (index: number) => T): T[] => Array.from({ length: to - from }, (_, i) => at(from + i))
     const [listKeys, listValues] = [() => list((index) => this.ids[index] as string), () => list((index) => this.valueAt(index))]
-    let [keys, values]: [string[]?, Uint8Array[]?] = []
-    return {
-      stamps: isWhole ? this.stamps : this.stamps.slice(from, to),
-      get keys() {
-        return (keys ??= listKeys())
-      },
-      get values() {
-        return (values ??= listValues())
-      },
-    }
+    return new LazyColumns(isWhole ? this.stamps : this.stamps.slice(from, to), listKeys, listValues)
   }
 
   /** Frees the unused part of the buffer. No entry may be added afterwards. */

@@ -2,6 +2,7 @@ import { canonicalInto, canonicalPooled, type CanonicalValue } from '@mosaik/cor
 import type { SnapshotItem, SnapshotReceiver, SnapshotSource } from '@mosaik/raft'
 import { bytesOfKeyText, keyTextOfBytes, writeKeyText } from '../keys/key-text.ts'
 import { NO_STAMP, type PackedStamp } from '../stamps/stamp-table.ts'
+import type { Columns } from './cursor.ts'
 import { SortedTree } from './sorted-tree.ts'
 
 /** The value used in a Set's snapshot items. It is empty, because a Set stores only keys. */
@@ -14,6 +15,13 @@ export type PackResult = ReturnType<NonNullable<SnapshotSource['packItems']>>
 /** A sorted tree whose keys are collection keys, encoded as strings by `keyText`. */
 export type KeyTree<V> = SortedTree<V>
 
+/** What snapshots and merges need of the tree that holds a collection's entries. `SortedTree` describes the members. */
+export interface StampedTree<V> extends Pick<SortedTree<V>, 'size' | 'droppedStamp' | 'has' | 'get' | 'stampOf' | 'delete' | 'columns'> {
+  clone(): StampedTree<V>
+  set(key: string, value: V, stamp: PackedStamp): V | undefined
+  leaves(from?: string): Iterable<readonly [leaf: Pick<Columns<V>, 'keys' | 'values'>, first: number]>
+}
+
 export function createKeyTree<V>(): KeyTree<V> {
   return new SortedTree<V>()
 }
@@ -24,7 +32,7 @@ export function createKeyTree<V>(): KeyTree<V> {
 type DataOf<V> = ((value: V) => CanonicalValue) | undefined
 
 /** Returns a snapshot of the tree's current entries. */
-export function treeSource<V>(tree: KeyTree<V>, dataOf: DataOf<V>): SnapshotSource {
+export function treeSource<V>(tree: StampedTree<V>, dataOf: DataOf<V>): SnapshotSource {
   const now = tree.clone()
   return {
     count: now.size,
@@ -33,19 +41,19 @@ export function treeSource<V>(tree: KeyTree<V>, dataOf: DataOf<V>): SnapshotSour
   }
 }
 
-function* itemsOf<V>(tree: KeyTree<V>, dataOf: DataOf<V>, from: Uint8Array | undefined): Generator<SnapshotItem, void, undefined> {
-  for (const [{ keys, values }, start] of tree.leaves(firstText(from))) {
+function* itemsOf<V>(tree: StampedTree<V>, dataOf: DataOf<V>, from: Uint8Array | undefined): Generator<SnapshotItem, void, undefined> {
+  for (const [{ keys = [], values }, start] of tree.leaves(firstText(from))) {
     for (let i = start; i < keys.length; i++) {
       yield [bytesOfKeyText(keys[i] as string), dataOf === undefined ? NO_BYTES : canonicalPooled(dataOf(values[i] as V))]
     }
   }
 }
 
-function packItems<V>(tree: KeyTree<V>, dataOf: DataOf<V>, from: Uint8Array, target: Uint8Array, maxItems: number): PackResult {
+function packItems<V>(tree: StampedTree<V>, dataOf: DataOf<V>, from: Uint8Array, target: Uint8Array, maxItems: number): PackResult {
   const view = new DataView(target.buffer, target.byteOffset, target.length)
   let length = 0
   let count = 0
-  for (const [{ keys, values }, start] of tree.leaves(firstText(from))) {
+  for (const [{ keys = [], values }, start] of tree.leaves(firstText(from))) {
     for (let i = start; i < keys.length; i++) {
       const text = keys[i] as string
       const keyAt = length + LENGTHS_BYTES
@@ -65,18 +73,18 @@ function firstText(from: Uint8Array | undefined): string | undefined {
 }
 
 /**
- * Returns a receiver that builds a new tree from the items of a snapshot.
+ * Returns a receiver that fills the empty tree `aside` with the items of a snapshot.
  * - `put` is called to add each item to the tree, and throws if the item is malformed. The receiver then skips that
  *   item, just as the collection would refuse a write with that content.
  * - `replace` is called when the receiver commits. It gets the finished tree, and the number of skipped items
  *   (`dropped`).
  */
-export function treeReceiver<V>(
-  put: (tree: KeyTree<V>, text: string, bytes: Uint8Array, stamp: PackedStamp) => void,
-  replace: (tree: KeyTree<V>, dropped: number) => void,
+export function treeReceiver<Tree>(
+  aside: Tree,
+  put: (tree: Tree, text: string, bytes: Uint8Array, stamp: PackedStamp) => void,
+  replace: (tree: Tree, dropped: number) => void,
   stamps?: { next(item: SnapshotItem): PackedStamp },
 ): SnapshotReceiver {
-  const aside = createKeyTree<V>()
   let dropped = 0
   return {
     add: (items) => {

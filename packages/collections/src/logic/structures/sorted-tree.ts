@@ -1,6 +1,6 @@
 import { NO_STAMP, type PackedStamp } from '../stamps/stamp-table.ts'
 import type { Columns } from './cursor.ts'
-import { TreeNode } from './tree-node.ts'
+import { commonLength, TreeNode } from './tree-node.ts'
 
 /**
  * A B+ tree whose keys are strings with one byte per character. Cloning is O(1), because nodes are copied on write.
@@ -87,6 +87,11 @@ export class SortedTree<V> {
     this.#root = root.keys.length === 0 ? new TreeNode(this.#owner, [], []) : root
     this.#size--
     return previous
+  }
+
+  /** Returns the value of the first key that is not below `key`. */
+  ceiling(key: string): V | undefined {
+    return ceilingOf(this.#root, key, 0)
   }
 
   first(): V | undefined {
@@ -194,6 +199,17 @@ export class SortedTree<V> {
 
 function stampAt<V>(leaf: TreeNode<V> | undefined, at: number | undefined, key: string): PackedStamp {
   return at !== undefined && leaf?.keys[at] === key ? (leaf.stamps[at] ?? NO_STAMP) : NO_STAMP
+}
+
+/** `key` is known to share its first `common` characters with all keys of the node. */
+function ceilingOf<V>(node: TreeNode<V>, key: string, common: number): V | undefined {
+  const { keys, children, skip } = node
+  const hasPrefix = common >= skip || commonLength(keys[0] as string, key, common, skip) === skip
+  let at = hasPrefix ? node.find(key) : node.lowerBound(key)
+  if (children === undefined) return node.values[at]
+  let found: V | undefined
+  for (; found === undefined && at < children.length; at++) found = ceilingOf(children[at] as TreeNode<V>, key, hasPrefix ? skip : 0)
+  return found
 }
 
 function* leavesOf<V>(node: TreeNode<V>, from?: string): Generator<TreeNode<V>, undefined> {

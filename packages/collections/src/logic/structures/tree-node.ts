@@ -7,7 +7,7 @@ const FEW = WIDTH / 4
 /** Number of characters of each key that are packed into an integer (the key's *head*) for fast comparison. */
 const HEAD_LENGTH = 4
 /** Flipping this bit makes signed 32-bit integers sort like unsigned ones. */
-const SIGN = 0x8000_0000
+export const SIGN = 0x8000_0000
 
 /**
  * A node of a `SortedTree`.
@@ -278,7 +278,7 @@ function separatorOf<V>(left: TreeNode<V>, right: TreeNode<V>): string {
 }
 
 /** Packs the four characters at `from` into an integer that sorts like them. Missing characters count as zero. */
-function headOf(key: string, from: number): number {
+export function headOf(key: string, from: number): number {
   const left = key.length - from
   const first = left > 0 ? key.charCodeAt(from) << 24 : 0
   const second = left > 1 ? key.charCodeAt(from + 1) << 16 : 0
@@ -288,7 +288,7 @@ function headOf(key: string, from: number): number {
 }
 
 /** Returns the length of two keys' common prefix, capped at `most`. The first `from` characters are known to match. */
-function commonLength(a: string, b: string, from: number = 0, most: number = Number.POSITIVE_INFINITY): number {
+export function commonLength(a: string, b: string, from: number = 0, most: number = Number.POSITIVE_INFINITY): number {
   const end = Math.min(a.length, b.length, most)
   let length = from
   while (length < end && a.charCodeAt(length) === b.charCodeAt(length)) length++

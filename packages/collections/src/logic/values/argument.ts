@@ -1,4 +1,5 @@
 import type { CanonicalValue } from '@mosaik/core'
+import type { Layout } from '@mosaik/core/internal'
 import type { Element, ReportMisfit } from './element.ts'
 import { invalidDatum } from '../invalid.ts'
 import { REFUSALS } from '../refusals.ts'
@@ -9,6 +10,8 @@ import { REFUSALS } from '../refusals.ts'
  */
 export interface Argument<T> {
   readonly name: string
+  /** The parts of its data that `receive` takes without their having been decoded. */
+  readonly layout?: Layout
   /**
    * Validates the caller's value and converts it to the data to send. `args` holds all of the caller's arguments;
    * `command` holds the method's name and the arguments converted so far.
@@ -25,8 +28,8 @@ export interface Argument<T> {
 }
 
 export function one<T>(name: string, element: Element<T>): Argument<T> {
-  const { accept, receive, inspect, copy } = element
-  return { name, accept, receive, inspect, copy }
+  const { layout, accept, receive, inspect, copy } = element
+  return { name, layout, accept, receive, inspect, copy }
 }
 
 /** An argument that may be undefined. It is sent as a list of zero or one value. */
@@ -34,6 +37,7 @@ export function optionalOne<T>(name: string, element: Element<T>): Argument<T | 
   const { inspect } = element
   return {
     name,
+    layout: () => element.layout,
     accept: (value) => (value === undefined ? [] : [element.accept(value)]),
     receive: (data) => {
       const [value] = asArray(data, name, 0, 1)
@@ -64,8 +68,10 @@ export function tuples<T extends readonly unknown[]>(
   ...elements: { readonly [I in keyof T]: Element<T[I]> }
 ): Argument<readonly T[]> {
   const { length } = elements
+  const ofEntry: Layout = (index) => elements[index]?.layout
   return {
     name,
+    layout: () => ofEntry,
     accept: (entries) =>
       Array.from(entries as Iterable<unknown>, (entry) => {
         if (!Array.isArray(entry) || entry.length !== length)

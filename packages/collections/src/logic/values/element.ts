@@ -1,5 +1,6 @@
-import { canonical, canonicalPooled, decodeCanonical, isBytes, MosaikError } from '@mosaik/core'
+import { canonical, canonicalPooled, isBytes, MosaikError } from '@mosaik/core'
 import type { CanonicalValue, Codec, Datum } from '@mosaik/core'
+import { decodePartly, type Layout } from '@mosaik/core/internal'
 import { copyOf } from './copy.ts'
 import { invalidDatum, failureMessage } from '../invalid.ts'
 import { checkPriority } from '../keys/order.ts'
@@ -22,6 +23,8 @@ export type ReportMisfit = (part: Part, reason: string) => void
 export interface Element<T> {
   /** The schema. Missing if the type is a codec or was not given. */
   readonly schema?: Schema
+  /** Set if `receive` takes data that has been left encoded. */
+  readonly layout?: Layout
   /** Validates a caller's value and converts it to data. Throws `ERR_INVALID_DATUM`. */
   accept(value: unknown): CanonicalValue
   /**
@@ -198,7 +201,7 @@ export function receiveElement<T>(element: Element<T>, data: CanonicalValue, rep
  * `ERR_PROTOCOL`.
  */
 export function decodeElement<T>(element: Element<T>, bytes: Uint8Array, report: ReportMisfit): T {
-  return receiveElement(element, decodeCanonical(bytes), report)
+  return receiveElement(element, decodePartly(bytes, element.layout), report)
 }
 
 /**

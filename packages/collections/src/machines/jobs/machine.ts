@@ -4,8 +4,8 @@ import { JobIndex } from '../../logic/jobs/job-index.ts'
 import type { Job, QueueEntry } from '../../logic/jobs/job.ts'
 import { isUnlimited, NO_RETENTION } from '../../logic/jobs/settings.ts'
 import type { RetentionLimits } from '../../logic/retention.ts'
-import { treeReceiver, treeSource } from '../../logic/structures/key-tree.ts'
-import { elementOf } from '../../logic/values/element.ts'
+import { createKeyTree, treeReceiver, treeSource } from '../../logic/structures/key-tree.ts'
+import { detachingElementOf } from '../../logic/values/stored.ts'
 import { decodeQueueEntry, entryData, type JobElements, workerData, decodeWorker } from '../../wire/job-records.ts'
 import { CommandScope } from '../command-scope.ts'
 import { createMachine } from '../machine.ts'
@@ -23,7 +23,7 @@ export interface WorkQueueTypes<T, R> {
 
 /** Creates the state machine of a WorkQueue. Throws `ERR_INVALID_OPTION` for invalid types. */
 export function workQueueMachine<T, R>(options: MachineOptions, types: WorkQueueTypes<T, R> = {}): CollectionMachine<WorkQueueState<T, R>> {
-  const elements = { data: elementOf(types.data), result: elementOf(types.result) } as JobElements
+  const elements = { data: detachingElementOf(types.data), result: detachingElementOf(types.result) } as JobElements
   const queue = new JobQueue(elements)
   const scope = new CommandScope()
   /** The jobs that the current command has changed, as they are now. It is filled only while `changes()` is read. */
@@ -60,7 +60,8 @@ export function workQueueMachine<T, R>(options: MachineOptions, types: WorkQueue
     source: () => treeSource(queue.entries, (entry) => entryData(entry, elements)),
     receiver: (replaced, misfit, stamps) => {
       const index = new JobIndex()
-      return treeReceiver<QueueEntry>(
+      return treeReceiver(
+        createKeyTree<QueueEntry>(),
         (tree, key, bytes, stamp) => {
           const entry = decodeQueueEntry(key, bytes, elements, misfit)
           tree.set(key, entry, stamp)

@@ -1,11 +1,13 @@
 import { hash } from 'node:crypto'
 import { type CanonicalValue, isBytes } from '@mosaik/core'
+import type { Layout } from '@mosaik/core/internal'
 import { invalidDatum } from '../../logic/invalid.ts'
 import type { KeyInterval } from '../../logic/keys/key-range.ts'
 import { bytesOfKeyText, keyOfText, keyText, keyTextOfBytes } from '../../logic/keys/key-text.ts'
 import { NO_BYTES } from '../../logic/structures/key-tree.ts'
 import { type Argument, asArray, checkedArgument, countArgument } from '../../logic/values/argument.ts'
 import { type Element, encodeElement } from '../../logic/values/element.ts'
+import type { Stored } from '../../logic/values/stored.ts'
 import { leaseArgument } from '../time/timekeeper.ts'
 import type { EntryEnding, MapEntries } from './entries.ts'
 
@@ -23,7 +25,7 @@ export interface KeyRead {
 export interface KeyWrite<V> {
   readonly text: string
   /** Undefined for a removal. */
-  readonly value: V | undefined
+  readonly value: Stored<V> | undefined
   /** Null if the entry keeps its lifetime. */
   readonly ending: EntryEnding | null
 }
@@ -81,7 +83,8 @@ export function readsArgument(): Argument<readonly KeyRead[]> {
 
 export function writesArgument<K, V>({ key, value: element }: MapEntries<K, V>): Argument<readonly KeyWrite<V>[]> {
   const endings = endingArgument()
-  const argument = converted<readonly KeyWrite<V>[]>(
+  const ofWrite: Layout = (index) => (index === 1 ? element.layout : undefined)
+  const plain = converted<readonly KeyWrite<V>[]>(
     'writes',
     (writes) => writes.map(({ text, value, ending }) => [keyOfText(text), ...(value === undefined ? [] : [element.dataOf(value), ending])]),
     (data) =>
@@ -94,6 +97,11 @@ export function writesArgument<K, V>({ key, value: element }: MapEntries<K, V>):
         }
       }),
   )
+  const argument: Argument<readonly KeyWrite<V>[]> = {
+    ...plain,
+    layout: () => ofWrite,
+    copy: (writes) => writes.map((write) => ({ ...write, value: element.open(write.value as Stored<V>) })),
+  }
   if (key.inspect === undefined && element.inspect === undefined) return argument
   return {
     ...argument,

@@ -1,12 +1,16 @@
-import { canonical, decodeCanonical, MosaikError } from '@mosaik/core'
+import { MosaikError } from '@mosaik/core'
 import { invalidDatum } from '../../logic/invalid.ts'
 import { findKeyText, keyText } from '../../logic/keys/key-text.ts'
+import { isSameStored, type Stored, storedOf } from '../../logic/values/stored.ts'
 import type { Lifetime, MapTransaction } from '../../types/map.ts'
 import type { MapEntries } from './entries.ts'
 
+/** The value is nested three levels deep in its command, which may have 31. */
+const LIMITS = { depth: 28 }
+
 /** A write of a transaction. Its `lifetime` is null if the entry keeps the one that it has. */
 export interface PlannedWrite<V> {
-  readonly value: V | undefined
+  readonly value: Stored<V> | undefined
   readonly lifetime: CheckedLifetime | null
 }
 
@@ -22,7 +26,7 @@ export type Body<K, V, R> = (tx: MapTransaction<K, V>, put: (key: K, value: V, l
 /** One run of a transaction's body against this node's replica. It changes nothing. */
 export class MapAttempt<K, V, R> {
   /** The stored value of each key that the body has read from the replica, by `keyText`. */
-  readonly reads: Map<string, V | undefined> = new Map()
+  readonly reads: Map<string, Stored<V> | undefined> = new Map()
   /** Empty if the body has thrown. */
   readonly writes: Map<string, PlannedWrite<V>> = new Map()
   readonly #outcome: { readonly result: R } | { readonly error: unknown }
@@ -51,9 +55,9 @@ export class MapAttempt<K, V, R> {
     }
   }
 
-  /** Whether the replica still has the values that the body has read. An equal copy of an object counts as a change. */
+  /** Whether the replica still has the values that the body has read. */
   get isValid(): boolean {
-    return this.reads.entries().every(([text, value]) => Object.is(this.#entries.tree.get(text), value))
+    return this.reads.entries().every(([text, value]) => isSameStored(this.#entries.tree.get(text), value))
   }
 
   /** Returns what the body has returned, or throws what it has thrown. */
@@ -79,7 +83,7 @@ export class MapAttempt<K, V, R> {
     if (given === undefined) throw invalidDatum('cannot be stored: value is undefined; use remove() to delete an entry', given)
     const text = keyText(keyToPut.accept(key))
     // Encoding refuses what cannot be stored, and detaches the value from an object that the body may still modify.
-    const value = element.receive(decodeCanonical(canonical(element.accept(given), 'value')))
+    const value = storedOf(element, given, LIMITS)
     this.writes.set(text, { value, lifetime })
   }
 

@@ -9,9 +9,10 @@ import { type MapCounter, MAX_SHARES, stampsOf } from '../../logic/stamps/counte
 import { CONTENT_SESSION, NO_STAMP } from '../../logic/stamps/stamp-table.ts'
 import { Stamper } from '../../logic/stamps/stamper.ts'
 import { createKeyTree, type KeyTree } from '../../logic/structures/key-tree.ts'
-import { type Element, elementOf, keyElementOf } from '../../logic/values/element.ts'
+import { RecordTree } from '../../logic/structures/record-tree.ts'
+import { type Element, keyElementOf } from '../../logic/values/element.ts'
 import { keyToFind, keyToPut } from '../../logic/values/lookup.ts'
-import { sized, type SizedElement } from '../../logic/values/size.ts'
+import { type Stored, type StoredElement, storedElementOf, storedSizeOf } from '../../logic/values/stored.ts'
 import type { MapEvent } from '../../types/map.ts'
 import { encodeNote, NO_NOTE } from '../../wire/map-notes.ts'
 import { contentNumber } from '../../wire/merge-records.ts'
@@ -19,9 +20,6 @@ import { CommandScope } from '../command-scope.ts'
 import { Timekeeper } from '../time/timekeeper.ts'
 import type { MapTypes } from '../types.ts'
 import { TreeMap } from './tree-map.ts'
-
-/** While no value is larger than this, the history counts an overwritten value as the largest one, without measuring it. */
-const SMALL_BYTES = 1_024
 
 /** A lifetime as commands carry it: the `ttl` in ms or 0, and the id of a lease or null. */
 export type EntryEnding = readonly [ttl: number, lease: string | null]
@@ -45,9 +43,7 @@ export class MapEntries<K, V> extends TreeMap<K, V> {
   /** For the numbers that were incremented, which session has added what. Empty while the state has no stamps. */
   counters: KeyTree<MapCounter> = createKeyTree()
   leased: LeasedKeys = new LeasedKeys()
-  /** Size in bytes of the largest value that this replica has ever stored. */
-  largest = 0
-  readonly history: MapHistory<V> = new MapHistory()
+  readonly history: MapHistory<Stored<V>> = new MapHistory()
   readonly renewals: Renewals = new Renewals()
   readonly stamper: Stamper = new Stamper()
   readonly scope: CommandScope = new CommandScope()
@@ -60,9 +56,8 @@ export class MapEntries<K, V> extends TreeMap<K, V> {
   /** The converters of a key that a write may add, and of one that it only looks up. */
   readonly keyToPut: Element<K>
   readonly keyToFind: Element<K>
-  readonly value: SizedElement<V>
+  readonly value: StoredElement<V>
   readonly hasKeyCodec: boolean
-  readonly hasValueCodec: boolean
   /** Called on this member for each entry whose lifetime has ended. */
   onExpired: (() => void) | undefined
   /** Called on this member for each transaction in the log. */
@@ -75,14 +70,13 @@ export class MapEntries<K, V> extends TreeMap<K, V> {
   #endedLease: string | undefined
 
   constructor(types: MapTypes<K, V>) {
-    const [key, value] = [keyElementOf(types.key), elementOf(types.value)]
-    super(createKeyTree(), key, value)
+    const [key, value] = [keyElementOf(types.key), storedElementOf(types.value)]
+    super(new RecordTree(), key, value)
     this.hasKeyCodec = isCodec(types.key)
-    this.hasValueCodec = isCodec(types.value)
     this.key = key
     this.keyToPut = keyToPut(key, () => this.tree)
     this.keyToFind = keyToFind(key, () => this.tree)
-    this.value = sized(value, this.hasValueCodec)
+    this.value = value
   }
 
   /** Runs `write`, and reports each entry that it changes to `changes()` as an `insert` or a `remove`. */
@@ -96,7 +90,7 @@ export class MapEntries<K, V> extends TreeMap<K, V> {
   }
 
   /** Stores an entry, and returns the previous value. With an `ending` of null, the entry keeps its lifetime. */
-  put(text: string, value: V, isPlain: boolean, ending: EntryEnding | null): V | undefined {
+  put(text: string, value: Stored<V>, isPlain: boolean, ending: EntryEnding | null): Stored<V> | undefined {
     const previous = this.stamper.set(this.tree, text, value, isPlain)
     this.#dropCounter(text)
     if (ending !== null) this.#setEnding(text, ending)
@@ -105,7 +99,7 @@ export class MapEntries<K, V> extends TreeMap<K, V> {
   }
 
   /** Removes an entry, and returns its value. */
-  remove(text: string): V | undefined {
+  remove(text: string): Stored<V> | undefined {
     if ((this.#cause ?? 'write') === 'write') this.renewals.removed(text, this.stamper.write)
     const previous = this.stamper.delete(this.tree, text)
     if (previous === undefined) return undefined
@@ -121,7 +115,7 @@ export class MapEntries<K, V> extends TreeMap<K, V> {
     this.renewals.removed(undefined, stamper.write)
     stamper.dropAll(tree.columns())
     for (const counter of this.counters.values()) for (const stamp of stampsOf(counter)) stamper.dropWrite(stamp)
-    this.tree = createKeyTree()
+    this.tree = new RecordTree()
     this.counters = createKeyTree()
     this.leased = new LeasedKeys()
     this.time.timers.clearAll()
@@ -178,18 +172,18 @@ export class MapEntries<K, V> extends TreeMap<K, V> {
   }
 
   /** Returns a stored value as a finite number, if it is one on every member, whatever types the members have. */
-  numberOf(value: V): number | undefined {
-    return !this.hasValueCodec && Number.isFinite(value) ? (value as number) : undefined
+  numberOf(value: Stored<V>): number | undefined {
+    return Number.isFinite(value) ? (value as number) : undefined
   }
 
   /** Returns a key and its values as copies for a reader. */
-  copyOf(text: string, value: V | undefined, previous?: V): MapEvent<K, V>['entries'][number] {
-    const copy = (stored: V | undefined): V | undefined => (stored === undefined ? undefined : this.value.copy(stored))
+  copyOf(text: string, value: Stored<V> | undefined, previous?: Stored<V>): MapEvent<K, V>['entries'][number] {
+    const copy = (stored: Stored<V> | undefined): V | undefined => (stored === undefined ? undefined : this.value.copy(stored))
     return { key: this.key.valueOf(keyOfText(text)), value: copy(value), previous: copy(previous) }
   }
 
   /** Stores a number, and adds `by` to the share of the current command's session. */
-  #count(text: string, value: V, by: number): void {
+  #count(text: string, value: Stored<V>, by: number): void {
     const { stamper, tree } = this
     tree.set(text, value, stamper.stamp(false))
     const { write } = stamper
@@ -238,10 +232,11 @@ export class MapEntries<K, V> extends TreeMap<K, V> {
     this.perKey('lease', () => texts.forEach((text) => this.remove(text)))
   }
 
-  #record(text: string, value: V | undefined, previous: V | undefined): void {
+  #record(text: string, value: Stored<V> | undefined, previous: Stored<V> | undefined): void {
     const cause = this.#cause
     const change = new EntryChange(this.scope.context.index, cause ?? 'write', text, value, previous)
-    change.bytes += this.#sizeOfChange(value, previous)
+    // A value that is later overwritten appears in two changes, so a change counts only as the larger of its values.
+    change.bytes += Math.max(storedSizeOf(value), storedSizeOf(previous))
     this.history.add(change)
     if (cause === undefined) return
     if (cause !== 'write') this.onExpired?.()
@@ -249,18 +244,7 @@ export class MapEntries<K, V> extends TreeMap<K, V> {
     else this.scope.touch()
   }
 
-  /** A value that is later overwritten appears in two changes, so a change counts only as the larger of its values. */
-  #sizeOfChange(value: V | undefined, previous: V | undefined): number {
-    const { sizeOf } = this.value
-    if (value === undefined) return sizeOf(previous as V)
-    const size = sizeOf(value)
-    if (size > this.largest) this.largest = size
-    if (previous === undefined) return size
-    // The previous value is rarely in the processor's cache, so measuring it would slow every overwrite down.
-    return this.largest <= SMALL_BYTES ? this.largest : Math.max(size, sizeOf(previous))
-  }
-
-  #publish(text: string, stored: V | undefined, replaced: V | undefined): void {
+  #publish(text: string, stored: Stored<V> | undefined, replaced: Stored<V> | undefined): void {
     this.scope.publish(() => {
       const { key, value, previous: result } = this.copyOf(text, stored, replaced)
       return stored === undefined ? { method: 'remove', key, result } : { method: 'insert', key, value, result }

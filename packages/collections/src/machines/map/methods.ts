@@ -1,7 +1,7 @@
 import { keyText } from '../../logic/keys/key-text.ts'
 import { type Argument, countArgument, many, one, optionalOne, textArgument, tuples } from '../../logic/values/argument.ts'
-import { sameElement } from '../../logic/values/element.ts'
 import { expectedOrNone, keyToExchange } from '../../logic/values/lookup.ts'
+import { isSameStored, type Stored, StoredBytes, type StoredElement } from '../../logic/values/stored.ts'
 import { customMethod, method, type Method } from '../method.ts'
 import {
   addendArgument,
@@ -25,14 +25,14 @@ export function mapMethods<K, V>(entries: MapEntries<K, V>): Record<string, Meth
   const { key, keyToPut: put, keyToFind: found, value, stamper } = entries
   const text = (k: K): string => keyText(key.dataOf(k))
   const entry = [one('key', put), one('value', value)] as const
-  const list = tuples<readonly [K, V]>('entries', put, value)
-  const expectation = expectedOrNone(value, (at) => entries.tree.get(at()))
+  const list = tuples<readonly [K, Stored<V>]>('entries', put, value)
+  const expectation = expectedOrNone(value, (at) => value.asRead(entries.tree.get(at()) as Stored<V>))
   const exchange = [keyToExchange(key, () => entries.tree), expectation, optionalOne('next', value)] as const
   const lifetime = endingArgument()
 
-  const extend = (pairs: readonly (readonly [K, V])[], ending: EntryEnding = NEVER): number => {
+  const extend = (pairs: readonly (readonly [K, Stored<V>])[], ending: EntryEnding = NEVER): number => {
     const texts = pairs.map(([k]) => text(k))
-    for (let i = 0; i < texts.length; i++) entries.put(texts[i] as string, (pairs[i] as readonly [K, V])[1], true, ending)
+    for (let i = 0; i < texts.length; i++) entries.put(texts[i] as string, (pairs[i] as readonly [K, Stored<V>])[1], true, ending)
     return pairs.length
   }
   const removeAll = (texts: readonly string[]): number => {
@@ -40,33 +40,36 @@ export function mapMethods<K, V>(entries: MapEntries<K, V>): Record<string, Meth
     for (const at of texts) entries.remove(at)
     return size - entries.size
   }
-  const compareExchange = (k: K, expected: V | undefined, next: V | undefined, ending: EntryEnding = NEVER): boolean => {
+  const compareExchange = (k: K, expected: Stored<V> | undefined, next: Stored<V> | undefined, ending: EntryEnding = NEVER): boolean => {
     const at = text(k)
-    const current = entries.tree.get(at)
-    const isExpected = current === undefined || expected === undefined ? current === expected : sameElement(value, current, expected)
-    if (!isExpected) return stamper.refuse()
+    if (!isSameStored(entries.tree.get(at), expected)) return stamper.refuse()
     if (next === undefined) entries.remove(at)
     else entries.put(at, next, false, ending)
     return true
   }
   const perKey = perKeyMethods(entries)
   return {
-    insert: method<[K, V]>(entry, (k, v) => entries.put(text(k), v, true, NEVER)),
+    insert: method<[K, Stored<V>]>(entry, (k, v) => resultOf(value, entries.put(text(k), v, true, NEVER))),
     extend: method([list], (pairs) => extend(pairs)),
-    remove: method([one('key', found)], (k) => entries.remove(text(k))),
+    remove: method([one('key', found)], (k) => resultOf(value, entries.remove(text(k)))),
     removeMany: method([many('keys', found)], (keys) => removeAll(keys.map(text))),
-    compareExchange: method<[K, V | undefined, V | undefined]>(exchange, compareExchange),
+    compareExchange: method<[K, Stored<V> | undefined, Stored<V> | undefined]>(exchange, compareExchange),
     clear: method([], () => entries.clear()),
-    insertWith: perKey([...entry, lifetime], (k, v, ending) => entries.put(text(k), v, true, ending)),
-    extendWith: perKey<[readonly (readonly [K, V])[], EntryEnding]>([list, lifetime], extend),
-    compareExchangeWith: perKey<[K, V | undefined, V | undefined, EntryEnding]>([...exchange, lifetime], compareExchange),
+    insertWith: perKey([...entry, lifetime], (k, v, ending) => resultOf(value, entries.put(text(k), v, true, ending))),
+    extendWith: perKey<[readonly (readonly [K, Stored<V>])[], EntryEnding]>([list, lifetime], extend),
+    compareExchangeWith: perKey<[K, Stored<V> | undefined, Stored<V> | undefined, EntryEnding]>([...exchange, lifetime], compareExchange),
     removeInterval: perKey([intervalArgument()], (interval) => removeAll(Array.from(within(entries.tree, interval), ([at]) => at))),
     expire: perKey([one('key', found), countArgument('ttl')], (k, ttl) => entries.setTtl(text(k), ttl)),
-    increment: perKey([one('key', put), addendArgument(entries.hasValueCodec), lifetime], (k, by, ending) =>
+    increment: perKey([one('key', put), addendArgument(value.hasCodec), lifetime], (k, by, ending) =>
       entries.increment(text(k), by, ending),
     ),
     ...conditionalMethods(entries),
   }
+}
+
+/** Returns a replaced value as a write's result. The form of a reply depends on whether the value is an object. */
+function resultOf<V>(element: StoredElement<V>, stored: Stored<V> | undefined): unknown {
+  return stored instanceof StoredBytes && (element.hasCodec || stored.isText) ? element.open(stored) : stored
 }
 
 /** Returns the methods whose keys and values the handle has already converted to their stored form. */
@@ -93,7 +96,7 @@ function conditionalMethods<K, V>(entries: MapEntries<K, V>): Record<string, Met
       const { tree, leased } = entries
       for (const { text, value, ending } of writes) {
         if (value !== undefined && (!tree.has(text) || lost.includes(leased.leaseOf(text) ?? '')))
-          entries.put(text, tree.has(text) ? (tree.get(text) as V) : value, false, ending)
+          entries.put(text, tree.has(text) ? (tree.get(text) as Stored<V>) : value, false, ending)
       }
     }),
   }

@@ -1,8 +1,9 @@
 import { showAs } from '@mosaik/core'
 import type { KeyInterval } from '../../logic/keys/key-range.ts'
 import { findValue, hasKey, keyOfText } from '../../logic/keys/key-text.ts'
-import type { KeyTree } from '../../logic/structures/key-tree.ts'
+import type { RecordTree } from '../../logic/structures/record-tree.ts'
 import type { Element } from '../../logic/values/element.ts'
+import type { Stored, StoredElement } from '../../logic/values/stored.ts'
 import type { MapState } from '../types.ts'
 
 /**
@@ -10,11 +11,11 @@ import type { MapState } from '../types.ts'
  * later writes.
  */
 export class TreeMap<K, V> implements MapState<K, V> {
-  tree: KeyTree<V>
+  tree: RecordTree<Stored<V>>
   readonly #key: Element<K>
-  readonly #value: Element<V>
+  readonly #value: StoredElement<V>
 
-  constructor(tree: KeyTree<V>, key: Element<K>, value: Element<V>) {
+  constructor(tree: RecordTree<Stored<V>>, key: Element<K>, value: StoredElement<V>) {
     this.tree = tree
     this.#key = key
     this.#value = value
@@ -65,20 +66,20 @@ export class TreeMap<K, V> implements MapState<K, V> {
 
 showAs(TreeMap, (map) => new Map(map))
 
-function* keysOf<K, V>(tree: KeyTree<V>, key: Element<K>): Generator<K, undefined> {
+function* keysOf<K, V>(tree: RecordTree<Stored<V>>, key: Element<K>): Generator<K, undefined> {
   for (const text of tree.keys()) yield key.valueOf(keyOfText(text))
 }
 
-function* valuesOf<V>(tree: KeyTree<V>, value: Element<V>): Generator<V, undefined> {
+function* valuesOf<V>(tree: RecordTree<Stored<V>>, value: StoredElement<V>): Generator<V, undefined> {
   for (const each of tree.values()) yield value.copy(each)
 }
 
-function* entriesOf<K, V>(tree: KeyTree<V>, key: Element<K>, value: Element<V>): Generator<[K, V], undefined> {
+function* entriesOf<K, V>(tree: RecordTree<Stored<V>>, key: Element<K>, value: StoredElement<V>): Generator<[K, V], undefined> {
   for (const [text, each] of tree.entries()) yield [key.valueOf(keyOfText(text)), value.copy(each)]
 }
 
 /** Yields the stored entries of an interval. The tree must not be modified meanwhile. */
-export function* within<V>(tree: KeyTree<V>, { from, to }: KeyInterval, isReverse: boolean = false): Generator<[string, V], undefined> {
+export function* within<V>(tree: RecordTree<V>, { from, to }: KeyInterval, isReverse: boolean = false): Generator<[string, V], undefined> {
   for (const entry of isReverse ? tree.entriesDown(to) : tree.entries(from)) {
     if (entry[0] < from || entry[0] >= to) return
     yield entry

@@ -2,7 +2,7 @@ import type { PreparedMerge, Steps } from '@mosaik/raft'
 import { bytesOfKeyText } from '../../logic/keys/key-text.ts'
 import { isSameWrite, NO_STAMP, packContent, type PackedStamp, type StampTable } from '../../logic/stamps/stamp-table.ts'
 import { LeafCursor } from '../../logic/structures/cursor.ts'
-import type { KeyTree } from '../../logic/structures/key-tree.ts'
+import type { KeyTree, StampedTree } from '../../logic/structures/key-tree.ts'
 import type { ReportMisfit } from '../../logic/values/element.ts'
 import type { Displaced } from '../../types/collection.ts'
 import { contentNumber, type RecordEntry } from '../../wire/merge-records.ts'
@@ -14,7 +14,7 @@ import { type MergeContext, type Mergeable, StepBudget } from './context.ts'
  */
 export interface KeyedKind<V> {
   /** Returns the current entries. */
-  tree(): KeyTree<V>
+  tree(): StampedTree<V>
   draft(): Draft<V>
   readonly encode: (value: V) => Uint8Array
   /** Decodes an incoming entry's value. Throws if the key or value is malformed. */
@@ -28,7 +28,7 @@ export interface KeyedKind<V> {
 
 /** An editable copy of the current entries, which `commit` installs as the state. */
 export interface Draft<V> {
-  readonly tree: KeyTree<V>
+  readonly tree: StampedTree<V>
   set(text: string, value: V, stamp: PackedStamp): void
   delete(text: string): void
   /** Returns the next key to evict, or undefined if the entries do not exceed the capacity. */
@@ -75,7 +75,7 @@ function* restamp<V>(kind: KeyedKind<V>): Steps<void> {
   draft.commit()
 }
 
-function holds<V>(kind: KeyedKind<V>, tree: KeyTree<V>, table: StampTable, { key, stamp, value }: RecordEntry): boolean {
+function holds<V>(kind: KeyedKind<V>, tree: StampedTree<V>, table: StampTable, { key, stamp, value }: RecordEntry): boolean {
   if (key === undefined || value === undefined) return false
   const packed = tree.stampOf(key)
   return packed !== NO_STAMP && isSameWrite(table.unpack(packed), stamp) && Buffer.compare(kind.encode(tree.get(key) as V), value) === 0
@@ -91,7 +91,7 @@ function holds<V>(kind: KeyedKind<V>, tree: KeyTree<V>, table: StampTable, { key
 class KeyedMerge<V> {
   readonly #kind: KeyedKind<V>
   readonly #merge: MergeContext
-  readonly #before: KeyTree<V>
+  readonly #before: StampedTree<V>
   readonly #ours: LeafCursor<V>
   readonly #draft: Draft<V>
   /**

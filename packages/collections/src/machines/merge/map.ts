@@ -4,7 +4,9 @@ import type { RenewalReview } from '../../logic/map/renewals.ts'
 import { type MapCounter, stampsOf, unite } from '../../logic/stamps/counter.ts'
 import { type EntryStamp, isSameWrite, NO_STAMP, type PackedStamp, type WriteId } from '../../logic/stamps/stamp-table.ts'
 import { createKeyTree, type KeyTree } from '../../logic/structures/key-tree.ts'
-import { decodeElement, encodeElement, receiveElement, type ReportMisfit, sameElement } from '../../logic/values/element.ts'
+import type { RecordTree } from '../../logic/structures/record-tree.ts'
+import { decodeElement, encodeElement, receiveElement, type ReportMisfit } from '../../logic/values/element.ts'
+import { isSameStored, type Stored } from '../../logic/values/stored.ts'
 import type { Displaced } from '../../types/collection.ts'
 import { decodeNote, encodeNote, type MapNote, NO_NOTE } from '../../wire/map-notes.ts'
 import type { RecordEntry } from '../../wire/merge-records.ts'
@@ -31,8 +33,8 @@ interface Side {
 const ABSENT: Side = { note: NO_NOTE, stamps: [] }
 
 /** Merges a Map key by key, with the additional rules for counters and lifetimes. */
-export function mergeableMap<K, V>(entries: MapEntries<K, V>): Mergeable<V> {
-  const keyed = mergeableKeyed<V>({
+export function mergeableMap<K, V>(entries: MapEntries<K, V>): Mergeable<Stored<V>> {
+  const keyed = mergeableKeyed<Stored<V>>({
     tree: () => entries.tree,
     draft: () => new MapDraft(entries),
     encode: (value) => encodeElement(entries.value, value),
@@ -52,18 +54,17 @@ export function mergeableMap<K, V>(entries: MapEntries<K, V>): Mergeable<V> {
 }
 
 /** Decodes the value of an entry of a snapshot or merge. Throws if the key or the value is malformed. */
-export function decodeMapEntry<K, V>(entries: MapEntries<K, V>, text: string, bytes: Uint8Array, misfit: ReportMisfit): V {
-  entries.largest = Math.max(entries.largest, bytes.length)
+export function decodeMapEntry<K, V>(entries: MapEntries<K, V>, text: string, bytes: Uint8Array, misfit: ReportMisfit): Stored<V> {
   receiveElement(entries.key, keyOfText(text), misfit)
   return decodeElement(entries.value, bytes, misfit)
 }
 
-function displacedOf<K, V>(entries: MapEntries<K, V>, text: string, kept: V | undefined, lost: V): Displaced {
+function displacedOf<K, V>(entries: MapEntries<K, V>, text: string, kept: Stored<V> | undefined, lost: Stored<V>): Displaced {
   const { key, value, previous } = entries.copyOf(text, kept, lost)
   return { key, kept: value, value: previous }
 }
 
-function viewOf<K, V>(entries: MapEntries<K, V>): EntryView<V> {
+function viewOf<K, V>(entries: MapEntries<K, V>): EntryView<Stored<V>> {
   const [tree, noted] = [entries.tree.clone(), cloneNoted(entries)]
   if (noted.counters.size + noted.timers.size + noted.leased.byKey.size === 0) return tree
   return {
@@ -93,8 +94,8 @@ function isNew(side: Side, other: Side, isUnseen: (stamp: WriteId) => boolean): 
   return side.stamps.some((stamp) => isUnseen(stamp) && !other.stamps.some((held) => isSameWrite(stamp, held)))
 }
 
-class MapDraft<K, V> implements Draft<V> {
-  readonly tree: KeyTree<V>
+class MapDraft<K, V> implements Draft<Stored<V>> {
+  readonly tree: RecordTree<Stored<V>>
   readonly #entries: MapEntries<K, V>
   readonly #noted: Noted
   /** The keys whose values differ from those of the current state. */
@@ -107,9 +108,9 @@ class MapDraft<K, V> implements Draft<V> {
     this.#noted = cloneNoted(entries)
   }
 
-  set(text: string, value: V, stamp: PackedStamp): void {
+  set(text: string, value: Stored<V>, stamp: PackedStamp): void {
     const previous = this.tree.set(text, value, stamp)
-    if (previous === undefined || !sameElement(this.#entries.value, previous, value)) this.#changed.push(text)
+    if (previous === undefined || !isSameStored(previous, value)) this.#changed.push(text)
   }
 
   delete(text: string): void {
@@ -176,7 +177,7 @@ class MapDraft<K, V> implements Draft<V> {
     if (isOursNew && this.#unite(text, ours.note.counter, theirs.note.counter)) return true
     const own = this.tree.get(text)
     const isAdopted = isTheirsNew && (!isOursNew || stamp.isPlain)
-    if (own !== undefined && isOursNew === isTheirsNew && !sameElement(entries.value, own, value))
+    if (own !== undefined && isOursNew === isTheirsNew && !isSameStored(own, value))
       merge.displaced.push(() => (isAdopted ? displacedOf(entries, text, value, own) : displacedOf(entries, text, own, value)))
     if (!isAdopted) return false
     this.set(text, value, merge.table.pack(stamp.session, stamp.number, 0, stamp.isPlain))
@@ -190,7 +191,7 @@ class MapDraft<K, V> implements Draft<V> {
     const { counter, gain } = unite(ours, theirs)
     const sum = (this.tree.get(text) as number) + gain
     if (!Number.isFinite(sum)) return false
-    this.set(text, sum as V, this.tree.stampOf(text))
+    this.set(text, sum as Stored<V>, this.tree.stampOf(text))
     this.#noted.counters.set(text, counter, NO_STAMP)
     return true
   }

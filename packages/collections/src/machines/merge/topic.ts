@@ -1,4 +1,5 @@
 import { canonical, decodeCanonical } from '@mosaik/core'
+import { decodePartly } from '@mosaik/core/internal'
 import type { PreparedMerge, Steps } from '@mosaik/raft'
 import { retentionArgument, type RetentionLimits } from '../../logic/retention.ts'
 import { packContent } from '../../logic/stamps/stamp-table.ts'
@@ -65,7 +66,7 @@ function* restamp<T>(state: TopicState<T>): Steps<void> {
   for (let position = before.start; position < before.end; position++) {
     const bytes = before.valueAt(position)
     log.push(
-      decodeCanonical(bytes),
+      decodePartly(bytes, 'encoded'),
       before.idAt(position),
       packContent(contentNumber(entryKey(before, position), bytes)),
       before.timeAt(position),
@@ -96,7 +97,7 @@ function* appendNew<T>(state: TopicState<T>, records: Iterable<Uint8Array>, merg
         ? undefined
         : merge.decode((misfit) => {
             if (id !== undefined) checkedName(id)
-            const data = decodeCanonical(value)
+            const data = decodePartly(value, 'encoded')
             receiveElement(state.element, data, misfit)
             return { data, ...readNote(note) }
           })

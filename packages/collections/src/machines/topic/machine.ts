@@ -12,7 +12,7 @@ import {
 import { Stamper } from '../../logic/stamps/stamper.ts'
 import { EntryLog } from '../../logic/structures/entry-log.ts'
 import { type Argument, checkedArgument, countArgument, one, textArgument } from '../../logic/values/argument.ts'
-import { elementOf } from '../../logic/values/element.ts'
+import { type Stored, storedElementOf } from '../../logic/values/stored.ts'
 import { CommandScope } from '../command-scope.ts'
 import { createMachine } from '../machine.ts'
 import { mergeableTopic } from '../merge/topic.ts'
@@ -25,7 +25,7 @@ import { MAX_TOPIC_TEXT, NO_LIMITS, shiftExcess, TopicState } from './state.ts'
 /** Creates the state machine of a Topic. Throws `ERR_INVALID_OPTION` for an invalid type. */
 export function topicMachine<T>(options: MachineOptions, type?: Datum<T>): CollectionMachine<TopicState<T>> {
   const [stamper, scope] = [new Stamper(), new CommandScope()]
-  const state: TopicState<T> = new TopicState(elementOf(type), (position) => {
+  const state: TopicState<T> = new TopicState(storedElementOf(type), (position) => {
     while (state.log.start < position) stamper.drop(state.log.shift())
     scope.touch()
   })
@@ -61,7 +61,13 @@ export function topicMachine<T>(options: MachineOptions, type?: Datum<T>): Colle
 
 function appendMethod<T>(state: TopicState<T>, stamper: Stamper, scope: CommandScope): Method {
   const { element } = state
-  const append = (value: T, id: string | null, limits: RetentionLimits | null, given?: GivenRetention | null, time?: number): number => {
+  const append = (
+    value: Stored<T>,
+    id: string | null,
+    limits: RetentionLimits | null,
+    given?: GivenRetention | null,
+    time?: number,
+  ): number => {
     let retention = state.limits
     if (given === undefined) retention = limits ?? retentionArgument().receive(limits) // throws, since the older form needs limits
     else if (given !== null) retention = mergedRetention(given, retention)
@@ -77,7 +83,7 @@ function appendMethod<T>(state: TopicState<T>, stamper: Stamper, scope: CommandS
   }
   const older = [one('value', element), orNull(textArgument('id', MAX_TOPIC_TEXT)), orNull(retentionArgument())] as const
   return extended(
-    customMethod<[T, string | null, RetentionLimits | null, GivenRetention | null, number]>(
+    customMethod<[Stored<T>, string | null, RetentionLimits | null, GivenRetention | null, number]>(
       [...older, orNull(givenRetentionArgument()), countArgument('time')],
       append,
     ),

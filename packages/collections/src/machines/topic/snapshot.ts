@@ -1,4 +1,5 @@
 import { type CanonicalValue, decodeCanonical } from '@mosaik/core'
+import { decodePartly } from '@mosaik/core/internal'
 import type { SnapshotItem, SnapshotReceiver, SnapshotSource } from '@mosaik/raft'
 import { invalidDatum } from '../../logic/invalid.ts'
 import { bytesOfKeyText, keyOfText, keyTextOfBytes, writeKeyText } from '../../logic/keys/key-text.ts'
@@ -188,7 +189,7 @@ function entryOf<T>(item: SnapshotItem, element: Element<T>, misfit: ReportMisfi
   const idStart = isTimed ? 2 * POSITION_BYTES + 1 : POSITION_BYTES
   const time = isTimed ? countOf(firstIndex(key.subarray(POSITION_BYTES + 1, idStart))) : undefined
   const id = key.length === idStart ? undefined : checkedName(keyTextOfBytes(key.subarray(idStart)))
-  const data = decodeCanonical(value)
+  const data = decodePartly(value, 'encoded')
   receiveElement(element, data, misfit)
   return { position, id, time, data }
 }

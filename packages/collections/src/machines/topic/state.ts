@@ -5,7 +5,7 @@ import type { PackedStamp } from '../../logic/stamps/stamp-table.ts'
 import { EntryLog } from '../../logic/structures/entry-log.ts'
 import { createKeyTree, type KeyTree } from '../../logic/structures/key-tree.ts'
 import { lazyArray } from '../../logic/structures/lazy-array.ts'
-import type { Element } from '../../logic/values/element.ts'
+import type { StoredElement } from '../../logic/values/stored.ts'
 import { Timekeeper } from '../time/timekeeper.ts'
 
 export const MAX_CURSORS = 10_000
@@ -45,10 +45,10 @@ export class TopicState<T> {
   /** Whether this member has caught up once, and thus knows the limits. It is not replicated. */
   hasCaughtUp = false
   readonly time: Timekeeper
-  readonly element: Element<T>
+  readonly element: StoredElement<T>
 
   /** `dropBefore` must remove the entries below a position, which have exceeded the maximum age. */
-  constructor(element: Element<T>, dropBefore: (position: number) => void) {
+  constructor(element: StoredElement<T>, dropBefore: (position: number) => void) {
     this.element = element
     const aging = { start: () => this.log.start, end: () => this.log.end, maxAge: () => this.retention[2], dropBefore }
     this.time = new Timekeeper({ aging })

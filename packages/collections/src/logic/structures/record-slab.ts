@@ -1,0 +1,108 @@
+import { canonicalInto, type CanonicalValue } from '@mosaik/core'
+import { decodeCanonicalAt, isScalarHead } from '@mosaik/core/internal'
+import { type Reading, type Readings, StoredBytes, storedSizeOf } from '../values/stored.ts'
+
+/** A record starts with its flags (u8), and the lengths of its key (u24) and value (u32). */
+const HEADER_BYTES = 8
+/** Flag: the entry has been removed or overwritten. Clones of its tree may still read the record. */
+const DROPPED = 1
+/** Flag: the record's {@link Reading} is `true`. */
+const UNCHANGED = 2
+
+/**
+ * A buffer outside the JavaScript heap, with the entries of a `RecordTree` back to back. A *record* holds one key and its
+ * encoded value, and is identified by its offset `at`. Keys and values are never overwritten.
+ */
+export class RecordSlab implements Readings {
+  readonly bytes: Buffer
+  readonly #view: DataView
+  used = 0
+  /** Total size of the records that have not been dropped. */
+  live = 0
+  #readings: Map<number, Reading> | undefined
+
+  constructor(size: number) {
+    this.bytes = Buffer.allocUnsafeSlow(size)
+    this.#view = new DataView(this.bytes.buffer, this.bytes.byteOffset, size)
+  }
+
+  /** Returns the room that `append` needs. */
+  static roomFor(key: string, value: unknown): number {
+    return HEADER_BYTES + key.length + storedSizeOf(value)
+  }
+
+  /** Adds a record, and returns its offset. `value` is a scalar, or `StoredBytes` that move here. */
+  append(key: string, value: unknown): number {
+    const { bytes, used: at } = this
+    const start = at + HEADER_BYTES + key.length
+    this.#view.setInt32(at, key.length)
+    for (let i = 0; i < key.length; i++) bytes[at + HEADER_BYTES + i] = key.charCodeAt(i)
+    if (value instanceof StoredBytes) value.moveTo(bytes, start, this, at)
+    this.used = value instanceof StoredBytes ? value.end : canonicalInto(value as CanonicalValue, bytes, start)
+    this.#view.setInt32(at + 4, this.used - start)
+    this.live += this.used - at
+    return at
+  }
+
+  /** Adds a copy of another slab's record, and returns its offset. */
+  appendFrom(source: RecordSlab, from: number): number {
+    const at = this.used
+    this.used += source.bytes.copy(this.bytes, at, from, source.endOf(from))
+    this.live += this.used - at
+    const reading = source.#readings?.get(from)
+    if (reading !== undefined) this.setReading(at, reading)
+    return at
+  }
+
+  drop(at: number): void {
+    if (!this.isDropped(at)) this.live -= this.endOf(at) - at
+    this.#flag(at, DROPPED)
+  }
+
+  isDropped(at: number): boolean {
+    return ((this.bytes[at] as number) & DROPPED) !== 0
+  }
+
+  keyAt(at: number): string {
+    return this.bytes.toString('latin1', at + HEADER_BYTES, this.valueStartOf(at))
+  }
+
+  /** Compares a record's key with `key`. */
+  compareKey(at: number, key: string): number {
+    const start = at + HEADER_BYTES
+    const length = this.valueStartOf(at) - start
+    for (let i = 0; i < length && i < key.length; i++) {
+      const difference = (this.bytes[start + i] as number) - key.charCodeAt(i)
+      if (difference !== 0) return difference
+    }
+    return length - key.length
+  }
+
+  valueAt(at: number): unknown {
+    const { bytes } = this
+    const start = this.valueStartOf(at)
+    const end = this.endOf(at)
+    return isScalarHead(bytes[start] as number) ? decodeCanonicalAt(bytes, start, end) : new StoredBytes(bytes, start, end, this, at)
+  }
+
+  valueStartOf(at: number): number {
+    return at + HEADER_BYTES + (this.#view.getInt32(at) & 0xff_ffff)
+  }
+
+  endOf(at: number): number {
+    return this.valueStartOf(at) + this.#view.getInt32(at + 4)
+  }
+
+  readingAt(at: number): Reading | undefined {
+    return ((this.bytes[at] as number) & UNCHANGED) !== 0 || this.#readings?.get(at)
+  }
+
+  setReading(at: number, reading: Reading): void {
+    if (reading === true) this.#flag(at, UNCHANGED)
+    else (this.#readings ??= new Map()).set(at, reading)
+  }
+
+  #flag(at: number, flag: number): void {
+    this.bytes[at] = (this.bytes[at] as number) | flag
+  }
+}
