@@ -61,6 +61,14 @@ groups:
           summary: A disk of {{ $labels.instance }} has {{ $value | humanizePercentage }} of its space left.
           description: Enlarge the volume or remove data. All replicas store the same writes, so check their disks too.
 
+      - alert: MosaikMemoryFilling
+        expr: (mosaik_collections_memory_used_ratio > 0.8) * on (network) group_left (name) mosaik:network:name
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: The collections of {{ $labels.instance }} in the network {{ $labels.name }} are near their memory limit.
+          description: At the limit, writes that add data fail on all replicas. Remove data, or raise the memory and memoryLimit.
+
       - alert: MosaikNodeNotReady
         expr: (mosaik_network_ready == 0) * on (network) group_left (name) mosaik:network:name
         for: 10m

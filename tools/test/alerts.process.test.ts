@@ -44,6 +44,12 @@ const steady = (series: string, name: string): Case => ({ series, bad: '0+1x120'
 const CASES: Readonly<Record<string, Case>> = {
   MosaikGroupFailed: { ...ofGroup('', '_x55 1 1 stale 1x60', '_x20 1 stale'), series: `mosaik_groups_failed{${GROUP},name="invoices"}` },
   MosaikDiskFilling: { ...ofGroup('mosaik_groups_disk_free_bytes', '50x50 9x70', '50x20 5 5 11x90'), name: '' },
+  MosaikMemoryFilling: {
+    series: `mosaik_collections_memory_used_ratio{${NETWORK}}`,
+    bad: '0.5x50 0.9x70',
+    harmless: '0.7x20 0.9 0.7x90',
+    name: 'shop',
+  },
   MosaikNodeNotReady: { series: `mosaik_network_ready{${NETWORK}}`, bad: '1x45 0x70', harmless: '0x5 1x110', name: 'shop' },
   MosaikGroupOffline: ofGroup('mosaik_groups_raft_online', '1x55 0x10', '0 1x20 0 0 1x90'),
   MosaikMajorityLost: once('mosaik_groups_raft_lineages_recovered*'),

@@ -131,6 +131,7 @@ const COLLECTION_COLUMNS: readonly ListColumn<CollectionState>[] = [
   { title: 'Name', cell: displayName },
   { title: 'Kind', cell: ({ kind }) => kind },
   { title: 'Entries', isNumber: true, cell: ({ size }) => formatCount(size) },
+  { title: 'Memory', isNumber: true, cell: ({ bytes }) => (bytes === undefined ? '–' : formatBytes(bytes)) },
   { title: 'Activity', isExtra: true, cell: (collection) => activityOf(collection) || '–' },
   { title: 'Version', isNumber: true, isExtra: true, cell: ({ version }) => formatCount(version) },
   { title: 'Copies', isNumber: true, cell: ({ replicas }) => replicas.length },

@@ -5,6 +5,8 @@ import {
   type Duration,
   type GroupId,
   type Logger,
+  metricsScope,
+  type MetricsScope,
   MosaikError,
   optionNames,
   type OptionNames,
@@ -17,6 +19,7 @@ import type { Group, Groups, JoinOptions, LogStore, Preference, ReplicaOptions }
 import { type Definition, type CollectionDefinitionParts, partsOf, replicaOptionsOf } from './definition.ts'
 import { DisplacedLog, type DisplacedSummary } from './driver/displaced-values.ts'
 import { Housekeeper } from './driver/housekeeper.ts'
+import { MemoryBudget, type MemoryLimits } from './driver/memory-budget.ts'
 import { ReplicaMetrics } from './driver/metrics.ts'
 import { CollectionReplica } from './driver/replica.ts'
 import { CollectionHandle, WORK_LOOP_CLOSE_MS } from './handles/collection.ts'
@@ -66,6 +69,8 @@ export interface CollectionDescription {
   readonly group: GroupId
   /** Number of entries. */
   readonly size: number
+  /** The memory that the collection takes, as `memoryLimit` counts it. */
+  readonly bytes?: number
   readonly version: Version
   readonly isOnline: boolean
   /**
@@ -128,15 +133,21 @@ const OPEN = optionNames<OpenOptions>('collections.writer and collections.reader
 const opened = new WeakSet<Groups>()
 
 /**
- * Creates a node's collections on top of its groups. Close them before the groups. Throws `ERR_ALREADY_EXISTS` if the
- * node already has collections.
+ * Creates a node's collections on top of its groups. Close them before the groups. `memory` limits their bytes in
+ * `total`, and in the JavaScript `heap`; by default nothing does. Throws `ERR_ALREADY_EXISTS` if the node already has
+ * collections.
  */
-export function createCollections(groups: Groups): Collections {
+export function createCollections(
+  groups: Groups,
+  memory: { readonly total?: number | undefined; readonly heap?: number | undefined } = {},
+): Collections {
+  const { total = Infinity, heap = Infinity } = memory
+  for (const [name, limit] of Object.entries({ total, heap })) if (limit !== Infinity) check.integer(`memory.${name}`, limit, { min: 1 })
   if (opened.has(groups)) {
     throw new MosaikError('ERR_ALREADY_EXISTS', 'this node already has a collections service; use the existing one, or close it first')
   }
   opened.add(groups)
-  return new NodeCollections(groups)
+  return new NodeCollections(groups, { total, heap })
 }
 
 type Parts = CollectionDefinitionParts<unknown, unknown, unknown>
@@ -157,6 +168,8 @@ type Closable = CollectionHandle<never, never, never>
 
 class NodeCollections implements Collections {
   readonly #groups: Groups
+  readonly #metrics: MetricsScope
+  readonly #memory: MemoryBudget
   readonly #shared = new Map<GroupId, Shared>()
   readonly #handles = new Set<Closable>()
   readonly #closing = createClosing()
@@ -166,8 +179,10 @@ class NodeCollections implements Collections {
   /** True once no handler can need another handle. */
   #isFinished = false
 
-  constructor(groups: Groups) {
+  constructor(groups: Groups, limits: MemoryLimits) {
     this.#groups = groups
+    this.#metrics = metricsScope(groups.endpoint.metrics)
+    this.#memory = new MemoryBudget(limits, this.#logger(), this.#metrics, { network: shortId(groups.endpoint.networkId) })
   }
 
   reader<R, W>(definition: Definition<R, W>, options?: OpenOptions): R {
@@ -185,6 +200,7 @@ class NodeCollections implements Collections {
       kind: replica.machine.kind,
       group: replica.group.id,
       size: replica.machine.size,
+      bytes: replica.machine.bytes,
       version: replica.version,
       isOnline: replica.isOnline,
       ...(replica.displaced !== undefined && { displaced: replica.displaced }),
@@ -226,6 +242,7 @@ class NodeCollections implements Collections {
     if (drained !== undefined) await drained
     this.#isFinished = true
     await Promise.all([...this.#handles].map((handle) => handle.close()))
+    this.#metrics.close()
     opened.delete(this.#groups)
   }
 
@@ -330,6 +347,7 @@ class NodeCollections implements Collections {
         name: publicName,
         kind: machine.kind,
       }),
+      memory: this.#memory,
       displaced: new DisplacedLog(this.#logger(), publicName, options),
     })
     const housekeeper = machine.time && new Housekeeper(replica, machine.time)

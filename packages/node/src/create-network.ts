@@ -1,12 +1,13 @@
 import { check, createMetrics, MosaikError, mustAwait, warnUnknownOptions } from '@mosaik/core'
 import type { Endpoint } from '@mosaik/core'
 import { withoutContext } from '@mosaik/core/internal'
-import { systemDisk, systemEnvironment } from '@mosaik/core/system'
+import { systemDisk, systemEnvironment, systemMemory } from '@mosaik/core/system'
 import { createEndpoint } from '@mosaik/libp2p'
 import type { EndpointOptions } from '@mosaik/libp2p'
 import { SignalCloser } from './close-on-signal.ts'
 import { openDataDirectory } from './data-directory.ts'
 import { ignoredVariables, withEnvironment, withGroupVariables } from './environment.ts'
+import { memoryLimits } from './memory-limit.ts'
 import { warnIfNoPeers } from './warn-no-peers.ts'
 import { buildNetwork } from './network.ts'
 import { discoveryOptions, groupsOptions, NETWORK } from './options.ts'
@@ -42,7 +43,9 @@ async function start(name: string, given: NetworkOptions | undefined): Promise<N
   const discovery = discoveryOptions(options)
   const streams = check.options('streams', options.streams)
   const functions = check.options('functions', options.functions)
-  const groups = groupsOptions(withGroupVariables(options, systemEnvironment()))
+  const completed = withGroupVariables(options, systemEnvironment())
+  const groups = groupsOptions(completed)
+  const limits = memoryLimits(completed.memoryLimit, systemMemory())
   const closer = closeOnSignal === false ? undefined : new SignalCloser(closeOnSignal)
   const data = dataDir === false ? undefined : await openDataDirectory(systemDisk, check.text('dataDir', dataDir), options.secretKey)
   let endpoint: Endpoint | undefined
@@ -57,6 +60,7 @@ async function start(name: string, given: NetworkOptions | undefined): Promise<N
       functions,
       groups: data === undefined || groups.storage !== undefined ? groups : { ...groups, storage: data.storage },
       ...(inspect !== undefined && { inspect }),
+      ...limits,
       signal: starting.signal,
     }
     const network = await buildNetwork(endpoint, layers, {

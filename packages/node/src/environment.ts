@@ -1,4 +1,5 @@
 import { check, editDistance, secretOfTexts } from '@mosaik/core'
+import { memoryLimitOf } from './memory-limit.ts'
 import { withDefaults } from './options.ts'
 import type { Environment, NetworkOptions } from './types.ts'
 
@@ -15,6 +16,7 @@ const VARIABLES: readonly string[] = [
   'MOSAIK_REPLICAS',
   'MOSAIK_QUORUM',
   'MOSAIK_EXISTING',
+  'MOSAIK_MEMORY_LIMIT',
   'MOSAIK_COMPATIBLE_WITH',
   'MOSAIK_DATA_DIR',
   SECRET,
@@ -47,6 +49,7 @@ export function withGroupVariables(options: NetworkOptions, env: Environment): N
       replicas: options.replicas ?? membersVariable(env, 'MOSAIK_REPLICAS'),
       quorum: options.quorum ?? membersVariable(env, 'MOSAIK_QUORUM'),
       existing: options.existing ?? existingVariable(env),
+      memoryLimit: options.memoryLimit ?? memoryLimitOf('MOSAIK_MEMORY_LIMIT', env['MOSAIK_MEMORY_LIMIT']?.trim() || undefined),
     },
   )
 }

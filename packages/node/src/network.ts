@@ -9,6 +9,7 @@ import { createInspector } from '@mosaik/inspect'
 import { createGroups } from '@mosaik/raft'
 import { createStreams } from '@mosaik/streams'
 import { reportHealth } from './health-metrics.ts'
+import { memoryLimitOf } from './memory-limit.ts'
 import { closeTimeout, groupsOptions, inspectorOptions } from './options.ts'
 import { unreadyReasons, untilReady } from './readiness.ts'
 import { type Layers, shutDown } from './shutdown.ts'
@@ -16,7 +17,7 @@ import type { Network, NetworkOptions } from './types.ts'
 
 type LayerOptions = Pick<
   NetworkOptions,
-  'discovery' | 'streams' | 'functions' | 'groups' | 'replicas' | 'quorum' | 'existing' | 'inspect' | 'signal'
+  'discovery' | 'streams' | 'functions' | 'groups' | 'replicas' | 'quorum' | 'existing' | 'memoryLimit' | 'inspect' | 'signal'
 >
 
 /**
@@ -45,7 +46,11 @@ export function networkOn(endpoint: Endpoint, options: LayerOptions = {}): Promi
   return withoutContext(buildNetwork, endpoint, options)
 }
 
-export async function buildNetwork(endpoint: Endpoint, options: LayerOptions, lifecycle?: Lifecycle): Promise<Network> {
+export async function buildNetwork(
+  endpoint: Endpoint,
+  options: LayerOptions & { heapLimit?: number },
+  lifecycle?: Lifecycle,
+): Promise<Network> {
   options.signal?.throwIfAborted()
   const discovery = await createDiscovery(endpoint, options.discovery)
   const layers = await upperLayers(discovery, options)
@@ -124,7 +129,7 @@ function rejectUnlessExiting(error: unknown, lifecycle: Lifecycle | undefined): 
 
 async function upperLayers(
   discovery: Discovery,
-  { discovery: found, streams, functions, inspect, signal, ...ofGroups }: LayerOptions,
+  { discovery: found, streams, functions, inspect, signal, memoryLimit, heapLimit, ...ofGroups }: LayerOptions & { heapLimit?: number },
 ): Promise<Layers> {
   const opened: AsyncDisposable[] = [discovery]
   try {
@@ -135,7 +140,7 @@ async function upperLayers(
     opened.unshift(calls)
     const consensus = createGroups(discovery, groupsOptions(ofGroups))
     opened.unshift(consensus)
-    const collections = createCollections(consensus)
+    const collections = createCollections(consensus, { total: memoryLimitOf('memoryLimit', memoryLimit), heap: heapLimit })
     opened.unshift(collections)
     const parts = { discovery, streams: flows, functions: calls, groups: consensus, collections }
     return { ...parts, inspector: createInspector(parts, inspectorOptions(inspect, found)) }

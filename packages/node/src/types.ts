@@ -125,6 +125,12 @@ export interface NetworkOptions {
   /** Whether this node only joins running groups, and never helps to start one. Default: `MOSAIK_EXISTING`, or false. */
   existing?: boolean
   /**
+   * The memory that this node's collections may take together, in bytes or as text such as `200MiB`. Beyond the limit of
+   * any voter, writes that add data reject with `ERR_FULL`. At least 1 MiB; `Infinity` lifts the limit. Default:
+   * `MOSAIK_MEMORY_LIMIT`, or a quarter of the container's or machine's memory.
+   */
+  memoryLimit?: number | string
+  /**
    * Who may read this node's state with `inspect`. Default: every node of the network. With `requireTicket`, only nodes
    * with a ticket for each validator. With `false`, only this node.
    */

@@ -130,6 +130,8 @@ export interface MergingStateMachine<Command, Query, Result, Reply> extends Keye
   levelOf?(command: Command): number
   /** Returns the command to send in place of `command` while the group is below its level, if there is one. */
   fallback?(command: Command): Command | undefined
+  /** @internal The memory that the state takes, in O(1). */
+  readonly bytes?: number
   /** @internal Returns a decoded command in the form in which the application sees it. */
   reveal?(command: Command): Command
   /**

@@ -22,6 +22,10 @@ export interface GroupOffice<Command> {
    */
   append(command: Command): void
   open(): void
+  /** Tells the other members whether this node has reached its memory limit. */
+  setFull(isFull: boolean): void
+  /** A connected voter that has reached its memory limit. */
+  readonly fullVoter: PeerId | undefined
   /** Sends a note outside the log. It may be lost, and releases up to 0.5 ignore it. */
   send(peer: PeerId, note: Uint8Array): void
   /** Called with each note, whose bytes are valid only during the call. Throws `ERR_PROTOCOL` if it is malformed. */

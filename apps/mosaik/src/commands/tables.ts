@@ -54,6 +54,7 @@ export const COLLECTION_COLUMNS: readonly TableColumn[] = [
   { title: 'COLLECTION', min: 12 },
   { title: 'KIND' },
   { title: 'SIZE', align: 'right' },
+  { title: 'MEMORY', align: 'right' },
   { title: 'VERSION', align: 'right' },
   { title: 'COPIES', align: 'right' },
   { title: 'STATE' },
@@ -165,7 +166,7 @@ export function groupRows({ groups, nodes }: Overview): readonly Row[] {
 
 export function collectionRows({ collections, groups }: Overview): readonly Row[] {
   return collections.map((collection) => {
-    const { kind, size, version, replicas, definition, strangers, group, displaced } = collection
+    const { kind, size, bytes, version, replicas, definition, strangers, group, displaced } = collection
     const health = groups.find(({ id }) => id === group)?.health ?? 'unknown'
     const state = health === 'at-risk' ? 'at risk' : health
     const options = [
@@ -178,6 +179,7 @@ export function collectionRows({ collections, groups }: Overview): readonly Row[
       nameOrId(collection),
       sanitize(kind),
       formatCount(size),
+      bytes === undefined ? '-' : formatBytes(bytes),
       String(version),
       String(replicas.length),
       { text: displaced === undefined ? state : `${state}, ${formatCount(displaced.count)} displaced`, colour: HEALTH_COLOURS[health] },

@@ -40,7 +40,7 @@ export function collectionStates(
 function collectionState(replicas: readonly Replica[], leader: PeerId | undefined, nameOf: NameOf): CollectionState {
   const isLeaders = ({ by }: Replica): number => Number(by.peerId === leader)
   const [best] = replicas.toSorted((a, b) => isLeaders(b) - isLeaders(a) || byProgress(a, b)) as [Replica, ...Replica[]]
-  const { id, kind, group, size, version, details } = best.report
+  const { id, kind, group, size, bytes, version, details } = best.report
   // Commands that write send this definition's retention. The default one could remove what another node wants to keep.
   const { definition } = ([best, ...replicas].find(({ report }) => report.definition.options.retention !== undefined) ?? best).report
   const [displaced] = replicas
@@ -52,6 +52,7 @@ function collectionState(replicas: readonly Replica[], leader: PeerId | undefine
     kind,
     group,
     size,
+    ...(bytes !== undefined && bytes > 0 && { bytes }),
     version: version.index,
     replicas: replicas.map((replica) => replicaState(replica, nameOf)).toSorted(byName),
     ...(displaced !== undefined && { displaced }),

@@ -277,6 +277,8 @@ export interface CollectionState {
   readonly group: GroupId
   /** Number of entries in the leader's replica or, without a leader, in the most advanced replica. */
   readonly size: number
+  /** The memory of that replica. Missing if it is empty, or its release does not report that. */
+  readonly bytes?: number
   readonly version: number
   readonly replicas: readonly ReplicaState[]
   /**

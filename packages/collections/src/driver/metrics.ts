@@ -37,6 +37,7 @@ export class ReplicaMetrics {
   readonly #scopes = new Set<MetricsScope>()
   readonly #labels: Labels
   readonly #size: Gauge
+  readonly #bytes: Gauge
   readonly #syncs: Counter
   readonly #misfits: Counter
   readonly #displaced: Counter
@@ -50,6 +51,7 @@ export class ReplicaMetrics {
     this.#labels = labels
     metrics.gauge(`${PREFIX}.info`, { ...labels, name, kind }).set(1)
     this.#size = metrics.gauge(`${PREFIX}.${NAMES[kind]}.size`, labels)
+    this.#bytes = metrics.gauge(`${PREFIX}.bytes`, labels)
     this.#syncs = metrics.counter(`${PREFIX}.syncs.started`, labels)
     this.#misfits = metrics.counter(`${PREFIX}.misfits`, labels)
     this.#displaced = metrics.counter(`${PREFIX}.displaced`, labels)
@@ -83,7 +85,8 @@ export class ReplicaMetrics {
     }
   }
 
-  size(items: number): void {
+  size(items: number, bytes: number): void {
+    this.#bytes.set(bytes)
     this.#size.set(items)
   }
 
@@ -101,7 +104,7 @@ export class ReplicaMetrics {
 
   close(): void {
     for (const cancel of this.#cancels) cancel()
-    this.#size.set(0)
+    this.size(0, 0)
     this.#metrics.close()
     for (const scope of this.#scopes) scope.close()
   }

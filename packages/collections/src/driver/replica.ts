@@ -9,6 +9,7 @@ import { outcomeOf } from '../machines/reply.ts'
 import type { AppliedWrite, CollectionMachine, CollectionCommand, MachineObserver, CollectionReply } from '../machines/types.ts'
 import type { Change, Committed, Displaced, Lagged, Version } from '../types/index.ts'
 import type { DisplacedLog, DisplacedSummary } from './displaced-values.ts'
+import type { MemoryBudget } from './memory-budget.ts'
 import type { ReplicaMetrics } from './metrics.ts'
 
 /** Maximum number of changes buffered for a slow reader of `changes()`. Beyond it, the reader gets `lagged`. */
@@ -40,6 +41,7 @@ export interface ReplicaInit<State> {
   readonly logger: Logger
   readonly metrics: ReplicaMetrics
   readonly displaced: DisplacedLog
+  readonly memory: MemoryBudget
 }
 
 /**
@@ -121,6 +123,7 @@ export class CollectionReplica<State> {
     this.clock = init.clock
     this.prng = init.prng
     this.metrics = init.metrics
+    init.memory.add(this)
     this.#wakeups = mapWatch(init.group.position, () => ++this.#ticks)
     this.#wakeups.listen(() => this.#onPosition())
     this.#wakeups.until(() => false).catch((error: unknown) => this.#end(error as Error))
@@ -222,6 +225,11 @@ export class CollectionReplica<State> {
   /** Resolves when the replica includes every write that was acknowledged before this call. Rejects like `retry`. */
   async confirmCurrent(signal: AbortSignal): Promise<void> {
     await this.retry(() => this.group.query(null, { consistency: 'strong', signal }), signal)
+  }
+
+  /** See `MemoryBudget.assertRoom`. */
+  assertRoom(command: CollectionCommand): void {
+    this.#init.memory.assertRoom(this, command)
   }
 
   /** Sends one command on behalf of a driver. Rejects like a write. */
@@ -329,7 +337,8 @@ export class CollectionReplica<State> {
   }
 
   #onPosition(): void {
-    this.#init.metrics.size(this.machine.size)
+    this.#init.metrics.size(this.machine.size, this.machine.bytes)
+    this.#init.memory.update(this)
     this.#publishReset()
     const [before, cause] = [this.#lineage, this.#replacement]
     const { index } = this.group.position.value
@@ -391,6 +400,7 @@ export class CollectionReplica<State> {
     this.#changes.close()
     this.machine.observe(undefined)
     this.#init.metrics.close()
+    this.#init.memory.remove(this)
     this.#ending.abort(error)
   }
 }

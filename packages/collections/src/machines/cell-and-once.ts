@@ -7,6 +7,7 @@ import { Stamper } from '../logic/stamps/stamper.ts'
 import { createKeyTree, type KeyTree } from '../logic/structures/key-tree.ts'
 import { one, optionalOne } from '../logic/values/argument.ts'
 import { decodeElement, type Element, elementOf, encodeElement, type ReportMisfit, sameElement } from '../logic/values/element.ts'
+import { heapSizeOf } from '../logic/values/heap-size.ts'
 import { expectedOrNone } from '../logic/values/lookup.ts'
 import type { StampReader } from '../wire/stamped-state.ts'
 import { createMachine, method, type Method } from './machine.ts'
@@ -61,9 +62,15 @@ class CellValue<T> implements CellState<T> {
   value: T | undefined
   stamp: PackedStamp = NO_STAMP
   readonly #element: Element<T>
+  #measured: { readonly value: T | undefined; readonly bytes: number } = { value: undefined, bytes: 0 }
 
   constructor(element: Element<T>) {
     this.#element = element
+  }
+
+  get heapBytes(): number {
+    if (this.#measured.value !== this.value) this.#measured = { value: this.value, bytes: heapSizeOf(this.value) }
+    return this.#measured.bytes
   }
 
   get isEmpty(): boolean {
@@ -96,6 +103,8 @@ function singleValueMachine<T>(
     stamper,
     entries: mergeableKeyed(keyedOf(state, element)),
     size: () => (state.isEmpty ? 0 : 1),
+    heapBytes: () => state.heapBytes,
+    grows: ({ args }) => heapSizeOf(args.at(-1)) > state.heapBytes,
     source: () => sourceOf(state.value, element),
     receiver: (replaced, misfit, stamps) => receiverOf(state, element, replaced, misfit, stamps),
   })

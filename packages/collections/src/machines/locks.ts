@@ -18,6 +18,7 @@ import type { CollectionMachine, MachineOptions } from './types.ts'
 export const MAX_LOCK_NAME = 1_024
 /** Maximum number of requests that hold or wait in one collection. */
 export const MAX_LOCK_REQUESTS = 65_536
+const REQUEST_BYTES = 600
 const TOKENS_PER_MS = 1_024
 /** Latest wall time that counts for tokens, ms. It is in the year 2223, and leaves room below 2⁵³. */
 const MAX_WALL = 8e12
@@ -65,6 +66,9 @@ export function locksMachine(options: MachineOptions): CollectionMachine<LocksSt
       },
     },
     size: () => state.table.heldLocks,
+    heapBytes: () => locks.tokens.heapBytes + REQUEST_BYTES * state.table.requests.size,
+    // Requests have a limit of their own, and a program may need a lock to remove data.
+    grows: () => false,
     source: () => treeSource(locks.tokens, (token) => token),
     receiver: (replaced, _, stamps) =>
       treeReceiver(

@@ -15,10 +15,13 @@ import {
   type ReportMisfit,
   sameElement,
 } from '../logic/values/element.ts'
+import { heapSizeOf } from '../logic/values/heap-size.ts'
 import { comparand, expectedValue, keyToFind, keyToPut } from '../logic/values/lookup.ts'
 import { createMachine, method, type Method } from './machine.ts'
 import { type KeyedKind, mergeableKeyed } from './merge/by-key.ts'
 import type { CollectionMachine, QueueTuple, MachineOptions, PriorityQueueState, PriorityQueueTypes, RangeArgument } from './types.ts'
+
+const SLOT_BYTES = 56
 
 interface Elements<P, K, V> {
   readonly priority: Element<P>
@@ -49,6 +52,9 @@ export function priorityQueueMachine<P, K, V>(
     stamper,
     entries: mergeableKeyed(keyedOf(state, elements)),
     size: () => state.size,
+    heapBytes: () => state.trees.heapBytes,
+    grows: (command) =>
+      ['insert', 'extend', 'updateValue', 'compareExchangeValue'].includes(command.method) && command.args.at(-1) !== undefined,
     source: () => treeSource(state.trees.byKey, (slot) => slotData(slot, elements)),
     receiver: (replaced, misfit, stamps) => {
       const aside = new QueueIndexes<P, V>()
@@ -284,6 +290,7 @@ function orderText(priority: unknown, text: string): string {
 class QueueIndexes<P, V> {
   readonly byKey: KeyTree<QueueSlot<P, V>>
   readonly byOrder: KeyTree<QueueSlot<P, V>>
+  #valueBytes = 0
 
   constructor(byKey: KeyTree<QueueSlot<P, V>> = createKeyTree(), byOrder: KeyTree<QueueSlot<P, V>> = createKeyTree()) {
     this.byKey = byKey
@@ -291,7 +298,13 @@ class QueueIndexes<P, V> {
   }
 
   clone(): QueueIndexes<P, V> {
-    return new QueueIndexes(this.byKey.clone(), this.byOrder.clone())
+    const clone = new QueueIndexes(this.byKey.clone(), this.byOrder.clone())
+    clone.#valueBytes = this.#valueBytes
+    return clone
+  }
+
+  get heapBytes(): number {
+    return this.byKey.heapBytes + this.byOrder.heapBytes + SLOT_BYTES * this.byKey.size + this.#valueBytes
   }
 
   /** Stores an entry, and returns the previous entry with the same key, if any. */
@@ -306,6 +319,7 @@ class QueueIndexes<P, V> {
   set(slot: QueueSlot<P, V>, stamp: PackedStamp): QueueSlot<P, V> | undefined {
     const { text, order } = slot
     const previous = this.byKey.set(text, slot, stamp)
+    this.#valueBytes += heapSizeOf(slot.value) - heapSizeOf(previous?.value)
     if (previous !== undefined && previous.order !== order) this.byOrder.delete(previous.order)
     this.byOrder.set(order, slot)
     return previous
@@ -313,6 +327,7 @@ class QueueIndexes<P, V> {
 
   take(text: string): QueueSlot<P, V> | undefined {
     const slot = this.byKey.delete(text)
+    this.#valueBytes -= heapSizeOf(slot?.value)
     if (slot !== undefined) this.byOrder.delete(slot.order)
     return slot
   }

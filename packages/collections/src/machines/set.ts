@@ -32,6 +32,8 @@ export function setMachine<T>(options: MachineOptions, type?: Datum<T>): Collect
     stamper,
     entries: mergeableKeyed(keyed),
     size: () => state.size,
+    heapBytes: () => state.tree.heapBytes,
+    grows: (command) => ['insert', 'extend'].includes(command.method),
     source: () => treeSource(state.tree, undefined),
     receiver: (replaced, misfit, stamps) =>
       treeReceiver(

@@ -79,6 +79,11 @@ export interface CollectionMachine<State> extends MergingStateMachine<Collection
   readonly state: State
   /** Number of entries. */
   readonly size: number
+  /** The memory that the state takes. `heapBytes` is the part in the JavaScript heap, which is estimated. */
+  readonly bytes: number
+  readonly heapBytes: number
+  /** Whether a caller's command would make the current state larger. Throws `ERR_INVALID_DATUM`. */
+  grows(command: CollectionCommand): boolean
   /** The timers and leases. Undefined for a kind that has none. */
   readonly time: Timekeeper | undefined
   /**

@@ -5,11 +5,14 @@ import { lazyArray } from '../logic/structures/lazy-array.ts'
 import { Sequence, SequenceBuilder } from '../logic/structures/sequence.ts'
 import { integerArgument, many, one } from '../logic/values/argument.ts'
 import { decodeElement, type Element, elementOf, encodeElement, type ReportMisfit, sameAs } from '../logic/values/element.ts'
+import { heapSizeOf } from '../logic/values/heap-size.ts'
 import { firstIndex, indexKey } from '../wire/index-key.ts'
 import type { StampReader } from '../wire/stamped-state.ts'
 import { createMachine, method, type Method } from './machine.ts'
 import { mergeableVec } from './merge/vec.ts'
 import type { CollectionMachine, MachineOptions, VecState } from './types.ts'
+
+const ELEMENT_BYTES = 16
 
 /** Creates the state machine of a Vec. Throws `ERR_INVALID_OPTION` for an invalid type. */
 export function vecMachine<T>(options: MachineOptions, type?: Datum<T>): CollectionMachine<VecState<T>> {
@@ -25,6 +28,8 @@ export function vecMachine<T>(options: MachineOptions, type?: Datum<T>): Collect
     stamper,
     entries: mergeableVec(state, element),
     size: () => state.length,
+    heapBytes: () => ELEMENT_BYTES * state.length + state.valueBytes,
+    grows: (command) => ['pushBack', 'pushFront', 'extend', 'insert', 'set'].includes(command.method),
     source: () => sourceOf(state.sequence, element),
     receiver: (replaced, misfit, stamps) => receiverOf(state, element, replaced, misfit, stamps),
   })
@@ -33,6 +38,7 @@ export function vecMachine<T>(options: MachineOptions, type?: Datum<T>): Collect
 function endMethods<T>(state: SequenceVec<T>, stamper: Stamper, element: Element<T>): Record<string, Method> {
   const insert = (index: number, value: T): number => {
     state.sequence = state.sequence.insert(index, value, stamper.stamp(false))
+    state.valueBytes += heapSizeOf(value)
     return state.length
   }
   return {
@@ -42,6 +48,7 @@ function endMethods<T>(state: SequenceVec<T>, stamper: Stamper, element: Element
       const stamps: number[] = []
       for (let offset = 0; offset < values.length; offset++) stamps.push(stamper.stamp(false, offset))
       state.sequence = state.sequence.append(values, stamps)
+      for (const value of values) state.valueBytes += heapSizeOf(value)
       return state.length
     }),
     popBack: method([], () => take(state, stamper, state.length - 1)),
@@ -50,6 +57,7 @@ function endMethods<T>(state: SequenceVec<T>, stamper: Stamper, element: Element
       const excess = length < 0 ? 0 : Math.max(0, state.length - length)
       if (excess === 0) return 0
       stamper.dropAll(state.sequence.columns(length))
+      for (const value of state.sequence.from(length)) state.valueBytes -= heapSizeOf(value)
       state.sequence = state.sequence.take(length)
       return excess
     }),
@@ -57,6 +65,7 @@ function endMethods<T>(state: SequenceVec<T>, stamper: Stamper, element: Element
       const { length } = state
       stamper.dropAll(state.sequence.columns())
       state.sequence = new Sequence()
+      state.valueBytes = 0
       return length
     }),
   }
@@ -67,6 +76,7 @@ function indexMethods<T>(state: SequenceVec<T>, stamper: Stamper, element: Eleme
     insert: method([integerArgument('index'), one('value', element)], (index, value) => {
       if (index !== state.length && !state.has(index)) return stamper.refuse()
       state.sequence = state.sequence.insert(index, value, stamper.stamp(false))
+      state.valueBytes += heapSizeOf(value)
       return true
     }),
     remove: method([integerArgument('index')], (index) => take(state, stamper, index)),
@@ -75,6 +85,7 @@ function indexMethods<T>(state: SequenceVec<T>, stamper: Stamper, element: Eleme
       if (previous === undefined) return void stamper.refuse()
       stamper.drop(state.sequence.stampAt(index))
       state.sequence = state.sequence.with(index, value, stamper.stamp(false))
+      state.valueBytes += heapSizeOf(value) - heapSizeOf(previous)
       return previous
     }),
     swap: method([integerArgument('i'), integerArgument('j')], (i, j) => {
@@ -93,6 +104,7 @@ function take<T>(state: SequenceVec<T>, stamper: Stamper, index: number): T | un
   if (value === undefined) return undefined
   stamper.drop(state.sequence.stampAt(index))
   state.sequence = state.sequence.remove(index)
+  state.valueBytes -= heapSizeOf(value)
   return value
 }
 
@@ -114,12 +126,15 @@ function receiverOf<T>(
 ): SnapshotReceiver {
   const aside = new SequenceBuilder<T>()
   let dropped = 0
+  let valueBytes = 0
   return {
     add: (items) => {
       for (const item of items) {
         const stamp = stamps.next(item)
         try {
-          aside.push(decodeElement(element, item[1], misfit), stamp, stamps.swap)
+          const value = decodeElement(element, item[1], misfit)
+          aside.push(value, stamp, stamps.swap)
+          valueBytes += heapSizeOf(value)
         } catch {
           dropped++ // Skip a malformed snapshot item. A write with the same content would have been refused too.
         }
@@ -127,6 +142,7 @@ function receiverOf<T>(
     },
     commit: () => {
       state.sequence = aside.finish()
+      state.valueBytes = valueBytes
       replaced(dropped)
     },
   }
@@ -138,6 +154,8 @@ function receiverOf<T>(
  */
 class SequenceVec<T> implements VecState<T> {
   sequence: Sequence<T> = new Sequence()
+  /** The sum of `heapSizeOf` over the elements. */
+  valueBytes = 0
   readonly #element: Element<T>
 
   constructor(element: Element<T>) {

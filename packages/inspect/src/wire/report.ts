@@ -213,6 +213,7 @@ function readCollection(collection: ReportFields): CollectionReport | undefined 
     kind,
     group,
     size: collection.amount('size'),
+    bytes: collection.amount('bytes'),
     version: { lineage, index: collection.record('version').amount('index') },
     isCurrent: collection.flag('isCurrent'),
     ...(count > 0 && { displaced: { count, latest: displaced.list('latest', MAX_DISPLACED, readDisplaced) } }),

@@ -10,7 +10,10 @@ import type { Network, NetworkOptions } from '../types.ts'
  * available.
  */
 export type SimNodeOptions = SimEndpointOptions &
-  Pick<NetworkOptions, 'bootstrap' | 'discovery' | 'streams' | 'functions' | 'groups' | 'replicas' | 'quorum' | 'existing' | 'inspect'>
+  Pick<
+    NetworkOptions,
+    'bootstrap' | 'discovery' | 'streams' | 'functions' | 'groups' | 'replicas' | 'quorum' | 'existing' | 'memoryLimit' | 'inspect'
+  >
 
 /** One or more simulated machines, each identified by the network or endpoint that runs on it. */
 export type Group = Network | Endpoint | readonly (Network | Endpoint)[]

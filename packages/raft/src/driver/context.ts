@@ -91,6 +91,10 @@ export interface Incarnation {
    * Tells the core and the peers about changes of this member's {@link Holdings}, and of `PeerStatus.mayLackWrites`.
    */
   report(holdings: Holdings, mayLackWrites: boolean): void
+  /** Sends this member's status to its peers. */
+  announce(): void
+  /** The bonded peers whose status says that they are full. */
+  readonly fullPeers: ReadonlySet<PeerId>
   /** Sets how willing this member is to vote and to lead. Callers only ever make it more willing. */
   prefer(preference: Preference): void
   /**

@@ -75,6 +75,7 @@ class RunningIncarnation implements Incarnation {
   readonly writer: LogWriter
   readonly id: string
   readonly membership: GroupTransport
+  readonly fullPeers = new Set<PeerId>()
   readonly #context: IncarnationContext
   readonly #gaps = new LostProposals()
   #holdings: Holdings | undefined
@@ -153,22 +154,23 @@ class RunningIncarnation implements Incarnation {
   report(holdings: Holdings, mayLackWrites: boolean): void {
     if (mayLackWrites !== this.#mayLackWrites) {
       this.#mayLackWrites = mayLackWrites
-      this.#announce()
+      this.announce()
     }
     const before = this.#holdings
     const isSame = before?.hasStamps === holdings.hasStamps && before.level === holdings.level
     if (isSame && before.first === holdings.first && before.isClosing === holdings.isClosing) return
     this.#holdings = holdings
     this.runner.submit({ type: 'holdings', holdings })
-    if (before?.hasStamps !== holdings.hasStamps) this.#announce()
+    if (before?.hasStamps !== holdings.hasStamps) this.announce()
   }
 
-  #announce(): void {
+  announce(): void {
     const { processes, settings } = this.#context.env
     const status = encodeStatus({
       version: versionOfLevel(settings.maxLevel),
       hasStamps: this.#holdings?.hasStamps === true,
       mayLackWrites: this.#mayLackWrites,
+      isFull: this.#context.office.isFull,
       quorum: this.#isObserver ? 0 : settings.quorum,
       process: processes?.self,
     })
@@ -183,7 +185,7 @@ class RunningIncarnation implements Incarnation {
   prefer(preference: Preference): void {
     this.#isObserver = preference === 'observer'
     this.membership.setObserver(this.#isObserver)
-    this.#announce()
+    this.announce()
     this.runner.submit({ type: 'preference', preference })
   }
 
@@ -322,6 +324,7 @@ class RunningIncarnation implements Incarnation {
           this.#passNow()
         }
         this.runner.submit({ type: 'bond-down', peerId, broken: reason.code === CloseReasons.UnexpectedClose.code })
+        this.fullPeers.delete(peerId)
         this.#admission.onBondDown(peerId)
         context.snapshots.disconnected(peerId)
         this.#updateView()
@@ -331,6 +334,8 @@ class RunningIncarnation implements Incarnation {
         const held = this.#admission.admit(peerId, announced.version)
         if (held === undefined) return
         this.runner.submit({ type: 'peer-status', peerId, ...announced })
+        if (announced.isFull) this.fullPeers.add(peerId)
+        else this.fullPeers.delete(peerId)
         context.compareQuorum(peerId, announced.quorum)
         if (announced.process !== undefined) this.#processes.onAnnounced(peerId, announced.process)
         for (const frame of held) this.#receive(peerId, frame)

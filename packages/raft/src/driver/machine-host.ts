@@ -92,6 +92,11 @@ export class MachineHost {
     this.#snapshots = datumCodec(snapshot, KEPT)
   }
 
+  /** See `MergingStateMachine.bytes`. */
+  get bytes(): number | undefined {
+    return this.#levels.bytes
+  }
+
   get name(): string {
     return this.#machine.name
   }

@@ -1,4 +1,5 @@
 import type { PeerId } from '@mosaik/core'
+import { voterOf } from '../logic/configuration.ts'
 import type { EntryData } from '../logic/entry.ts'
 import type { GroupOffice } from '../office.ts'
 import { FieldWriter } from '../wire/bytes.ts'
@@ -15,6 +16,7 @@ interface OfficeContext extends DriverContext {
 export class MemberOffice implements GroupOffice<unknown> {
   onElected: (() => boolean) | undefined
   onNote: ((peer: PeerId, note: Uint8Array) => void) | undefined
+  isFull = false
   readonly #context: OfficeContext
   /** While calls wait: the term, and the client session of the appended commands, with their number. */
   #closed: { readonly term: number; readonly session: string; count: number } | undefined
@@ -25,6 +27,18 @@ export class MemberOffice implements GroupOffice<unknown> {
 
   get isClosed(): boolean {
     return this.#closed !== undefined
+  }
+
+  setFull(isFull: boolean): void {
+    if (isFull === this.isFull) return
+    this.isFull = isFull
+    this.#context.incarnation?.announce()
+  }
+
+  get fullVoter(): PeerId | undefined {
+    const { incarnation } = this.#context
+    if (incarnation === undefined || incarnation.fullPeers.size === 0) return undefined
+    return incarnation.fullPeers.values().find((peerId) => voterOf(incarnation.core.state.log.configuration, peerId) !== undefined)
   }
 
   /** Must be called before the pending calls and reads learn of the change. */

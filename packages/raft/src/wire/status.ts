@@ -2,11 +2,14 @@ import type { PeerStatus } from '../logic/peer.ts'
 
 const HAS_STAMPS = 1
 const MAY_LACK_WRITES = 2
+const IS_FULL = 4
 
 /** The status that a member announces in the heartbeats of its bonds. */
 export interface AnnouncedStatus extends PeerStatus {
   /** Whether the member's state has stamps. A leader of release 0.5 merges states only if all voters announce that. */
   readonly hasStamps: boolean
+  /** Whether the member's node has reached its memory limit. */
+  readonly isFull: boolean
   /** The member's `quorum` option, or 0 for an observer. */
   readonly quorum: number
   /** Id of the member's process, if its operating system provides one. */
@@ -18,8 +21,10 @@ export interface AnnouncedStatus extends PeerStatus {
  * flags, the `quorum` option, and the length of the process id. The process id follows. Later versions may append
  * fields.
  */
-export function encodeStatus({ version, hasStamps, mayLackWrites, quorum, process: id = new Uint8Array(0) }: AnnouncedStatus): Uint8Array {
-  return Uint8Array.of(version, (hasStamps ? HAS_STAMPS : 0) | (mayLackWrites ? MAY_LACK_WRITES : 0), quorum, id.length, ...id)
+export function encodeStatus({ version, hasStamps, mayLackWrites, isFull, quorum, process }: AnnouncedStatus): Uint8Array {
+  const id = process ?? []
+  const flags = (hasStamps ? HAS_STAMPS : 0) | (mayLackWrites ? MAY_LACK_WRITES : 0) | (isFull ? IS_FULL : 0)
+  return Uint8Array.of(version, flags, quorum, id.length, ...id)
 }
 
 export function decodeStatus([version = 0, flags = 0, quorum = 1, length = 0, ...rest]: Uint8Array): AnnouncedStatus {
@@ -27,6 +32,7 @@ export function decodeStatus([version = 0, flags = 0, quorum = 1, length = 0, ..
     version,
     hasStamps: (flags & HAS_STAMPS) !== 0,
     mayLackWrites: (flags & MAY_LACK_WRITES) !== 0,
+    isFull: (flags & IS_FULL) !== 0,
     quorum,
     process: length === 0 ? undefined : Uint8Array.from(rest.slice(0, length)),
   }

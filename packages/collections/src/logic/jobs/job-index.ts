@@ -2,9 +2,11 @@ import type { JobState } from '../../types/work-queue.ts'
 import { numberText, priorityText } from '../keys/order.ts'
 import { LabelledArray } from '../structures/labelled-array.ts'
 import { SortedTree } from '../structures/sorted-tree.ts'
+import { detachedSizeOf } from '../values/stored.ts'
 import type { Controls } from './controls.ts'
 import { isControl, isFinished, isJob, isSuspect, type Job, JOB_STATES, type QueueEntry, type Schedule, scheduleKey } from './job.ts'
 
+const JOB_BYTES = 400
 const NO_JOBS: ReadonlySet<string> = new Set()
 /** Stands in for the `agedFrom` of a failed job that has none yet. */
 const UNAGED = Number.MAX_SAFE_INTEGER
@@ -21,6 +23,8 @@ export class JobIndex {
   readonly controls: Controls = {}
   /** Sums of `Job.bytes`. */
   readonly bytes: Record<'completed' | 'failed', number> = { completed: 0, failed: 0 }
+  /** Estimated memory of all jobs, in bytes. */
+  memory = 0
   /** Number of unfinished jobs that have lost a worker, by `Job.lostBy`. */
   readonly lost: Map<string, number> = new Map()
   /** Ids of the workers that run a suspect job. */
@@ -85,6 +89,7 @@ export class JobIndex {
   /** Records that a job was added (no `before`), changed, or removed (no `after`). Its key and order never change. */
   update(before: Job | undefined, after: Job | undefined): void {
     const { spec, order } = (before ?? after) as Job
+    this.memory += memoryOf(after) - memoryOf(before)
     const line = spec.key === undefined ? undefined : priorityText(spec.key)
     const headBefore = line === undefined ? before : this.#headOf(line)
     if (after === undefined) this.byOrder.delete(order)
@@ -174,4 +179,9 @@ function readyKey({ spec, order }: Job): string {
 /** An active job sorts first among those with its key, so that it also holds back an earlier job that is retried. */
 function lineKey(line: string, { state, order }: Job): string {
   return line + numberText(state === 'active' ? -order : order)
+}
+
+function memoryOf(job: Job | undefined): number {
+  if (job === undefined) return 0
+  return JOB_BYTES + detachedSizeOf(job.spec.data) + detachedSizeOf(job.result) + (job.error?.length ?? 0) + (job.stack?.length ?? 0)
 }

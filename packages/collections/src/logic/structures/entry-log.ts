@@ -7,6 +7,7 @@ import { SortedTree } from './sorted-tree.ts'
 /** Size of a chunk's buffer, unless a single value needs more. */
 const CHUNK_BYTES = 64 * 1024
 const CHUNK_ENTRIES = 1_024
+const ENTRY_BYTES = 32
 
 /** Consecutive entries of a log. A chunk only grows, so the entries that a clone of the log shares never change. */
 class Chunk {
@@ -87,6 +88,10 @@ export class EntryLog {
   /** Total size of the encoded values. */
   get bytes(): number {
     return this.#bytes
+  }
+
+  get heapBytes(): number {
+    return ENTRY_BYTES * this.size + this.#positions.heapBytes
   }
 
   /** Returns an independent copy in O(1). */

@@ -2,6 +2,8 @@ import { NO_STAMP, type PackedStamp } from '../stamps/stamp-table.ts'
 import type { Columns } from './cursor.ts'
 import { commonLength, TreeNode } from './tree-node.ts'
 
+const ENTRY_BYTES = 72
+
 /**
  * A B+ tree whose keys are strings with one byte per character. Cloning is O(1), because nodes are copied on write.
  *
@@ -17,16 +19,23 @@ export class SortedTree<V> {
   #owner: object = {}
   #root: TreeNode<V> = new TreeNode(this.#owner, [], [])
   #size = 0
+  #keyBytes = 0
   #previous: V | undefined
 
   get size(): number {
     return this.#size
   }
 
+  /** Estimates the heap that the tree takes without its values. */
+  get heapBytes(): number {
+    return ENTRY_BYTES * this.#size + this.#keyBytes
+  }
+
   clone(): SortedTree<V> {
     const clone = new SortedTree<V>()
     clone.#root = this.#root
     clone.#size = this.#size
+    clone.#keyBytes = this.#keyBytes
     this.#owner = {} // both trees must now copy the shared nodes before writing
     return clone
   }
@@ -58,6 +67,7 @@ export class SortedTree<V> {
     if (at !== undefined && leaf?.owner === this.#owner && leaf.fitsBetween(at, key)) {
       leaf.insert(at, key, value, stamp)
       this.#size++
+      this.#keyBytes += key.length
       return undefined
     }
     this.#previous = undefined
@@ -86,6 +96,7 @@ export class SortedTree<V> {
     // that its former keys shared, and that length is now wrong.
     this.#root = root.keys.length === 0 ? new TreeNode(this.#owner, [], []) : root
     this.#size--
+    this.#keyBytes -= key.length
     return previous
   }
 
@@ -172,6 +183,7 @@ export class SortedTree<V> {
       }
       node.insert(at, key, value, stamp)
       this.#size++
+      this.#keyBytes += key.length
       return node.split(at)
     }
     if (at === node.keys.length) {

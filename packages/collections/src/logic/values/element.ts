@@ -2,6 +2,7 @@ import { canonical, canonicalPooled, isBytes, MosaikError } from '@mosaik/core'
 import type { CanonicalValue, Codec, Datum } from '@mosaik/core'
 import { decodePartly, type Layout } from '@mosaik/core/internal'
 import { copyOf } from './copy.ts'
+import { noteDecoded } from './heap-size.ts'
 import { invalidDatum, failureMessage } from '../invalid.ts'
 import { checkPriority } from '../keys/order.ts'
 import { REFUSALS } from '../refusals.ts'
@@ -105,6 +106,7 @@ function ofCodec<T>(codec: Codec<T>): Element<T> {
     if (!isBytes(data)) throw invalidDatum(REFUSALS.noBytes, data)
     const { value, again } = readWith(codec, data)
     if (!isSame(again, data)) throw invalidDatum(REFUSALS.otherBytes, data)
+    noteDecoded(value, data.length)
     return value
   }
   return {

@@ -115,6 +115,11 @@ export function detachingElementOf<T>(datum: Datum<T> | undefined): StoredElemen
   return { ...element, receive }
 }
 
+/** Estimates the memory of a value that a `detachingElementOf` has received. */
+export function detachedSizeOf(stored: unknown): number {
+  return stored === undefined ? 0 : 2 * MIN_DETACHED_BYTES + storedSizeOf(stored)
+}
+
 function read(stored: StoredBytes, schema: Schema): unknown {
   const { reading } = stored
   if (typeof reading === 'object') return reading.data

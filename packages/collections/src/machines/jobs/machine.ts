@@ -14,7 +14,7 @@ import type { CollectionMachine, MachineOptions } from '../types.ts'
 import { queueCommands } from './commands.ts'
 import { mergeableQueue } from './merge.ts'
 import { JobQueue } from './queue.ts'
-import { infoOf, assignedWorker, WorkQueueState } from './state.ts'
+import { findJob, infoOf, assignedWorker, WorkQueueState } from './state.ts'
 
 export interface WorkQueueTypes<T, R> {
   readonly data?: Datum<T> | undefined
@@ -57,6 +57,9 @@ export function workQueueMachine<T, R>(options: MachineOptions, types: WorkQueue
       if (changed.size > 0) publish()
     },
     size: () => queue.index.uncompleted + queue.index.count('completed'),
+    heapBytes: () => queue.entries.heapBytes + queue.index.memory,
+    // A service sets its schedules at every start, so `schedule` must work while it is full.
+    grows: ({ method, args }) => (method === 'add' ? findJob(queue.entries, args[0]) === undefined : ['restore', 'load'].includes(method)),
     source: () => treeSource(queue.entries, (entry) => entryData(entry, elements)),
     receiver: (replaced, misfit, stamps) => {
       const index = new JobIndex()

@@ -1,13 +1,15 @@
 import { keyText } from '../../logic/keys/key-text.ts'
 import { type Argument, countArgument, many, one, optionalOne, textArgument, tuples } from '../../logic/values/argument.ts'
 import { expectedOrNone, keyToExchange } from '../../logic/values/lookup.ts'
-import { isSameStored, type Stored, StoredBytes, type StoredElement } from '../../logic/values/stored.ts'
+import { isSameStored, type Stored, StoredBytes, type StoredElement, storedSizeOf } from '../../logic/values/stored.ts'
 import { customMethod, method, type Method } from '../method.ts'
+import type { CollectionCommand } from '../types.ts'
 import {
   addendArgument,
   valueDigestOf,
   endingArgument,
   intervalArgument,
+  type KeyWrite,
   leasesArgument,
   readsArgument,
   writesArgument,
@@ -65,6 +67,17 @@ export function mapMethods<K, V>(entries: MapEntries<K, V>): Record<string, Meth
     ),
     ...conditionalMethods(entries),
   }
+}
+
+/** Returns by how many bytes a decoded command would grow the keys and values, if it succeeded. */
+export function growthOf<K, V>({ key, tree }: MapEntries<K, V>, { method: name, args }: CollectionCommand): number {
+  const sizeOf = (text: string, value: unknown): number => (value === undefined ? 0 : text.length + storedSizeOf(value))
+  const ofText = (text: string, value: unknown): number => sizeOf(text, value) - sizeOf(text, tree.get(text))
+  const ofKey = (k: unknown, value: unknown): number => ofText(keyText(key.dataOf(k as K)), value)
+  if (name.startsWith('insert') || name === 'increment') return ofKey(args[0], args[1])
+  if (name.startsWith('compareExchange')) return ofKey(args[0], args[2])
+  if (name.startsWith('extend')) return (args[0] as [K, unknown][]).reduce((sum, [k, value]) => sum + ofKey(k, value), 0)
+  return name === 'transaction' ? (args[1] as KeyWrite<V>[]).reduce((sum, { text, value }) => sum + ofText(text, value), 0) : 0
 }
 
 /** Returns a replaced value as a write's result. The form of a reply depends on whether the value is an object. */

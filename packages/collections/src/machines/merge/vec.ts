@@ -10,6 +10,7 @@ import {
 import { LeafCursor } from '../../logic/structures/cursor.ts'
 import { type Sequence, SequenceBuilder } from '../../logic/structures/sequence.ts'
 import { decodeElement, type Element, encodeElement } from '../../logic/values/element.ts'
+import { heapSizeOf } from '../../logic/values/heap-size.ts'
 import { indexKey } from '../../wire/index-key.ts'
 import { contentNumber, type RecordEntry } from '../../wire/merge-records.ts'
 import { type MergeContext, type Mergeable, StepBudget } from './context.ts'
@@ -32,6 +33,7 @@ const FILTER_BITS = 16
 
 interface VecStorage<T> {
   sequence: Sequence<T>
+  valueBytes: number
 }
 
 export function mergeableVec<T>(state: VecStorage<T>, element: Element<T>): Mergeable<T> {
@@ -175,8 +177,13 @@ class VecMerge<T> {
       if (budget.isDue(record.length)) yield
     }
     const merged = yield* this.#interleave()
-    const state = this.#state
-    return { isChanged: yield* differ(this.#ours, merged, budget), commit: () => void (state.sequence = merged) }
+    const next = { sequence: merged, valueBytes: 0 }
+    for (const value of merged) {
+      const bytes = heapSizeOf(value)
+      next.valueBytes += bytes
+      if (budget.isDue(bytes)) yield
+    }
+    return { isChanged: yield* differ(this.#ours, merged, budget), commit: () => Object.assign(this.#state, next) }
   }
 
   #read({ stamp, swap, key: text, value }: RecordEntry): void {

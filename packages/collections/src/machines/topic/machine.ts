@@ -12,7 +12,7 @@ import {
 import { Stamper } from '../../logic/stamps/stamper.ts'
 import { EntryLog } from '../../logic/structures/entry-log.ts'
 import { type Argument, checkedArgument, countArgument, one, textArgument } from '../../logic/values/argument.ts'
-import { type Stored, storedElementOf } from '../../logic/values/stored.ts'
+import { type Stored, storedElementOf, storedSizeOf } from '../../logic/values/stored.ts'
 import { CommandScope } from '../command-scope.ts'
 import { createMachine } from '../machine.ts'
 import { mergeableTopic } from '../merge/topic.ts'
@@ -44,6 +44,9 @@ export function topicMachine<T>(options: MachineOptions, type?: Datum<T>): Colle
     stamper,
     entries: mergeableTopic(state),
     size: () => state.log.size,
+    heapBytes: () => state.log.heapBytes,
+    bufferBytes: () => state.log.bytes,
+    grows: ({ method, args }) => (method === 'append' ? !makesRoom(state, args) : method.startsWith('restore')),
     source: () => entrySource(state.log),
     receiver: (replaced, misfit, stamps) => entryReceiver(state, replaced, misfit, stamps),
     time: state.time,
@@ -57,6 +60,12 @@ export function topicMachine<T>(options: MachineOptions, type?: Datum<T>): Colle
     return { method, args: [value, id, limits], sent: sent && [...sent.slice(0, 3), limits] }
   }
   return Object.assign(machine, { fallback })
+}
+
+/** Whether an `append` drops older entries. Lowering the retention is how a program removes a topic's data. */
+function makesRoom<T>({ log, limits }: TopicState<T>, [value, , , given]: readonly unknown[]): boolean {
+  const [entries, bytes, age] = mergedRetention((given as GivenRetention | null) ?? [null, null, null], limits)
+  return log.size >= entries || log.bytes + storedSizeOf(value) > bytes || (log.size > 0 && age < limits[2])
 }
 
 function appendMethod<T>(state: TopicState<T>, stamper: Stamper, scope: CommandScope): Method {

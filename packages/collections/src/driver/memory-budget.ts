@@ -1,0 +1,100 @@
+import { type Gauge, type Labels, type Logger, type MetricsScope, MosaikError } from '@mosaik/core'
+import type { Group } from '@mosaik/raft'
+import type { CollectionCommand, CollectionMachine } from '../machines/types.ts'
+
+/** Shares of a limit. The node warns above `warn`, and warns again only after it has been below `calm`. */
+const SHARES = { calm: 0.7, warn: 0.8 }
+
+/** Limits for the sum of a node's collections, in bytes. */
+export interface MemoryLimits {
+  /** The option `memoryLimit`. */
+  readonly total: number
+  /** The limit for the part that is in the JavaScript heap. */
+  readonly heap: number
+}
+
+interface Holder {
+  readonly publicName: string
+  readonly machine: CollectionMachine<unknown>
+  readonly group: Pick<Group<CollectionCommand, unknown, unknown, unknown>, 'office'>
+}
+
+/**
+ * Adds up the memory of a node's collections. A full node tells its groups, and each member then refuses its own callers'
+ * writes. Applying a write never depends on memory, because members must agree on its outcome.
+ */
+export class MemoryBudget {
+  readonly #limits: MemoryLimits
+  readonly #logger: Logger
+  readonly #share: Gauge
+  readonly #used = { total: 0, heap: 0 }
+  readonly #holders = new Map<Holder, { total: number; heap: number }>()
+  #isFull = false
+  /** The share that has been warned of. */
+  #warned = 0
+
+  constructor(limits: MemoryLimits, logger: Logger, metrics: MetricsScope, labels: Labels) {
+    this.#limits = limits
+    this.#logger = logger
+    this.#share = metrics.gauge('mosaik.collections.memory.used_ratio', labels)
+    metrics.gauge('mosaik.collections.memory.limit_bytes', labels).set(limits.total === Infinity ? 0 : limits.total)
+  }
+
+  add(holder: Holder): void {
+    this.#holders.set(holder, { total: 0, heap: 0 })
+    holder.group.office.setFull(this.#isFull)
+  }
+
+  /** Called when a collection may have changed. */
+  update(holder: Holder, total: number = holder.machine.bytes, heap: number = holder.machine.heapBytes): void {
+    const counted = this.#holders.get(holder)
+    if (counted === undefined || (counted.total === total && counted.heap === heap)) return
+    this.#used.total += total - counted.total
+    this.#used.heap += heap - counted.heap
+    counted.total = total
+    counted.heap = heap
+    this.#review()
+  }
+
+  remove(holder: Holder): void {
+    this.update(holder, 0, 0)
+    this.#holders.delete(holder)
+  }
+
+  /** Throws `ERR_FULL` if the command would grow a collection while this node or a voter is full. */
+  assertRoom({ publicName, machine, group }: Holder, command: CollectionCommand): void {
+    const voter = group.office.fullVoter
+    if ((!this.#isFull && voter === undefined) || !machine.grows(command)) return
+    const cause = this.#isFull ? this.#describe() : `the voter ${voter} has reached its memoryLimit; remove data, or see that node's log`
+    throw new MosaikError('ERR_FULL', `the collection ${publicName} cannot grow: ${cause}`)
+  }
+
+  #review(): void {
+    const share = Math.max(this.#shareOf('total'), this.#shareOf('heap'))
+    const isFull = share >= 1
+    this.#share.set(share)
+    if (isFull !== this.#isFull) for (const { group } of this.#holders.keys()) group.office.setFull(isFull)
+    this.#isFull = isFull
+    if (share < SHARES.calm) this.#warned = 0
+    const reached = isFull ? 1 : SHARES.warn
+    if (share < reached || reached <= this.#warned) return
+    this.#warned = reached
+    this.#logger.warn('writes that add data %s with ERR_FULL: %s', isFull ? 'now reject' : 'will soon reject', this.#describe())
+  }
+
+  #shareOf(part: keyof MemoryLimits): number {
+    return this.#used[part] / this.#limits[part]
+  }
+
+  #describe(): string {
+    const part = this.#shareOf('heap') > this.#shareOf('total') ? 'heap' : 'total'
+    const [largest] = [...this.#holders].reduce((a, b) => (b[1][part] > a[1][part] ? b : a))
+    const limit = part === 'heap' ? 'their share of the heap' : 'memoryLimit'
+    const taken = `this node's collections take ${mib(this.#used[part])}, and ${limit} is ${mib(this.#limits[part])}`
+    return `${taken}; remove data (${largest.publicName} has the most), or raise ${part === 'heap' ? '--max-old-space-size' : limit}`
+  }
+}
+
+function mib(bytes: number): string {
+  return `${(bytes / 2 ** 20).toFixed(1)} MiB`
+}

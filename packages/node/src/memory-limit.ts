@@ -1,0 +1,23 @@
+import { MosaikError } from '@mosaik/core'
+
+const MIN_BYTES = 2 ** 20
+const SIZE = /^(\d+(?:\.\d+)?) ?(?:([kmgt])(i?))?b?$/i
+
+/** Parses a number of bytes, or text such as `200MiB`, `200Mi` or `1.5 GB`. Throws `ERR_INVALID_OPTION`. */
+export function memoryLimitOf(name: string, value: unknown): number | undefined {
+  if (value === undefined) return undefined
+  const [, amount, prefix = ' ', binary] = (typeof value === 'string' && SIZE.exec(value.trim())) || []
+  const bytes = typeof value === 'number' ? value : Number(amount) * (binary ? 1_024 : 1_000) ** ' kmgt'.indexOf(prefix.toLowerCase())
+  if (bytes >= MIN_BYTES) return Math.floor(bytes)
+  const given = typeof value === 'string' ? JSON.stringify(value) : typeof value === 'number' ? value : `of the type ${typeof value}`
+  throw new MosaikError('ERR_INVALID_OPTION', `${name} is ${given}; it must be a size of at least 1MiB, such as 200MiB or 2GB`, { value })
+}
+
+/**
+ * Returns the limits for the collections of a process with this much `memory`. The rest is for the application, the
+ * logs, the previous snapshot and a transfer.
+ */
+export function memoryLimits(given: unknown, memory: { total: number; heap: number }): { memoryLimit: number; heapLimit: number } {
+  const memoryLimit = memoryLimitOf('memoryLimit', given) ?? Math.floor(memory.total / 4)
+  return { memoryLimit, heapLimit: given === Infinity ? Infinity : Math.floor(memory.heap / 2) }
+}

@@ -1,0 +1,92 @@
+import { expect, it } from 'vitest'
+import { withEnvironment } from '../src/environment.ts'
+import { defineCell, defineMap, definePriorityQueue, defineSet, defineTopic, defineVec, defineWorkQueue } from '../src/index.ts'
+import { memoryLimits } from '../src/memory-limit.ts'
+import { simWorld } from '../src/testing/index.ts'
+
+const text = (kB, n = 0) => String(n).padEnd(1_000 * kB, '.')
+const outcome = (write) =>
+  write.then(
+    () => 'written',
+    ({ code }) => code,
+  )
+
+async function play(story) {
+  await using world = simWorld({ seed: expect.getState().currentTestName })
+  const warnings = []
+  const logger = { debug() {}, info() {}, error() {}, warn: (...parts) => warnings.push(parts.join(' ')) }
+  await world.run(
+    async () => {
+      const node = await world.node('shop', { logger, memoryLimit: '1MiB' })
+      const join = () => world.node('shop', { logger: false, bootstrap: node.local.addresses })
+      await story({ world, node, join, warnings })
+    },
+    { within: '1h' },
+  )
+}
+
+it('one full voter stops the growth of every collection on every member, until data is removed', () =>
+  play(async ({ world, node, join, warnings }) => {
+    const nodes = [node, await join(), await join()]
+    const open = (definition) => nodes.map((each) => each.collections.writer(definition))
+    const [own, pages] = open(defineMap('pages'))
+    const [, mails] = open(defineWorkQueue('mails'))
+    await world.run('30s')
+    const { id } = await mails.add('hello')
+    await pages.extend([
+      ['count', 1],
+      ['a', text(900)],
+    ])
+    await world.run('1s')
+    expect(warnings).toEqual([expect.stringMatching(/will soon reject.*0\.9 MiB.*pages has the most/)])
+    await pages.insert('b', text(200), { ttl: '1m' })
+    await world.run('100ms')
+
+    await expect(pages.insert('c', 1)).rejects.toThrow(`the voter ${node.id}`)
+    const growing = [own.insert('c', 1), pages.update('a', (a) => `${a}.`), pages.increment('new'), mails.add('more')]
+    expect(await Promise.all(growing.map(outcome))).toEqual(growing.map(() => 'ERR_FULL'))
+    await Promise.all([pages.increment('count'), own.insert('a', text(900, 1)), pages.expire('b', '30s')])
+    mails.work(() => 'sent')
+    expect(await mails.result(id)).toBe('sent')
+    expect(node.metrics.text()).toMatch(/^mosaik_collections_memory_used_ratio\S* 1\.0/m)
+
+    await world.run('35s')
+    expect(await outcome(mails.add('more'))).toBe('written')
+    expect(warnings).toHaveLength(2)
+  }))
+
+it.each([
+  ['Map', defineMap, (map, n) => map.insert(n, { text: text(400) }), (map) => map.remove(0)],
+  ['Set', defineSet, (set, n) => set.insert(text(400, n)), (set) => set.remove(text(400))],
+  ['Vec', defineVec, (vec) => vec.pushBack([text(400)]), (vec) => vec.truncate(2)],
+  ['Cell', defineCell, (cell, n) => cell.write(text(400 * (n + 1))), (cell) => cell.write(text(800))],
+  ['PriorityQueue', definePriorityQueue, (queue, n) => queue.insert(n, n, text(400)), (queue) => queue.popMin()],
+  ['WorkQueue', defineWorkQueue, (queue, n) => queue.add(text(400), { id: `${n}` }), (queue) => queue.remove('0')],
+  [
+    'Topic',
+    defineTopic,
+    (topic) => topic.append(text(400)),
+    (_, node) => node.collections.writer(defineTopic('data', undefined, { retention: { entries: 2 } })).append(text(400)),
+  ],
+])('a %s counts what it holds, also after a snapshot', (_, define, add, remove) =>
+  play(async ({ world, node, join }) => {
+    const handle = node.collections.writer(define('data'), { retention: { bytes: 100_000 } })
+    for (const n of [0, 1, 2]) await add(handle, n)
+    expect(await outcome(add(handle, 3))).toBe('ERR_FULL')
+    await remove(handle, node)
+    await world.run('5s')
+    const late = await join()
+    await late.collections.reader(define('data')).when.online()
+    const [{ bytes }] = node.collections.describe()
+    expect(bytes / 800_000).toBeCloseTo(1)
+    expect(late.collections.describe()[0].bytes).toBe(bytes)
+    expect(await outcome(add(handle, 3))).toBe('written')
+  }),
+)
+
+it('the limit comes from the variable or the machine, and a bad value is named', () => {
+  const limitOf = (value) => withEnvironment({}, { MOSAIK_MEMORY_LIMIT: value }).memoryLimit
+  expect(['2MiB', '2Mi', ' 1.5 GB\n', '3000000', ''].map(limitOf)).toEqual([2 ** 21, 2 ** 21, 1.5e9, 3e6, undefined])
+  for (const bad of ['200', 'much', '-5MiB', '1,5GB']) expect(() => limitOf(bad)).toThrow(`MOSAIK_MEMORY_LIMIT is "${bad}"`)
+  expect(memoryLimits(undefined, { total: 2 ** 29, heap: 2 ** 28 })).toEqual({ memoryLimit: 2 ** 27, heapLimit: 2 ** 27 })
+})
