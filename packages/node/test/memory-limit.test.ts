@@ -42,7 +42,7 @@ it('one full voter stops the growth of every collection on every member, until d
     await pages.insert('b', text(200), { ttl: '1m' })
     await world.run('100ms')
 
-    await expect(pages.insert('c', 1)).rejects.toThrow(`the voter ${node.id}`)
+    await expect(pages.insert('c', 1)).rejects.toThrow(`the voter ${node.local.id}`)
     const growing = [own.insert('c', 1), pages.update('a', (a) => `${a}.`), pages.increment('new'), mails.add('more')]
     expect(await Promise.all(growing.map(outcome))).toEqual(growing.map(() => 'ERR_FULL'))
     await Promise.all([pages.increment('count'), own.insert('a', text(900, 1)), pages.expire('b', '30s')])

@@ -13,16 +13,16 @@ export const COLLECTIONS_FAULTS: readonly Fault[] = [
   {
     name: 'map-insert-returns-new-value',
     file: 'collections/src/machines/map/methods.ts',
-    find: '(k, v) => entries.put(text(k), v, true, NEVER)',
-    replacement: '(k, v) => (entries.put(text(k), v, true, NEVER), v)',
+    find: 'entries.put(text(k), v, true, NEVER)',
+    replacement: '(entries.put(text(k), v, true, NEVER), v)',
     invariant: 'as-a-plain-one',
     seed: 9,
   },
   {
     name: 'map-compares-by-identity',
     file: 'collections/src/machines/map/methods.ts',
-    find: 'sameElement(value, current, expected)',
-    replacement: 'current === expected',
+    find: '!isSameStored(entries.tree.get(at), expected)',
+    replacement: 'entries.tree.get(at) !== expected',
     invariant: 'as-a-plain-one',
     seed: 9,
   },
@@ -101,8 +101,8 @@ export const COLLECTIONS_FAULTS: readonly Fault[] = [
   {
     name: 'vec-inserts-one-too-far',
     file: 'collections/src/machines/vec.ts',
-    find: 'insert(index, value, stamper.stamp(false))\n      return true',
-    replacement: 'insert(Math.min(index + 1, state.length), value, stamper.stamp(false))\n      return true',
+    find: 'insert(index, value, stamper.stamp(false))\n      state.valueBytes',
+    replacement: 'insert(Math.min(index + 1, state.length), value, stamper.stamp(false))\n      state.valueBytes',
     invariant: 'as-a-plain-one',
     seed: 20,
   },
@@ -205,7 +205,7 @@ export const COLLECTIONS_FAULTS: readonly Fault[] = [
   {
     name: 'write-resolves-on-append',
     file: 'collections/src/handles/collection.ts',
-    find: 'await this.submit({ method, args }, options)',
+    find: 'await this.submit(command, options)',
     replacement: '{ index: await replica.group.feed({ method, args }, options), reply: { result: undefined } }',
     invariant: 'own-writes-are-readable',
     seed: 2,
@@ -221,18 +221,18 @@ export const COLLECTIONS_FAULTS: readonly Fault[] = [
   {
     name: 'write-returns-lineage-of-call',
     file: 'collections/src/handles/collection.ts',
-    find: 'const { index, reply } = await this.submit({ method, args }, options)',
+    find: 'const { index, reply } = await this.submit(command, options)',
     replacement:
-      'const { lineage } = this.version\n      const { index, reply } = await this.submit({ method, args }, options)\n      return { ...replica.committed<R>(method, index, reply), version: { lineage, index } }',
+      'const { lineage } = this.version\n      const { index, reply } = await this.submit(command, options)\n      return { ...replica.committed<R>(method, index, reply), version: { lineage, index } }',
     invariant: 'own-writes-are-readable',
     seed: 2,
   },
   {
     name: 'result-read-before-sending',
     file: 'collections/src/handles/collection.ts',
-    find: 'const { index, reply } = await this.submit({ method, args }, options)',
+    find: 'const { index, reply } = await this.submit(command, options)',
     replacement:
-      "const before = this.state.value\n      const { index, reply } = await this.submit({ method, args }, options)\n      const done = replica.committed<R>(method, index, reply)\n      if (method === 'write' && typeof done.result !== 'boolean') return { ...done, result: before }",
+      "const before = this.state.value\n      const { index, reply } = await this.submit(command, options)\n      const done = replica.committed<R>(method, index, reply)\n      if (method === 'write' && typeof done.result !== 'boolean') return { ...done, result: before }",
     invariant: 'exactly-once',
     seed: 1,
   },
