@@ -26,9 +26,11 @@ import { coldStart, failOver } from './rows/groups/lives.ts'
 import { footprint } from './rows/groups/footprint.ts'
 import { lateJoiner } from './rows/groups/late.ts'
 import { manyGroups, thousandGroups } from './rows/groups/many.ts'
+import { largeState } from './rows/large-state.ts'
 import { original } from './rows/original.ts'
 import { orderBook } from './rows/orderbook.ts'
 import { scale } from './rows/scale.ts'
+import { asDeployed } from './rows/service.ts'
 import { syncing } from './rows/sync.ts'
 import { withResults } from './readme.ts'
 import { failed, markdown, progress } from './table.ts'
@@ -47,9 +49,11 @@ const { values } = parseArgs({
   },
 })
 /** The values of `--only` whose tables have a place in the README. */
-const WRITTEN = values.quick ? [''] : ['functions', 'coordination', 'scale']
+const WRITTEN = values.quick ? [''] : ['functions', 'coordination', 'scale', 'deployed', 'large']
 if (values.write && (values.rows !== '' || !WRITTEN.includes(values.only.toLowerCase())))
-  throw new Error('--write replaces a whole table: use it with --quick alone, or with --only functions, coordination or scale')
+  throw new Error(
+    '--write replaces a whole table: use it with --quick alone, or with --only functions, coordination, scale, deployed or large',
+  )
 const settings: Settings = {
   runs: positive('runs', values.runs ?? (values.quick ? '3' : '5')),
   ms: positive('seconds', values.seconds ?? (values.quick ? '0.8' : '3')) * 1_000,
@@ -65,6 +69,8 @@ const allBenches: readonly Bench[] = [
   functions,
   coordination,
   scale,
+  asDeployed,
+  largeState,
   starting,
   idling,
   syncing,

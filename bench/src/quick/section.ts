@@ -5,6 +5,9 @@ import type { Figures } from '../rows/alternate.ts'
 /** The earlier release that some rows compare against, and the commit from which it is built. */
 export const RELEASE = '0.2.0'
 export const RELEASE_COMMIT = '5ff6c4d'
+/** Likewise for the previous release. */
+export const PREVIOUS = 'release 0.5.1'
+export const PREVIOUS_COMMIT = 'ab42982'
 
 /** One line of the table. `ours` and `peer` name the trials whose figures it compares. */
 export interface Row {

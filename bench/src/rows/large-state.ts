@@ -1,0 +1,108 @@
+import { mkdtempDisposable } from 'node:fs/promises'
+import { join } from 'node:path'
+import { type Build, buildRelease } from '../builds.ts'
+import { measureBuilt } from '../quick/quick.ts'
+import { type Context, PREVIOUS, PREVIOUS_COMMIT, type Row, type Section } from '../quick/section.ts'
+import type { LargeStateOptions } from '../roles/large-state.ts'
+import type { Bench } from '../table.ts'
+import { alternate, type Figures } from './alternate.ts'
+import { roomFor } from './groups/contenders.ts'
+
+const WAIT_MS = 300_000
+const MILLION = 1_000_000
+
+interface Holder extends AsyncDisposable {
+  readonly online: { readonly addresses: readonly string[]; readonly size: number; readonly cpu: number; readonly stall: number }
+  measure(figure: string, entries?: number): Promise<number>
+  /** Starts another process of the same release, by default on the same directory. */
+  another(options?: Partial<LargeStateOptions>): Promise<Holder>
+}
+
+async function holder(build: Build, options: LargeStateOptions): Promise<Holder> {
+  const child = build.launch('large state', 'large-state', { ...options })
+  const online = await child.next<Holder['online']>('online', WAIT_MS)
+  await child.next('ready')
+  return {
+    online,
+    async measure(figure, entries) {
+      child.tell({ type: 'measure', figure, entries })
+      return (await child.next<{ value: number }>('measured', WAIT_MS)).value
+    },
+    another: (other) => holder(build, { ...options, ...other }),
+    [Symbol.asyncDispose]: () => child.stop(),
+  }
+}
+
+/** Fills a Map of each release, lets them take turns at the figures `repeated`, and then adds the figures of `once`. */
+async function compare(
+  context: Context,
+  isLarge: boolean,
+  repeated: readonly string[],
+  once: (holder: Holder) => Promise<Record<string, number>>,
+): Promise<Figures> {
+  await using stack = new AsyncDisposableStack()
+  const { path } = stack.use(await mkdtempDisposable(join(roomFor('disk'), 'bench-state-')))
+  const sides: [string, Holder][] = []
+  for (const [side, build] of Object.entries({ current: context.current, release: await buildRelease(PREVIOUS_COMMIT) }))
+    sides.push([side, stack.use(await holder(build, { isLarge, dataDir: join(path, side), bootstrap: [] }))])
+  await Promise.all(sides.map(([, each]) => each.measure('fill', isLarge ? MILLION / 10 : MILLION)))
+  const trials = repeated.flatMap((figure) => sides.map(([side, each]) => [`${side} ${figure}`, () => each.measure(figure)]))
+  const figures = new Map(await alternate('large state', context.runs, Object.fromEntries(trials)))
+  for (const [side, each] of sides)
+    for (const [figure, value] of Object.entries(await once(each))) figures.set(`${side} ${figure}`, [value])
+  return figures
+}
+
+function ratio(label: string, figure: string, unit: Row['unit'], limits: Pick<Row, 'floor' | 'goal'> = {}): Row {
+  return { name: `${label} ÷ ${PREVIOUS}`, ours: `current ${figure}`, peer: `release ${figure}`, unit, ...limits }
+}
+
+const largeValues: Section = {
+  title: 'values of 1 kB',
+  rows: [
+    { name: 'heap for 100 MB', ours: 'current heap', unit: 'MiB', floor: 50, goal: 20 },
+    ratio('`get` of an object of 1 kB', 'get', 'µs', { floor: 2, goal: 1 }),
+    {
+      name: 'resident memory for 500 MB ÷ the values as JSON',
+      ours: 'current resident',
+      peer: 'current json',
+      unit: 'MiB',
+      floor: 2,
+      goal: 1.4,
+    },
+    ratio('resident memory for 500 MB', 'resident', 'MiB'),
+  ],
+  run: (context) =>
+    compare(context, true, ['get'], async ({ measure }) => {
+      const heap = await measure('heap')
+      await measure('fill', MILLION / 2)
+      return { heap, resident: await measure('resident'), json: await measure('json') }
+    }),
+}
+
+const smallValues: Section = {
+  title: 'a million entries',
+  rows: [
+    ratio('`get` of an object of 100 B', 'get', 'µs', { floor: 2, goal: 1 }),
+    ratio('CPU time of a full garbage collection', 'collection', 'ms', { floor: 0.25, goal: 0.05 }),
+    ratio('CPU time of a restart', 'restart', 's', { floor: 0.6, goal: 0.15 }),
+    { name: 'longest stall in a restart', ours: 'current restartStall', unit: 'ms', floor: 200, goal: 50 },
+    { name: 'longest stall in a catch-up', ours: 'current joinStall', unit: 'ms', floor: 200, goal: 50 },
+  ],
+  run: (context) =>
+    compare(context, false, ['get', 'collection'], async (first) => {
+      await first.measure('close')
+      await using restarted = await first.another()
+      await using joined = await first.another({ dataDir: false, bootstrap: restarted.online.addresses })
+      if (joined.online.size !== MILLION) throw new Error(`the restarted Map has ${joined.online.size} entries`)
+      return { restart: restarted.online.cpu, restartStall: restarted.online.stall, joinStall: joined.online.stall }
+    }),
+}
+
+export const largeState: Bench = {
+  title: 'Large state',
+  isBuilt: true,
+  run(settings, nats) {
+    return measureBuilt(this.title, [largeValues, smallValues], { ...settings, only: settings.rows }, nats)
+  },
+}
