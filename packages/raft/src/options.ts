@@ -38,7 +38,7 @@ export interface GroupSettings extends Sizing {
   readonly validators: readonly TicketValidator[]
   readonly resubmit: boolean
   /** Bytes of old log entries that the store keeps, so that their commands can be resubmitted after a merge. */
-  readonly resubmitBytes: number
+  readonly resubmitBytes: number | undefined
   readonly limits: Limits
 }
 
@@ -73,8 +73,8 @@ const GRACE_IN_BOND_TIMEOUTS = 3
 const MAX_VOTERS = 5
 const MAX_RELUCTANCE = 1_000
 const MAX_RETENTION = 2 ** 24
-/** Default of `retention.resubmitBytes`. This is enough for about 250 000 small commands. */
-const RESUBMIT_BYTES = 64 * 1024 * 1024
+/** Default of `retention.resubmitBytes`, unless the machine merges states. It is enough for about 250 000 small commands. */
+export const RESUBMIT_BYTES: number = 64 * 1024 * 1024
 const MAX_FETCH_BATCH = 1_000_000
 const MIN_SYNC_TIME = '10ms'
 const SYNC: SyncSettings = { fetchBatchSize: 2_000, snapshotTtl: 10_000, snapshotRequestTimeout: 15_000, fetchTimeout: 5_000 }
@@ -125,7 +125,7 @@ export function groupSettings(options: JoinOptions, durable: boolean, ofNode?: S
     validators: [options.requireTicket ?? []].flat(),
     resubmit: options.resubmit ?? false,
     limits: limitsFor(options.retention),
-    resubmitBytes: check.integer('retention.resubmitBytes', options.retention?.resubmitBytes, { min: 0, default: RESUBMIT_BYTES }),
+    resubmitBytes: check.integer('retention.resubmitBytes', options.retention?.resubmitBytes, { min: 0, default: undefined }),
   }
 }
 

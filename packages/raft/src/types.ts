@@ -156,7 +156,7 @@ export interface JoinOptions extends ReplicaOptions {
     bytes?: number
     /**
      * Amount of old log entries to keep in the store for the option `resubmit`, in bytes. Each entry counts as its size
-     * plus 128 bytes. Minimum 0, default 64 MiB. It has no effect without `resubmit`.
+     * plus 128 bytes. Minimum 0, default 64 MiB, and 0 for a collection. It has no effect without `resubmit`.
      *
      * If this member's lineage is merged into another one, the member proposes the commands of the kept entries again
      * in that other lineage. Older commands are not resubmitted.

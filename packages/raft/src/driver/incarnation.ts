@@ -10,6 +10,7 @@ import type { AppendRequest, ForwardRequest, Message } from '../logic/messages.t
 import type { Preference } from '../logic/options.ts'
 import { LostProposals } from '../logic/proposals.ts'
 import { canQuiesce } from '../logic/quiescence.ts'
+import { RESUBMIT_BYTES } from '../options.ts'
 import { allocateSingleUse } from '../wire/frame-pool.ts'
 import { encodeAppend } from '../wire/replication-codec.ts'
 import { encodeMessage, isBulk, readMessage } from '../wire/message-codec.ts'
@@ -122,7 +123,7 @@ class RunningIncarnation implements Incarnation {
     this.writer = new LogWriter({
       store,
       incarnation: id,
-      keptBytes: settings.resubmit ? settings.resubmitBytes : 0,
+      keptBytes: settings.resubmit ? (settings.resubmitBytes ?? (context.env.host.merging === undefined ? RESUBMIT_BYTES : 0)) : 0,
       onStored: (write) => this.runner.stored(write),
       onFailed: (error) => context.fail(error),
     })

@@ -22,7 +22,7 @@ import { cancelRead, advanceReads, onRead } from './read-index.ts'
 import { receive } from './receive.ts'
 import { broadcastAppend } from './replication.ts'
 import { resetElectionTimer } from './election-timeout.ts'
-import { onSnapshotTaken } from './snapshot.ts'
+import { onSnapshotTaken, proposeMark } from './snapshot.ts'
 import { initialReadState, type State } from './state.ts'
 import { onTick } from './tick.ts'
 import { beginAtPreferredLevel, requestUpgrade } from './upgrade.ts'
@@ -105,6 +105,8 @@ function dispatch(s: State, event: Event): void {
       return
     case 'snapshot-taken':
       return onSnapshotTaken(s, event.index, event.root, event.chunks)
+    case 'state-shrunk':
+      return proposeMark(s, true)
     case 'snapshot-installed':
       return onSnapshotInstalled(s, event.snapshot)
     case 'snapshot-failed':

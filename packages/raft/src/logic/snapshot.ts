@@ -33,6 +33,11 @@ const PENDING_FACTOR = 8
  */
 const CHEAP_CHUNKS = 64
 /**
+ * Size of a state, in chunks, beyond which a chunk lengthens the interval only by a quarter as much. The log is in memory,
+ * and would otherwise grow as large as the state.
+ */
+const LARGE_CHUNKS = 256
+/**
  * Limit on the work of hashing snapshots: on average at most this many chunks of the state per `snapshotEntries` log
  * entries. With the default settings, that amounts to one item of the state per log entry.
  *
@@ -82,9 +87,9 @@ function metaOf({ lineage, log }: State, index: Index, root: string): SnapshotMe
 
 /**
  * Triggers a snapshot on all members by appending a `snapshot-mark` entry. Only the leader does this, once the log has
- * grown enough relative to the size of the state (Raft thesis, 5.1.2).
+ * grown enough relative to the size of the state (Raft thesis, 5.1.2), or if the state `hasShrunk`.
  */
-export function proposeMark(s: State): void {
+export function proposeMark(s: State, hasShrunk = false): void {
   const { leading, log, options } = s
   if (
     leading === undefined ||
@@ -95,13 +100,14 @@ export function proposeMark(s: State): void {
   )
     return
   const last = { chunks: s.chunks, isPending: s.lastMark > (s.snapshot?.index ?? 0) }
-  if (!isSnapshotDue(options.limits, last, s.commit - s.lastMark, log.bytesBetween(s.lastMark, s.commit))) return
+  if (!hasShrunk && !isSnapshotDue(options.limits, last, s.commit - s.lastMark, log.bytesBetween(s.lastMark, s.commit))) return
   s.lastMark = appendOwn(s, { kind: 'snapshot-mark' })
 }
 
 /** Whether the next snapshot is due, given the `entries` and `bytes` committed since the last one. */
 export function isSnapshotDue({ snapshotEntries, snapshotBytes }: Limits, last: LastSnapshot, entries: number, bytes: number): boolean {
-  const times = (last.isPending ? PENDING_FACTOR : 1) * (1 + last.chunks / CHEAP_CHUNKS)
+  const counted = Math.min(last.chunks, LARGE_CHUNKS + (last.chunks - LARGE_CHUNKS) / 4)
+  const times = (last.isPending ? PENDING_FACTOR : 1) * (1 + counted / CHEAP_CHUNKS)
   const work = last.chunks + Math.max(0, last.chunks - CACHED_CHUNKS)
   return entries >= Math.max(times, work / CHUNKS_PER_INTERVAL) * snapshotEntries || bytes >= times * snapshotBytes
 }

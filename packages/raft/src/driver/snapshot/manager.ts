@@ -25,6 +25,7 @@ import { type ChunkedState, chunkState } from './chunked-state.ts'
 import { type FetchProgress, SnapshotFetcher } from './fetcher.ts'
 import { SnapshotInstaller } from './installer.ts'
 import { SnapshotSender } from './sender.ts'
+import { Shrinkage } from './shrinkage.ts'
 
 /**
  * Maximum number of this member's own snapshots that wait at each of two stages:
@@ -95,6 +96,7 @@ export class SnapshotManager {
   readonly #context: SnapshotContext
   readonly #sender: SnapshotSender
   readonly #held = new Map<Index, Snapshot>()
+  readonly #shrinkage = new Shrinkage()
   #aborter = new AbortController()
   #fetch: SnapshotFetcher | undefined
   #annexFetch: { readonly root: string; readonly fetcher: AnnexFetcher } | undefined
@@ -147,6 +149,7 @@ export class SnapshotManager {
       return Promise.resolve(undefined)
     }
     this.#waiting++
+    this.#shrinkage.reset(this.#context.env.host.bytes)
     const { signal } = this.#aborter
     const annex = this.#context.applier.merger.view()
     const work = this.#hashing.then(() => this.#hold(index, sections, annex, signal)).finally(() => this.#waiting--)
@@ -187,6 +190,7 @@ export class SnapshotManager {
       const { root } = begin()
       if (root !== meta.root) throw new MosaikError('ERR_STORAGE', `the stored snapshot's root hash is ${root} instead of ${meta.root}`)
       this.#offer(meta, { state: begin().commit(), annex: this.#context.applier.merger.view() })
+      this.#shrinkage.reset(this.#context.env.host.bytes)
       return annex.contributions()
     } catch (cause) {
       if (MosaikError.is(cause, 'ERR_GROUP_FAILED')) throw cause
@@ -332,6 +336,11 @@ export class SnapshotManager {
     else if (frame.annexOf === this.#annexFetch?.root) this.#annexFetch.fetcher.answer(peer, frame)
   }
 
+  tick(now: number): void {
+    const { env, incarnation, state } = this.#context
+    if (this.#shrinkage.check(now, env.host.bytes) && state?.leading !== undefined) incarnation?.runner.submit({ type: 'state-shrunk' })
+  }
+
   disconnected(peer: PeerId): void {
     this.#fetch?.disconnected(peer)
     this.#annexFetch?.fetcher.disconnected(peer)
@@ -375,6 +384,7 @@ export class SnapshotManager {
   async #install(meta: SnapshotMeta, installer: SnapshotInstaller, listener: FetchListener): Promise<void> {
     const snapshot = { state: installer.commit(), annex: this.#context.applier.merger.view() }
     this.counts.installed++
+    this.#shrinkage.reset(this.#context.env.host.bytes)
     listener.onSwapped()
     this.#offer(meta, snapshot)
     await this.#save(meta, snapshot, { term: meta.term, index: meta.index })

@@ -1,0 +1,35 @@
+import { expect, it } from 'vitest'
+import { defineMap, fileLog, memoryLog } from '../src/index.ts'
+import { simWorld } from '../src/testing/index.ts'
+
+const Pages = defineMap<number, string>('pages')
+const PAGE = 'x'.repeat(100_000)
+const retention = { bytes: 200_000 }
+
+it('a collection keeps no log beyond its retention', async () => {
+  await using world = simWorld({ seed: 1 })
+  const node = await world.node('shop', { logger: false })
+  const storage = memoryLog()
+  const pages = node.collections.writer(Pages, { storage, retention })
+  for (let n = 0; n < 30; n++) await world.run(pages.insert(0, PAGE))
+  await world.run('5s')
+  expect(storage.bytes).toBeLessThan(4 * retention.bytes)
+})
+
+it('an idle group drops removed data from its snapshots, and then rests', async () => {
+  await using world = simWorld({ seed: 1 })
+  const first = await world.node('shop', { logger: false })
+  const second = await world.node('shop', { logger: false, discovery: { bootstrap: first.local.addresses } })
+  const storage = fileLog('/log', { disk: world.disk('disk').mount({ clock: world.clock }) })
+  const pages = first.collections.writer(Pages, { retention })
+  second.collections.reader(Pages, { storage, retention })
+  for (let n = 0; n < 30; n++) await world.run(pages.insert(n, PAGE))
+  await world.run('1m')
+  expect(storage.snapshot?.bytes).toBeGreaterThan(2_000_000)
+  await world.run(pages.clear())
+  await world.run('30s')
+  expect(storage.snapshot?.bytes).toBeLessThan(10_000)
+  const { last } = storage
+  await world.run('1m')
+  expect(storage.last).toEqual(last)
+})
