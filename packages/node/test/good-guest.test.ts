@@ -33,3 +33,17 @@ it('an idle group drops removed data from its snapshots, and then rests', async 
   await world.run('1m')
   expect(storage.last).toEqual(last)
 })
+
+it('other tasks run while a restart applies a long log', async () => {
+  await using world = simWorld({ seed: 1 })
+  const node = await world.node('shop', { logger: false })
+  const options = { storage: fileLog('/log', { disk: world.disk('disk').mount({ clock: world.clock }) }) }
+  const before = node.collections.writer(Pages, options)
+  await world.run(Promise.all(Array.from({ length: 7_000 }, (_, n) => before.insert(n, ''))))
+  await world.run(before.close())
+  const after = node.collections.writer(Pages, options)
+  const midway = after.group.committed.until((index) => index > 7_000).then(() => after.size)
+  const end = after.group.when.committed(before.group.committed.value).then(() => after.size)
+  expect(await world.run(midway)).toBeLessThan(7_000)
+  expect(await world.run(end)).toBe(7_000)
+})

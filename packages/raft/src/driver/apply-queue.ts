@@ -1,4 +1,4 @@
-import { createFifo } from '@mosaik/core'
+import { type Clock, createFifo } from '@mosaik/core'
 import type { Steps } from '../merging.ts'
 import type { BackgroundQueue } from './background-queue.ts'
 
@@ -7,6 +7,8 @@ import type { BackgroundQueue } from './background-queue.ts'
  * that merging a small state from another lineage finishes within these steps, without yielding to the event loop.
  */
 const SYNCHRONOUS_STEPS = 4
+/** Time after which a step starts no further entry or task, ms. */
+export const STEP_MS = 4
 
 /**
  * A task that changes the replicated state. A long-running task returns a generator that performs the rest of its work
@@ -17,18 +19,20 @@ type Task = () => Steps<void> | void
 /**
  * Runs the tasks that change a member's state, one at a time and in order.
  *
- * A task normally runs at once. While a long task, such as a merge, is in progress, further tasks are queued.
+ * A task normally runs at once. While a long task, such as a merge or a long log, runs, further tasks are queued.
  * Replication and elections continue meanwhile.
  *
  * Queued tasks use little memory, since they refer to entries that the log holds anyway.
  */
 export class ApplyQueue {
   readonly #background: BackgroundQueue
+  readonly #clock: Clock
   readonly #onFailed: (error: Error) => void
   readonly #waiting = createFifo<Task>()
   #busy: { readonly stop: AbortController; readonly done: Promise<void> } | undefined
 
-  constructor(background: BackgroundQueue, onFailed: (error: Error) => void) {
+  constructor(background: BackgroundQueue, clock: Clock, onFailed: (error: Error) => void) {
+    this.#clock = clock
     this.#background = background
     this.#onFailed = onFailed
   }
@@ -65,9 +69,12 @@ export class ApplyQueue {
 
   *#steps(first: Steps<void>): Steps<void> {
     yield* first
+    let began = this.#clock.monotonic()
     for (let count = 1, task = this.#waiting.shift(); task !== undefined; count++, task = this.#waiting.shift()) {
       yield* task() ?? []
-      if (count % 64 === 0) yield
+      if (count % 64 !== 0 && this.#clock.monotonic() - began < STEP_MS) continue
+      yield
+      began = this.#clock.monotonic()
     }
     this.#busy = undefined
   }

@@ -6,7 +6,7 @@ import type { SnapshotMeta } from '../logic/snapshot-meta.ts'
 import type { Steps } from '../merging.ts'
 import { compactEntryData } from '../wire/entry-codec.ts'
 import type { Applier } from './applier.ts'
-import { ApplyQueue } from './apply-queue.ts'
+import { ApplyQueue, STEP_MS } from './apply-queue.ts'
 import type { PendingProposals } from './calls/pending-proposals.ts'
 import type { PendingReads } from './calls/pending-reads.ts'
 import type { DriverContext, Incarnation } from './context.ts'
@@ -30,6 +30,8 @@ interface ExecutorContext extends DriverContext {
   readonly shutdown: GracefulShutdown
 }
 
+/** Number of entries after which a slice ends, even on a simulated clock, which stands still. */
+const STEP_ENTRIES = 1_024
 const STALLED =
   'the store has not completed a write for %d ms; check the disk. If this member is the leader, it steps down, unless the other voters cannot continue without it'
 const ENDED = 'this Raft log (lineage %s) has ended and merges into another log of the group (lineage %s)'
@@ -43,7 +45,7 @@ export class EffectExecutor {
   constructor(context: ExecutorContext) {
     this.#context = context
     this.#transitions = new TransitionReporter(context.env)
-    this.queue = new ApplyQueue(context.env.background, (error) => context.fail(error))
+    this.queue = new ApplyQueue(context.env.background, context.env.clock, (error) => context.fail(error))
   }
 
   /** Executes one effect of the core of `incarnation`. The `switch` lists the most frequent effects first. */
@@ -150,13 +152,29 @@ export class EffectExecutor {
     const last = entries.at(-1)
     if (last === undefined) return
     if (!isRun(last) && isLongWork(last.data)) return this.#applyLong(last)
+    const next = this.#applySlice(entries, 0)
+    if (next < entries.length) return this.#applyRest(entries, next)
+  }
+
+  *#applyRest(entries: readonly Span[], from: number): Steps<void> {
+    for (let next = from; next < entries.length; next = this.#applySlice(entries, next)) yield
+  }
+
+  /** Applies entries from the position `from` for about `STEP_MS`, and returns the position of the next one. */
+  #applySlice(entries: readonly Span[], from: number): number {
     const { applier, env } = this.#context
     const { metrics, clock } = env
     const began = clock.monotonic()
-    applier.apply(entries)
+    const end = (entries[from] as Span).index + STEP_ENTRIES
+    let next = from
+    do {
+      const span = entries[next++] as Span
+      applier.apply([span])
+      if (span.data.kind === 'commands') compactEntryData(span.data)
+    } while (next < entries.length && (entries[next] as Span).index < end && clock.monotonic() - began < STEP_MS)
     metrics.appliedSince(began)
-    for (const { data } of entries) if (data.kind === 'commands') compactEntryData(data)
-    this.#applied(last)
+    this.#applied(entries[next - 1] as Span)
+    return next
   }
 
   *#applyLong(entry: Entry): Steps<void> {

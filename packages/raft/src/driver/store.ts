@@ -2,11 +2,14 @@ import { canonical, type Clock, decodeCanonical, type Logger, MosaikError } from
 import { groupHint } from '../group-id.ts'
 import type { GroupKey } from '../group-key.ts'
 import type { HardState, RestoredState } from '../logic/effects.ts'
+import { entryCountOf, lastIndexOf, type Span } from '../logic/entry.ts'
+import { Log } from '../logic/log.ts'
 import type { SnapshotMeta } from '../logic/snapshot-meta.ts'
 import type { State } from '../logic/state.ts'
 import type { LogEntry, LogStore, NewSnapshot, Opened, OpenOptions } from '../storage/types.ts'
-import { decodeEntryData, lineageShape, memberShape } from '../wire/entry-codec.ts'
+import { lineageShape, memberShape, viewEntryData } from '../wire/entry-codec.ts'
 import { snapshotShape } from '../wire/message-codec.ts'
+import { countAt, ENTRY_HEADER_BYTES, type ListLayout, setCount, viewRun } from '../wire/run-codec.ts'
 import { count, incarnationShape, maybe, struct, type Shape, toCanonical, UnsupportedError } from '../wire/shape.ts'
 
 /**
@@ -14,6 +17,8 @@ import { count, incarnationShape, maybe, struct, type Shape, toCanonical, Unsupp
  * first wait for that to finish. This limit covers both waits together.
  */
 const CLOSE_MS = 3_000
+/** The part of a stored log that is read and decoded at once. */
+const READ = { entries: 1_024, bytes: 1024 * 1024 }
 
 /**
  * Opens and closes a member's store. The member can stop even if the store hangs. If the store finishes opening only
@@ -150,10 +155,11 @@ const storedSnapshotShape = struct<{ incarnation: string; snapshot: SnapshotMeta
 
 /**
  * Reads the incarnation id, hard state, snapshot metadata and log from an open store. Returns undefined for a new
- * store.
+ * store. It awaits `pause` between the parts of a long log.
  */
 export async function restoreFrom(
   store: LogStore,
+  pause?: () => Promise<void>,
 ): Promise<{ readonly incarnation: string; readonly restored: RestoredState } | undefined> {
   if (store.hardState === undefined) return undefined
   const { incarnation, ...hardState } = decodeStoredState(store.hardState)
@@ -166,22 +172,60 @@ export async function restoreFrom(
       : decodeStored(store.snapshot.meta, 'snapshot metadata', storedSnapshotShape)
   const snapshot = held?.incarnation === incarnation ? held.snapshot : undefined
   // The core does not need the entries that the snapshot covers.
-  const entries = await store.entries(Math.max(store.first, (snapshot?.index ?? 0) + 1), store.last.index)
-  return { incarnation, restored: { hardState, snapshot, entries: entries.map(decodeEntry) } }
+  const first = Math.max(store.first, (snapshot?.index ?? 0) + 1)
+  const last = store.last.index
+  const entries: Span[] = []
+  const log = new Log()
+  log.reset(snapshot)
+  for (let from = first; from <= last; from = log.lastIndex + 1) {
+    if (from > first) await pause?.()
+    const part = await store.entries(from, Math.min(last, from + READ.entries - 1), READ.bytes)
+    if (part.length === 0) throw unreadable(`entry ${from}`, 'it is missing')
+    for (const entry of decodeSpans(part)) {
+      entries.push(entry)
+      log.append(entry)
+    }
+  }
+  return { incarnation, restored: { hardState, snapshot, entries, log } }
 }
 
 /** Raises the stored commit index as far as the core that ran `before` knew it, so that the state returns without a leader. */
 export function withKnownCommit(restored: RestoredState, before: Readonly<State> | undefined): RestoredState {
   const { hardState, entries } = restored
   if (before === undefined || before.lineage?.id !== hardState.lineage?.id) return restored
-  const last = entries.findLast(({ index, term }) => index <= before.commit && before.log.termAt(index) === term)
-  return { ...restored, hardState: { ...hardState, commit: Math.max(hardState.commit, last?.index ?? 0) } }
+  const endOf = (span: Span): number => Math.min(lastIndexOf(span), before.commit)
+  const last = entries.findLast((span) => span.index <= before.commit && before.log.termAt(endOf(span)) === span.term)
+  return { ...restored, hardState: { ...hardState, commit: Math.max(hardState.commit, last === undefined ? 0 : endOf(last)) } }
 }
 
-function decodeEntry({ index, term, bytes }: LogEntry): RestoredState['entries'][number] {
-  try {
-    return { index, term, data: decodeEntryData(bytes) }
-  } catch (cause) {
-    throw unreadable(`entry ${index}`, cause)
+const SAME_TERM: ListLayout = {
+  prefixBytes: ENTRY_HEADER_BYTES,
+  continues: (frame, first, at) => countAt(frame, at) === countAt(frame, first),
+}
+
+/** Copies entries into one buffer, in the layout of an append, and decodes them as runs where it can. */
+function decodeSpans(entries: readonly LogEntry[]): Span[] {
+  const copy = new Uint8Array(entries.reduce((sum, { bytes }) => sum + ENTRY_HEADER_BYTES + bytes.length, 0))
+  const frame = new DataView(copy.buffer)
+  let filled = 0
+  const ends = entries.map(({ term, bytes }) => {
+    setCount(frame, filled, term)
+    frame.setUint32(filled + ENTRY_HEADER_BYTES - 4, bytes.length)
+    copy.set(bytes, filled + ENTRY_HEADER_BYTES)
+    filled += ENTRY_HEADER_BYTES + bytes.length
+    return filled
+  })
+  const spans: Span[] = []
+  for (let i = 0; i < entries.length;) {
+    const { index, term, bytes } = entries[i] as LogEntry
+    const end = ends[i] as number
+    try {
+      const data = viewRun(viewEntryData(copy.subarray(end - bytes.length, end)), frame, end, entries.length - i - 1, SAME_TERM)
+      spans.push({ index, term, data } as Span)
+      i += entryCountOf(data)
+    } catch (cause) {
+      throw unreadable(`entry ${index}`, cause)
+    }
   }
+  return spans
 }

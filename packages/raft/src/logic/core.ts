@@ -49,7 +49,7 @@ export interface Core {
  * machine.
  */
 export function createCore(options: CoreOptions, prng: Prng, restored?: RestoredState): Core {
-  const state = initialState(options, prng)
+  const state = initialState(options, prng, restored?.log ?? new Log())
   if (restored !== undefined) restore(state, restored)
   resetElectionTimer(state)
   applyCommitted(state)
@@ -185,24 +185,24 @@ function restore(s: State, restored: RestoredState): void {
   s.term = hardState.term
   s.vote = hardState.vote
   if (snapshot !== undefined) {
-    s.log.reset(snapshot)
+    if (restored.log === undefined) s.log.reset(snapshot)
     s.snapshot = snapshot
     s.lastMark = snapshot.index
   }
   // The store may retain entries that the snapshot already covers. The in-memory log starts after the snapshot.
-  for (const entry of entries) if (entry.index > s.log.base.index) s.log.append(entry)
+  if (restored.log === undefined) for (const entry of entries) if (entry.index > s.log.base.index) s.log.append(entry)
   s.stored = s.log.lastIndex
   s.commit = Math.min(Math.max(hardState.commit, snapshot?.index ?? 0), s.log.lastIndex)
   s.applying = snapshot?.index ?? 0
   s.applied = s.applying
 }
 
-function initialState(options: CoreOptions, prng: Prng): State {
+function initialState(options: CoreOptions, prng: Prng, log: Log): State {
   const state: State = {
     options,
     prng,
     out: new EffectCollector(() => state),
-    log: new Log(),
+    log,
     now: 0,
     lineage: undefined,
     term: 0,

@@ -1,7 +1,8 @@
 import type { PeerId } from '@mosaik/core'
 import type { Configuration } from './configuration.ts'
-import type { Entry, Span } from './entry.ts'
+import type { Span } from './entry.ts'
 import type { LogOutline, Lineage } from './lineage/lineage.ts'
+import type { Log } from './log.ts'
 import type { Message } from './messages.ts'
 import type { SnapshotMeta } from './snapshot-meta.ts'
 import type { Index, LineageId, MemberId, Term } from './types.ts'
@@ -125,5 +126,7 @@ export interface ApplyEffect {
 export interface RestoredState {
   readonly hardState: HardState
   readonly snapshot: SnapshotMeta | undefined
-  readonly entries: readonly Entry[]
+  readonly entries: readonly Span[]
+  /** The log of `snapshot` and `entries`, if the driver has built it already. The core takes it over. */
+  readonly log?: Log
 }

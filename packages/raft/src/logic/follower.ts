@@ -31,6 +31,8 @@ export function acceptLeader(s: State, peer: Peer): boolean {
 export function onAppend(s: State, peer: Peer, m: AppendRequest): void {
   s.isQuiescent = false
   if (s.installing !== undefined) return
+  // A slow state machine must not let the log grow without bound. The leader resends, as after a lost frame.
+  if (s.applied < s.commit && s.log.bytesBetween(s.applied, s.commit) > s.options.limits.uncommittedBytes) return
   const { previous, entries } = m
   const known = s.log.termAt(previous.index)
   // Check that this log has the entry that precedes the new ones, with the term that the leader expects. A mismatch

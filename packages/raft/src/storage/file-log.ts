@@ -88,7 +88,7 @@ class FileLog implements LogStore {
 
   async open(options: OpenOptions = {}): Promise<Opened> {
     warnUnknownStoreOptions(OPTIONS, this.#given, options)
-    const { owner, group } = options
+    const { owner, group, clock } = options
     check.text('owner', owner, { max: MAX_OWNER_LENGTH, default: undefined })
     check.text('group', group, { max: MAX_OWNER_LENGTH, default: undefined })
     const { directory } = this.#options
@@ -97,8 +97,9 @@ class FileLog implements LogStore {
     try {
       // Wait for a running `close`. Its error is ignored here, because the caller of `close` receives it.
       await this.#closing?.catch(() => {})
-      const disk = options.clock === undefined ? this.#options.disk : retryingBusyFiles(this.#options.disk, options.clock)
-      const { store, opened } = await openDirectoryStore({ ...this.#options, disk }, { owner, group })
+      const disk = clock === undefined ? this.#options.disk : retryingBusyFiles(this.#options.disk, clock)
+      const pause = clock && (() => new Promise<void>((resolve) => clock.after(0, resolve)))
+      const { store, opened } = await openDirectoryStore({ ...this.#options, disk, pause }, { owner, group })
       this.#store = store
       this.#plan(store)
       return opened

@@ -14,6 +14,8 @@ export interface StoreOptions {
   readonly disk: Disk
   readonly segmentBytes: number
   readonly cacheBytes: number
+  /** See `RecoverOptions.pause`. */
+  readonly pause?: (() => Promise<void>) | undefined
 }
 
 /** The peer and the group that a store belongs to. */
@@ -66,10 +68,10 @@ interface ReadLog {
   readonly isSealed: boolean
 }
 
-async function readLog({ directory, disk, cacheBytes }: StoreOptions, ownership: StoreOwnership): Promise<ReadLog> {
+async function readLog({ directory, disk, cacheBytes, pause }: StoreOptions, ownership: StoreOwnership): Promise<ReadLog> {
   await archiveEnded(disk, directory, (start) => checkOwnership(directory, start, ownership))
   const state = new LogState(cacheBytes)
-  const found = await recover(disk, directory, state, { accept: () => checkOwnership(directory, state, ownership) })
+  const found = await recover(disk, directory, state, { pause, accept: () => checkOwnership(directory, state, ownership) })
   return { state, found, isSealed: state.sealed }
 }
 

@@ -64,7 +64,7 @@ describe('a store that the first release has written', () => {
     const { restored } = (await restoreFrom(log)) ?? {}
     expect(restored?.hardState).toMatchObject({ lineage: { id: expect.any(String) as string }, vote: { peerId: store.owner } })
     expect(restored?.snapshot?.index).toBe(store.shown.snapshot?.at[0])
-    expect(restored?.entries.at(-1)?.index).toBe(store.shown.last[0])
+    expect(restored?.log?.lastIndex).toBe(store.shown.last[0])
     await log.close()
   })
 

@@ -9,6 +9,8 @@ import { fileOffset, insertMarks } from './sectors.ts'
 import { newSegment, type Segment, segmentNumber, segmentPath } from './segment.ts'
 import type { LogState } from './state.ts'
 
+const PAUSE_BYTES = 512 * 1024
+
 /** The result of reading all segments of a log. */
 export interface Recovered {
   readonly segments: Segment[]
@@ -34,6 +36,8 @@ export interface RecoverOptions {
    * Called after all segments have been read and before any file is changed. It may throw to abort opening the store.
    */
   readonly accept?: () => void
+  /** Lets the event loop run. It is awaited after every `PAUSE_BYTES` of frames. */
+  readonly pause?: (() => Promise<void>) | undefined
 }
 
 /** Replays all segments into `state`, and removes a write that a crash has torn. Throws `ERR_STORAGE` on corruption. */
@@ -41,11 +45,11 @@ export async function recover(
   disk: Disk,
   directory: string,
   state: LogState,
-  { isEnded = false, accept = () => {} }: RecoverOptions = {},
+  { isEnded = false, accept = () => {}, pause }: RecoverOptions = {},
 ): Promise<Recovered> {
   const names = await disk.list(directory)
   const numbers = names.map(segmentNumber).filter((number) => number !== undefined)
-  const reader = new SegmentReader(disk, directory, state, accept)
+  const reader = new SegmentReader(disk, directory, state, accept, pause)
   for (const number of numbers) await reader.read(number, !isEnded && number === numbers.at(-1))
   const { segments, end, size, salt, sequence, cut } = reader
   if (state.window.before > state.boundary.index) {
@@ -71,8 +75,10 @@ class SegmentReader {
   readonly #directory: string
   readonly #state: LogState
   readonly #accept: () => void
+  readonly #pause: RecoverOptions['pause']
 
-  constructor(disk: Disk, directory: string, state: LogState, accept: () => void) {
+  constructor(disk: Disk, directory: string, state: LogState, accept: () => void, pause: RecoverOptions['pause']) {
+    this.#pause = pause
     this.#disk = disk
     this.#directory = directory
     this.#state = state
@@ -86,7 +92,8 @@ class SegmentReader {
     const { length } = raw
     const isEmpty = isBlank({ bytes: raw, marks: undefined }, 0)
     const found = isEmpty ? undefined : openSegment(path, raw)
-    const read = found === undefined ? undefined : this.#frames({ ...found, segment: newSegment(this.#directory, number, found.format) })
+    const read =
+      found === undefined ? undefined : await this.#frames({ ...found, segment: newSegment(this.#directory, number, found.format) })
     const diagnosis = read === undefined && !isEmpty ? diagnoseSegment(raw, this.sequence + 1) : read?.diagnosis
     const offset = read === undefined ? 0 : fileOffsetIn(read.reading, read.end)
     if (diagnosis?.torn === false) throw corrupt(path, offset, diagnosis.detail)
@@ -105,11 +112,14 @@ class SegmentReader {
   }
 
   /** Replays a segment's frames, up to the first unreadable one. */
-  #frames(reading: Reading): { reading: Reading; end: number; lastFrame: number | undefined; diagnosis: Diagnosis | undefined } {
+  async #frames(
+    reading: Reading,
+  ): Promise<{ reading: Reading; end: number; lastFrame: number | undefined; diagnosis: Diagnosis | undefined }> {
     let [end, lastFrame]: [number, number | undefined] = [reading.begin, undefined]
     while (!isBlank(reading, end)) {
       const next = this.#frame(reading, end)
       if (typeof next !== 'number') return { reading, end, lastFrame, diagnosis: next }
+      if (Math.floor(next / PAUSE_BYTES) > Math.floor(end / PAUSE_BYTES)) await this.#pause?.()
       ;[end, lastFrame] = [next, end]
     }
     return { reading, end, lastFrame, diagnosis: undefined }
