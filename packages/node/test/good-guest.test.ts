@@ -47,3 +47,28 @@ it('other tasks run while a restart applies a long log', async () => {
   expect(await world.run(midway)).toBeLessThan(7_000)
   expect(await world.run(end)).toBe(7_000)
 })
+
+it.each([
+  { busy: 'the first leader', elections: 1 },
+  { busy: 'every member', elections: 0 },
+  { busy: 'every leader', elections: 2 },
+])('stalls of $busy cause $elections elections', async ({ busy, elections }) => {
+  await using world = simWorld({ seed: 1 })
+  const first = await world.node('shop', { logger: false, quorum: 2 })
+  const join = () => world.node('shop', { logger: false, quorum: 2, discovery: { bootstrap: first.local.addresses } })
+  const nodes = [first, await join(), await join()]
+  const maps = nodes.map((node) => node.collections.writer(Pages))
+  await world.run('30s')
+  await world.run(Promise.all(maps.map((map) => map.insert(0, ''))))
+  const leaders = () => nodes.filter((_, i) => maps[i]?.group.isLeader)
+  const seen = leaders()
+  for (let second = 0; second < 120; second++) {
+    const paused = busy === 'every member' ? nodes : busy === 'every leader' ? leaders() : seen.slice(0, 1)
+    for (const node of paused) world.pause(node)
+    await world.run('300ms')
+    for (const node of paused) world.resume(node)
+    await world.run('700ms')
+    seen.push(...leaders().filter((node) => node !== seen.at(-1)))
+  }
+  expect(seen.length - 1).toBe(elections)
+})

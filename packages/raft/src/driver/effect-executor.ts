@@ -34,6 +34,7 @@ interface ExecutorContext extends DriverContext {
 const STEP_ENTRIES = 1_024
 const STALLED =
   'the store has not completed a write for %d ms; check the disk. If this member is the leader, it steps down, unless the other voters cannot continue without it'
+const RELIEVED = "this node's event loop keeps stalling, so it transfers leadership to %s; move heavy work to a thread"
 const ENDED = 'this Raft log (lineage %s) has ended and merges into another log of the group (lineage %s)'
 
 /** Executes the effects that a member's Raft core returns, by dispatching them to the driver's components. */
@@ -95,6 +96,8 @@ export class EffectExecutor {
         return this.#fetchSnapshot(effect.snapshot, incarnation)
       case 'store-stalled':
         return env.logger.warn(STALLED, Math.round(effect.ms))
+      case 'relieved':
+        return env.logger.warn(RELIEVED, effect.by)
       case 'breach':
         return context.rejoin({ ...CloseReasons.ProtocolViolation, detail: effect.reason }, true)
       case 'diverged':

@@ -82,6 +82,7 @@ class RunningIncarnation implements Incarnation {
   #holdings: Holdings | undefined
   #isObserver: boolean
   #mayLackWrites = false
+  #isCalm = true
   readonly #admission = new PeerAdmission((peerId) => {
     this.#context.env.logger.error('%s', explainRefusal([peerId]))
     this.runner.submit({ type: 'peer-refused', peerId })
@@ -153,7 +154,9 @@ class RunningIncarnation implements Incarnation {
   }
 
   report(holdings: Holdings, mayLackWrites: boolean): void {
-    if (mayLackWrites !== this.#mayLackWrites) {
+    const { isCalm } = this.#context.env.ticker.loop
+    if (mayLackWrites !== this.#mayLackWrites || isCalm !== this.#isCalm) {
+      this.#isCalm = isCalm
       this.#mayLackWrites = mayLackWrites
       this.announce()
     }
@@ -172,6 +175,7 @@ class RunningIncarnation implements Incarnation {
       hasStamps: this.#holdings?.hasStamps === true,
       mayLackWrites: this.#mayLackWrites,
       isFull: this.#context.office.isFull,
+      isCalm: this.#isCalm,
       quorum: this.#isObserver ? 0 : settings.quorum,
       process: processes?.self,
     })
@@ -202,6 +206,7 @@ class RunningIncarnation implements Incarnation {
       if (elapsed < QUIESCENT_TICK_INTERVALS * heartbeatInterval && this.canQuiesce(heard)) return
     }
     this.#pass(now, heard)
+    if (state.leading !== undefined && this.#context.env.ticker.loop.isStalling) this.runner.submit({ type: 'loop-stalling' })
     this.#awaitElection(elapsed)
     this.#bootstrapEarly(now)
   }

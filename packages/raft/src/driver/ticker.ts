@@ -1,4 +1,5 @@
 import type { Clock, PeerId } from '@mosaik/core'
+import { LoopWatch } from './loop-watch.ts'
 
 /** Number of beats between two runs of an idle (quiescent) callback. A beat is one firing of the shared timer. */
 const QUIESCENT_BEATS = 32
@@ -53,6 +54,7 @@ interface Interval {
 
 /** Drives the ticks of all groups of a node, with one timer per distinct interval however many groups there are. */
 export class Ticker {
+  readonly loop: LoopWatch = new LoopWatch()
   readonly #init: TickerInit
   readonly #intervals = new Map<number, Interval>()
   /**
@@ -99,7 +101,10 @@ export class Ticker {
   }
 
   #schedule(ms: number, interval: Interval): void {
-    interval.cancel = this.#init.clock.after(ms, () => {
+    const { clock } = this.#init
+    const due = clock.monotonic() + ms
+    interval.cancel = clock.after(ms, () => {
+      this.loop.fired(due, clock.monotonic())
       this.#schedule(ms, interval)
       this.#beat(ms, interval)
     })

@@ -4,7 +4,7 @@ import type { Effect, RestoredState } from './effects.ts'
 import type { Event } from './events.ts'
 import { onSnapshotInstalled } from './follower.ts'
 import { sendHellos } from './hello.ts'
-import { advanceTransfer, transferLeadership } from './leader-transfer.ts'
+import { advanceTransfer, onLoopStalling, transferLeadership } from './leader-transfer.ts'
 import { onAllMet } from './lineage/bootstrap.ts'
 import { onSuccessorFailed } from './lineage/merge-handoff.ts'
 import { recoverNow } from './lineage/recovery.ts'
@@ -129,6 +129,8 @@ function dispatch(s: State, event: Event): void {
       return cancelRead(s, event.id)
     case 'transfer':
       return transferLeadership(s, event.to)
+    case 'loop-stalling':
+      return onLoopStalling(s)
     case 'preference':
       return prefer(s, event.preference)
     case 'all-met':

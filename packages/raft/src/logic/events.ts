@@ -47,6 +47,8 @@ export type Event =
    * is its size in chunks. Larger snapshots are taken less often.
    */
   | { readonly type: 'snapshot-taken'; readonly index: Index; readonly root: string; readonly chunks?: number }
+  /** This node's event loop keeps stalling. */
+  | { readonly type: 'loop-stalling' }
   /** The state has shrunk, so that a new snapshot would free memory. */
   | { readonly type: 'state-shrunk' }
   /** The snapshot has been fetched, verified and stored, and has replaced the state machine's state. */

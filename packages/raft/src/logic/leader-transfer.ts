@@ -92,6 +92,25 @@ export function tickBridgeTransfer(s: State): void {
   }
 }
 
+/** Transfers leadership to a caught-up voter whose event loop is calm, and that is as fit to lead as this member. */
+export function onLoopStalling(s: State): void {
+  const { leading, options, log } = s
+  if (leading === undefined || leading.transfer !== undefined || log.yieldIndex !== undefined) return
+  // In a group that only elects, the leader delays nobody, and a transfer would interrupt its work.
+  if (log.commandsUpTo(s.commit) === 0) return
+  if (leading.offeredAt !== undefined && s.now - leading.offeredAt < options.timing.memberGrace) return
+  const isFit = ({ introduction: hello }: Peer): boolean =>
+    hello !== undefined &&
+    (hello.durable || !options.durable) &&
+    electionDelayFactor(hello.preference) <= electionDelayFactor(options.preference)
+  const calm = [...s.peers.values()].filter((peer) => peer.isCalm && !peer.isLeaving && isFit(peer))
+  const by = calm.sort(byReadiness).find((peer) => isVoterPeer(s, peer) && isCaughtUp(s, peer))?.id.peerId
+  if (by === undefined) return
+  leading.offeredAt = s.now
+  s.out.emit({ type: 'relieved', by })
+  transferLeadership(s, by)
+}
+
 /**
  * Minimum time after which a pending write to the store counts as stalled, in ms. The actual threshold is this value or
  * the election timeout, whichever is longer.

@@ -31,11 +31,12 @@ export function onBondUp(s: State, member: MemberId): void {
   if (s.closing !== undefined) s.out.send(member.peerId, { type: 'departure', isLeaving: true }, 'nothing')
 }
 
-export function onPeerStatus(s: State, peerId: PeerId, { version, mayLackWrites }: PeerStatus): void {
+export function onPeerStatus(s: State, peerId: PeerId, { version, mayLackWrites, isCalm = false }: PeerStatus): void {
   const peer = s.peers.get(peerId)
   if (peer === undefined) return
   peer.version = version
   peer.mayLackWrites = mayLackWrites
+  peer.isCalm = isCalm
 }
 
 export function onBondDown(s: State, peerId: PeerId, isBroken: boolean): void {

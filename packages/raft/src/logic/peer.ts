@@ -12,6 +12,8 @@ export interface PeerStatus {
    * its lineage before it had met all members.
    */
   readonly mayLackWrites: boolean
+  /** Whether the peer's event loop runs without stalls. Releases up to 0.5 never say so. */
+  readonly isCalm?: boolean
 }
 
 /**
@@ -60,6 +62,7 @@ export class Peer {
   /** The peer's protocol version. It is known before the peer's first message arrives. */
   version: number | undefined
   mayLackWrites = false
+  isCalm = false
   /** When this leader last offered a snapshot to the peer. */
   offeredAt: number = -Infinity
 

@@ -39,8 +39,8 @@ export interface Leadership {
    */
   rooted?: Index
   /**
-   * When this leader last started a leadership transfer on its own initiative. It does so if its store stalls, or if
-   * other members are better suited to be voters.
+   * When this leader last started a leadership transfer on its own initiative. It does so if its store or its event
+   * loop stalls, or if other members are better suited to be voters.
    */
   offeredAt?: number
   /** Index of the entry with which this leader has begun stamps. */

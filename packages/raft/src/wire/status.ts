@@ -3,6 +3,7 @@ import type { PeerStatus } from '../logic/peer.ts'
 const HAS_STAMPS = 1
 const MAY_LACK_WRITES = 2
 const IS_FULL = 4
+const IS_CALM = 8
 
 /** The status that a member announces in the heartbeats of its bonds. */
 export interface AnnouncedStatus extends PeerStatus {
@@ -21,9 +22,10 @@ export interface AnnouncedStatus extends PeerStatus {
  * flags, the `quorum` option, and the length of the process id. The process id follows. Later versions may append
  * fields.
  */
-export function encodeStatus({ version, hasStamps, mayLackWrites, isFull, quorum, process }: AnnouncedStatus): Uint8Array {
+export function encodeStatus({ version, hasStamps, mayLackWrites, isFull, isCalm, quorum, process }: AnnouncedStatus): Uint8Array {
   const id = process ?? []
-  const flags = (hasStamps ? HAS_STAMPS : 0) | (mayLackWrites ? MAY_LACK_WRITES : 0) | (isFull ? IS_FULL : 0)
+  const flags =
+    (hasStamps ? HAS_STAMPS : 0) | (mayLackWrites ? MAY_LACK_WRITES : 0) | (isFull ? IS_FULL : 0) | (isCalm === true ? IS_CALM : 0)
   return Uint8Array.of(version, flags, quorum, id.length, ...id)
 }
 
@@ -33,6 +35,7 @@ export function decodeStatus([version = 0, flags = 0, quorum = 1, length = 0, ..
     hasStamps: (flags & HAS_STAMPS) !== 0,
     mayLackWrites: (flags & MAY_LACK_WRITES) !== 0,
     isFull: (flags & IS_FULL) !== 0,
+    isCalm: (flags & IS_CALM) !== 0,
     quorum,
     process: length === 0 ? undefined : Uint8Array.from(rest.slice(0, length)),
   }
