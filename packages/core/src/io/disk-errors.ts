@@ -63,7 +63,7 @@ export function retryingBusyFiles(disk: Disk, clock: Clock): Disk {
   return {
     makeDirectory: (path) => disk.makeDirectory(path),
     list: (directory) => disk.list(directory),
-    open: (path, mode) => retried(() => disk.open(path, mode)),
+    open: (...args) => retried(() => disk.open(...args)),
     rename: (from, to) => retried(() => disk.rename(from, to)),
     remove: (path) => retried(() => disk.remove(path)),
     syncDirectory: (path) => disk.syncDirectory(path),

@@ -21,9 +21,9 @@ export interface Disk {
   list(directory: string): Promise<readonly string[]>
   /**
    * Opens a file. `create` creates a new file for writing and rejects with `EEXIST` if it exists; `read` and `write`
-   * open an existing file.
+   * open an existing file. `isUrgent` is a hint that callers wait for its writes, as they do for a log's.
    */
-  open(path: string, mode: 'create' | 'read' | 'write'): Promise<DiskFile>
+  open(path: string, mode: 'create' | 'read' | 'write', options?: { readonly isUrgent?: boolean }): Promise<DiskFile>
   /**
    * Atomically moves a file, replacing any file at `to`. The destination may be in another directory of the same file
    * system. After a crash, the file is at one of the two paths.

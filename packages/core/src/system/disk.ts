@@ -1,8 +1,8 @@
-import { constants, write } from 'node:fs'
-import { lstat, mkdir, open, readdir, rename, rm, rmdir, stat, statfs } from 'node:fs/promises'
-import type { FileHandle } from 'node:fs/promises'
+import { constants, type Stats } from 'node:fs'
+import { lstat, mkdir, readdir, rename, rm, rmdir, stat, statfs } from 'node:fs/promises'
 import { dirname, isAbsolute, resolve } from 'node:path'
 import type { Disk, DiskFile } from '../io/disk.ts'
+import { besidePool, type FileCall, inPool } from './file-threads.ts'
 import { lock } from './lock.ts'
 
 const FLAGS = {
@@ -21,9 +21,9 @@ export const systemDisk: Disk = {
   absolute,
   makeDirectory,
   list: async (directory) => (await readdir(directory)).toSorted(),
-  open: async (path, mode) => systemFile(path, await open(path, FLAGS[mode], 0o600)),
+  open: (path, mode, options) => openFile(path, FLAGS[mode], options?.isUrgent === true ? besidePool : inPool),
   rename,
-  remove: async (path) => ((await lstat(path)).isDirectory() ? rmdir(path) : rm(path)),
+  remove: (path) => besidePool('unlink', path).catch(async () => ((await lstat(path)).isDirectory() ? rmdir(path) : rm(path))),
   syncDirectory,
   lock,
   space: async (directory) => {
@@ -32,59 +32,59 @@ export const systemDisk: Disk = {
   },
 }
 
-function systemFile(path: string, handle: FileHandle): DiskFile {
-  let synced: Promise<FileHandle> | undefined
-  const writeAll = async (offset: number, bytes: Uint8Array): Promise<void> => {
-    let written = 0
-    while (written < bytes.length) {
-      written += (await handle.write(bytes, written, bytes.length - written, offset + written)).bytesWritten
+async function openFile(path: string, flags: number, call: FileCall): Promise<DiskFile> {
+  const fd = await call<number>('open', path, flags, 0o600)
+  let synced: Promise<number> | undefined
+  let closed: Promise<void> | undefined
+  const running = new Set<Promise<unknown>>()
+  // The system reuses the number of a closed descriptor, so no call may overlap with `close` or follow it.
+  const whileOpen = async <Result>(work: () => Promise<Result>): Promise<Result> => {
+    if (closed !== undefined) throw Object.assign(new Error(`EBADF: ${path} is closed`), { code: 'EBADF' })
+    const result = work()
+    running.add(result)
+    try {
+      return await result
+    } finally {
+      running.delete(result)
+    }
+  }
+  const write = async (to: number, offset: number, bytes: Uint8Array): Promise<void> => {
+    for (let done = 0; done < bytes.length;) done += await call<number>('write', to, bytes, done, bytes.length - done, offset + done)
+  }
+  const writeDurably = async (offset: number, bytes: Uint8Array): Promise<void> => {
+    if (HAS_SYNCED_WRITES) return write(await (synced ??= call('open', path, constants.O_WRONLY | constants.O_DSYNC)), offset, bytes)
+    await write(fd, offset, bytes)
+    await call('fdatasync', fd)
+  }
+  const close = async (): Promise<void> => {
+    await Promise.allSettled(running)
+    const second = await synced?.catch(() => undefined)
+    try {
+      if (second !== undefined) await call('close', second)
+    } finally {
+      await call('close', fd)
     }
   }
   return {
-    size: async () => (await handle.stat()).size,
-    read: async (offset, length) => {
-      const buffer = Buffer.allocUnsafeSlow(length)
-      let filled = 0
-      while (filled < length) {
-        const { bytesRead } = await handle.read(buffer, filled, length - filled, offset + filled)
-        if (bytesRead === 0) break
-        filled += bytesRead
-      }
-      return buffer.subarray(0, filled)
-    },
-    write: writeAll,
-    writeDurably: async (offset, bytes) => {
-      if (!HAS_SYNCED_WRITES) {
-        await writeAll(offset, bytes)
-        return handle.datasync()
-      }
-      const { fd } = await (synced ??= open(path, constants.O_WRONLY | constants.O_DSYNC))
-      await writeTo(fd, offset, bytes)
-    },
-    truncate: (size) => handle.truncate(size),
-    datasync: () => handle.datasync(),
-    close: async () => {
-      await (await synced?.catch(() => undefined))?.close()
-      await handle.close()
-    },
+    size: () => whileOpen(async () => (await inPool<Stats>('fstat', fd)).size),
+    read: (offset, length) => whileOpen(() => read(fd, offset, length)),
+    write: (offset, bytes) => whileOpen(() => write(fd, offset, bytes)),
+    writeDurably: (offset, bytes) => whileOpen(() => writeDurably(offset, bytes)),
+    truncate: (size) => whileOpen(() => call('ftruncate', fd, size)),
+    datasync: () => whileOpen(() => call('fdatasync', fd)),
+    close: () => (closed ??= close()),
   }
 }
 
-/**
- * Writes all of `bytes` to a file. It uses Node's callback API, because a small write costs twice as much with the
- * promise API.
- */
-function writeTo(fd: number, offset: number, bytes: Uint8Array): Promise<void> {
-  return new Promise((done, reject) => {
-    const next = (written: number): void => {
-      write(fd, bytes, written, bytes.length - written, offset + written, (error, count) => {
-        if (error !== null) reject(error)
-        else if (written + count < bytes.length) next(written + count)
-        else done()
-      })
-    }
-    next(0)
-  })
+async function read(fd: number, offset: number, length: number): Promise<Uint8Array> {
+  const buffer = Buffer.allocUnsafeSlow(length)
+  let filled = 0
+  while (filled < length) {
+    const count = await inPool<number>('read', fd, buffer, filled, length - filled, offset + filled)
+    if (count === 0) break
+    filled += count
+  }
+  return buffer.subarray(0, filled)
 }
 
 /**
@@ -119,11 +119,11 @@ async function makeDirectory(path: string): Promise<void> {
  */
 async function syncDirectory(path: string): Promise<void> {
   if (process.platform === 'win32') return
-  const handle = await open(path, constants.O_RDONLY)
+  const fd = await besidePool<number>('open', path, constants.O_RDONLY)
   try {
-    await handle.sync()
+    await besidePool('fsync', fd)
   } finally {
-    await handle.close()
+    await besidePool('close', fd)
   }
 }
 

@@ -1,5 +1,7 @@
 import type { BigIntStats } from 'node:fs'
-import { stat } from 'node:fs/promises'
+import { besidePool } from './file-threads.ts'
+
+type FileStatus = Pick<BigIntStats, 'dev' | 'ino' | 'ctimeNs'>
 
 /** Resolution of file timestamps: a directory can change twice within this time and keep the same timestamp. */
 const TIMESTAMP_MS = 50
@@ -43,11 +45,11 @@ export class FileGuard {
     const files = await Promise.all(paths.map(async (path) => [path, identityOf(await this.#stat(path))] as const))
     await this.#checkAlso()
     this.#identities = new Map([[this.#directory, identityOf(directory)], ...files])
-    this.#checked = Math.abs(at - Number(directory.ctimeMs)) > TIMESTAMP_MS ? { ctimeNs: directory.ctimeNs, at } : undefined
+    this.#checked = Math.abs(at - Number(directory.ctimeNs / 1_000_000n)) > TIMESTAMP_MS ? { ctimeNs: directory.ctimeNs, at } : undefined
   }
 
-  async #stat(path: string): Promise<BigIntStats> {
-    const found = await stat(path, { bigint: true }).catch((cause: NodeJS.ErrnoException) => {
+  async #stat(path: string): Promise<FileStatus> {
+    const found = await besidePool<FileStatus>('stat', path, { bigint: true }).catch((cause: NodeJS.ErrnoException) => {
       throw cause.code === 'ENOENT' || cause.code === 'ENOTDIR' ? changed(path, 'deleted or moved', cause) : cause
     })
     const known = this.#identities.get(path)
@@ -56,7 +58,7 @@ export class FileGuard {
   }
 }
 
-function identityOf({ dev, ino }: BigIntStats): string {
+function identityOf({ dev, ino }: FileStatus): string {
   return `${dev} ${ino}`
 }
 

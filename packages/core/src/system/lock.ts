@@ -1,11 +1,12 @@
 import { hash } from 'node:crypto'
 import { constants } from 'node:fs'
-import { access, open, readFile, rm, stat, writeFile } from 'node:fs/promises'
+import { access, open, rm, stat, writeFile } from 'node:fs/promises'
 import { createServer } from 'node:net'
 import { basename, dirname } from 'node:path'
 import { MosaikError } from '../check/error.ts'
 import type { DiskLock } from '../io/disk.ts'
 import { FileGuard } from './file-guard.ts'
+import { besidePool } from './file-threads.ts'
 import { systemHostName } from './program.ts'
 
 const SQLITE_BUSY = 5
@@ -27,7 +28,7 @@ const RENEW_MS = 1_000
  */
 export async function lock(path: string): Promise<DiskLock> {
   const holderPath = `${path}.holder`
-  const readHolder = (): Promise<string | undefined> => readFile(holderPath, 'utf8').catch(() => undefined)
+  const readHolder = (): Promise<string | undefined> => besidePool<string>('readFile', holderPath, 'utf8').catch(() => undefined)
   await using failing = new AsyncDisposableStack()
   if (failing.use(await takeKernelLock(path)) === undefined || failing.use(await takeRecordLock(path)) === undefined) {
     throw new MosaikError('ERR_STORAGE', `${path} is locked by ${(await readHolder()) ?? 'another process'}`)

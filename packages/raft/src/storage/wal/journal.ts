@@ -26,6 +26,7 @@ const SMALL_FRAME_BYTES = 64 * 1024
 const MAX_KEPT_BYTES = WAL_BATCH_BYTES + 512 * 1024
 /** Approximate overhead of one entry or control record, on disk and in the queue, in bytes. */
 const RECORD_BYTES = 64
+const URGENT = { isUrgent: true }
 
 export interface JournalOptions {
   readonly disk: Disk
@@ -94,7 +95,7 @@ export class Journal {
     await this.#verify()
     const segment = segments.at(-1)
     if (segment?.format !== SEGMENT_FORMAT) return
-    this.#active = { segment, file: await this.#options.disk.open(segment.path, 'write'), salt, end, size, isDiskFull: false }
+    this.#active = { segment, file: await this.#options.disk.open(segment.path, 'write', URGENT), salt, end, size, isDiskFull: false }
   }
 
   /**
@@ -309,7 +310,7 @@ export class Journal {
     await this.#verify()
     const previous = this.#segments.at(-1)
     const segment = newSegment(directory, this.nextSegment, SEGMENT_FORMAT)
-    const file = await disk.open(segment.path, 'create')
+    const file = await disk.open(segment.path, 'create', URGENT)
     if (previous?.live === 0) previous.isObsolete = true
     await this.#active?.file.close()
     this.#active = { segment, file, salt: 0, end: 0, size: 0, isDiskFull: false }

@@ -1,0 +1,117 @@
+import fs from 'node:fs'
+import { Worker } from 'node:worker_threads'
+import { withoutContext } from '../async/context.ts'
+
+type Name = 'open' | 'close' | 'read' | 'write' | 'fdatasync' | 'fsync' | 'ftruncate' | 'fstat' | 'stat' | 'readFile' | 'unlink'
+
+/** Calls the function of `node:fs` with this name. */
+export type FileCall = <Result = void>(name: Name, ...args: unknown[]) => Promise<Result>
+
+/** As many as libuv has by default. A further thread starts only when all are busy. */
+const MAX_THREADS = 4
+
+/** The threads' program. It is text, so that it needs no file and passes through any bundler unchanged. */
+const PROGRAM = `
+const fs = process.getBuiltinModule('fs')
+const { parentPort } = process.getBuiltinModule('worker_threads')
+parentPort.on('message', (calls) => parentPort.postMessage(calls.map(([name, args]) => {
+  try {
+    const result = fs[name + 'Sync'](...args)
+    return [name === 'stat' ? { dev: result.dev, ino: result.ino, ctimeNs: result.ctimeNs } : result]
+  } catch (error) {
+    return [undefined, { ...error, message: error.message }]
+  }
+})))
+parentPort.postMessage([])`
+
+type Outcome = readonly [result: unknown, error?: { readonly message: string }]
+
+/** A thread that runs calls in order. It keeps the process alive only while it has some. */
+class FileThread {
+  readonly started: Promise<unknown>
+  readonly pending: PromiseWithResolvers<unknown>[] = []
+  readonly #worker: Worker
+  #calls: [Name, unknown[]][] = []
+  #copies: ArrayBuffer[] = []
+
+  constructor(onEnded: () => void) {
+    // Without the program's flags and environment, the thread preloads none of its modules.
+    const options = { eval: true, execArgv: [], env: {}, trackUnmanagedFds: false, resourceLimits: { maxYoungGenerationSizeMb: 1 } }
+    const worker = new Worker(PROGRAM, options)
+    this.#worker = worker
+    this.started = new Promise((resolve, reject) => worker.once('message', resolve).once('exit', reject))
+    worker.on('message', (outcomes: readonly Outcome[]) => this.#settle(outcomes))
+    let cause: unknown
+    worker.on('error', (error) => (cause = error))
+    worker.on('exit', () => {
+      onEnded()
+      const error = Object.assign(new Error('EIO: the thread that writes the log has ended', { cause }), { code: 'EIO' })
+      for (const { reject } of this.pending.splice(0)) reject(error)
+    })
+  }
+
+  /** Whether a call would wait for the disk. A `stat` that has not been sent yet shares a message with the next call. */
+  get isBusy(): boolean {
+    return this.pending.length > this.#calls.length || this.#calls.some(([name]) => name !== 'stat')
+  }
+
+  call(name: Name, args: unknown[]): Promise<unknown> {
+    const outcome = Promise.withResolvers()
+    if (this.pending.push(outcome) === 1) this.#worker.ref()
+    const sent = args.map((each) => (each instanceof Uint8Array ? this.#copy(each) : each))
+    if (this.#calls.push([name, sent]) === 1)
+      process.nextTick(() => this.#worker.postMessage(this.#calls.splice(0), this.#copies.splice(0)))
+    return outcome.promise
+  }
+
+  /** A message would copy the whole buffer behind a view. */
+  #copy(bytes: Uint8Array): Uint8Array {
+    const copy = new Uint8Array(bytes)
+    this.#copies.push(copy.buffer)
+    return copy
+  }
+
+  #settle(outcomes: readonly Outcome[]): void {
+    for (const [result, error] of outcomes) {
+      if (error === undefined) this.pending.shift()?.resolve(result)
+      else this.pending.shift()?.reject(Object.assign(new Error(error.message), error))
+    }
+    if (this.pending.length === 0) this.#worker.unref()
+  }
+}
+
+let threads: FileThread[] = []
+let starting: Promise<void> | undefined
+/** Deno's threads do not share file descriptors. */
+let canStart = process.versions['deno'] === undefined
+
+async function startThread(): Promise<void> {
+  try {
+    const thread: FileThread = new FileThread(() => (threads = threads.filter((each) => each !== thread)))
+    await thread.started
+    threads.push(thread)
+  } catch {
+    canStart = false // as under `--permission` without `--allow-worker`
+  }
+}
+
+/** Runs a call in libuv's thread pool. */
+export const inPool: FileCall = <Result>(name: Name, ...args: unknown[]) =>
+  new Promise<Result>((resolve, reject) => {
+    const call = fs[name] as (...all: unknown[]) => void
+    call(...args, (error: Error | null, result: Result) => (error === null ? resolve(result) : reject(error)))
+  })
+
+/**
+ * Runs a call in a thread of Mosaik's own, so that it does not wait behind the application's hashes and lookups. It uses the
+ * pool where no thread can start. Bytes are passed as copies, and `stat` returns only `dev`, `ino` and `ctimeNs`.
+ */
+export const besidePool: FileCall = <Result>(name: Name, ...args: unknown[]): Promise<Result> => {
+  const free = threads.find(({ isBusy }) => !isBusy)
+  const isWorthThread = threads.length === 0 || name === 'write'
+  if (free === undefined && isWorthThread && canStart && threads.length < MAX_THREADS)
+    starting ??= withoutContext(startThread).finally(() => (starting = undefined))
+  if (threads.length === 0) return starting?.then(() => besidePool<Result>(name, ...args)) ?? inPool(name, ...args)
+  const thread = free ?? threads.reduce((least, each) => (each.pending.length < least.pending.length ? each : least))
+  return thread.call(name, args) as Promise<Result>
+}
