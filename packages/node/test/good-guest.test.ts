@@ -72,3 +72,28 @@ it.each([
   }
   expect(seen.length - 1).toBe(elections)
 })
+
+it.each(['arrives', 'fails'])('a restarted member holds no outdated state until a snapshot %s', async (outcome) => {
+  await using world = simWorld({ seed: 1, latency: { min: 1, max: 2 } })
+  const first = await world.node('shop', { logger: false })
+  const second = await world.node('shop', { logger: false, discovery: { bootstrap: first.local.addresses } })
+  const options = { storage: fileLog('/log', { disk: world.disk('disk').mount({ clock: world.clock }) }), retention }
+  const pages = first.collections.writer(Pages, { retention })
+  for (let n = 0; n < 20; n++) await world.run(pages.insert(n, PAGE.repeat(9)))
+  await world.run('5s')
+  const before = second.collections.reader(Pages, options)
+  await world.run(before.when.online())
+  await world.run(before.close())
+  for (let n = 0; n < 3; n++) await world.run(pages.insert(20, PAGE.repeat(9)))
+  await world.run('5s')
+  const after = second.collections.reader(Pages, options)
+  await world.run(after.group.position.until(() => after.size === 20))
+  await world.run(after.group.position.until(() => after.size !== 20))
+  expect(after.size).toBe(0)
+  if (outcome === 'fails') world.pause(first)
+  await world.run('30s')
+  expect(after.size).toBe(outcome === 'fails' ? 20 : 21)
+  if (outcome === 'fails') world.resume(first)
+  await world.run(after.when.online())
+  expect(after.size).toBe(21)
+})

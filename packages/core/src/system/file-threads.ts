@@ -14,14 +14,18 @@ const MAX_THREADS = 4
 const PROGRAM = `
 const fs = process.getBuiltinModule('fs')
 const { parentPort } = process.getBuiltinModule('worker_threads')
-parentPort.on('message', (calls) => parentPort.postMessage(calls.map(([name, args]) => {
-  try {
-    const result = fs[name + 'Sync'](...args)
-    return [name === 'stat' ? { dev: result.dev, ino: result.ino, ctimeNs: result.ctimeNs } : result]
-  } catch (error) {
-    return [undefined, { ...error, message: error.message }]
+parentPort.on('message', (calls) => {
+  const outcomes = []
+  for (const [i, [name, args]] of calls.entries()) {
+    try {
+      const result = fs[name + 'Sync'](...args)
+      outcomes.push([name === 'stat' ? { dev: result.dev, ino: result.ino, ctimeNs: result.ctimeNs } : result])
+    } catch (error) {
+      outcomes.push([undefined, { ...error, message: error.message }])
+    }
+    if (name !== 'stat' || i === calls.length - 1) parentPort.postMessage(outcomes.splice(0))
   }
-})))
+})
 parentPort.postMessage([])`
 
 type Outcome = readonly [result: unknown, error?: { readonly message: string }]

@@ -132,6 +132,8 @@ const STALL_MS = 30_000
 async function sendState(link: Link, member: GroupMember, isStale: boolean): Promise<void> {
   const { clock, host } = member.env
   const take = (): readonly [StateHead, SnapshotSource] => {
+    if (member.isUnloaded)
+      throw new MosaikError('ERR_OFFLINE', 'this member is fetching a snapshot; ask another member, or try again later')
     const { lineage, position } = member.view
     const source = host.source()
     return [{ lineage, index: position.value.index, count: source.count }, source]

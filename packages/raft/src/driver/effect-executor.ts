@@ -3,6 +3,7 @@ import type { Effect, SendEffect } from '../logic/effects.ts'
 import { type Entry, isLongWork, isRun, lastIndexOf, type Span } from '../logic/entry.ts'
 import type { Lineage } from '../logic/lineage/lineage.ts'
 import type { SnapshotMeta } from '../logic/snapshot-meta.ts'
+import type { State } from '../logic/state.ts'
 import type { Steps } from '../merging.ts'
 import { compactEntryData } from '../wire/entry-codec.ts'
 import type { Applier } from './applier.ts'
@@ -28,7 +29,16 @@ interface ExecutorContext extends DriverContext {
   readonly contributor: Contributor
   readonly migration: LineageMigration
   readonly shutdown: GracefulShutdown
+  isUnloaded: boolean
+  unload(state: Readonly<State>): void
+  reload(): void
 }
+
+/** The effects that do not depend on the machine's state. Any other one makes an unloaded member reload that state. */
+const STATELESS: ReadonlySet<Effect['type']> = new Set([
+  'persist', 'accepted', 'refused', 'read-refused', 'tick-in', 'role', 'leader', 'membership', 'store-stalled', 'fatal', 'departed',
+  'upgrade-refused', 'snapshot-settled', 'prune',
+]) // prettier-ignore
 
 /** Number of entries after which a slice ends, even on a simulated clock, which stands still. */
 const STEP_ENTRIES = 1_024
@@ -53,6 +63,7 @@ export class EffectExecutor {
   execute(effect: Exclude<Effect, SendEffect>, incarnation: Incarnation): void {
     const context = this.#context
     const { env, view, calls, reads } = context
+    if (context.isUnloaded && !STATELESS.has(effect.type)) return context.reload()
     switch (effect.type) {
       case 'persist': {
         const last = effect.entries.at(-1)
@@ -213,16 +224,18 @@ export class EffectExecutor {
   #fetchSnapshot(snapshot: SnapshotMeta, incarnation: Incarnation): void {
     const { snapshots, view } = this.#context
     const { term, index } = snapshot
+    this.#context.unload(incarnation.core.state)
     snapshots.fetch(snapshot, {
       onSwapped: () => {
         if (this.#context.incarnation !== incarnation) return
+        this.#context.isUnloaded = false
         this.queue.clear()
         this.#context.reportHoldings()
         view.committed.set(index)
         view.position.set({ term, index })
       },
       onDone: () => incarnation.runner.submit({ type: 'snapshot-installed', snapshot }),
-      onGivenUp: () => incarnation.runner.submit({ type: 'snapshot-failed' }),
+      onGivenUp: () => (this.#context.isUnloaded ? this.#context.reload() : incarnation.runner.submit({ type: 'snapshot-failed' })),
       onError: (error) => this.#context.fail(error),
     })
   }

@@ -29,14 +29,10 @@ const PENDING_FACTOR = 8
  * less often keeps snapshots at a fixed share of the total work.
  *
  * The interval between snapshots is multiplied by `1 + chunks / CHEAP_CHUNKS`, where `chunks` is the size of the last
- * snapshot. For a state of exactly this size, the interval doubles.
+ * snapshot. For a state of exactly this size, the interval doubles. Further chunks count only a quarter, because the log
+ * is in memory and a restart replays it.
  */
 const CHEAP_CHUNKS = 64
-/**
- * Size of a state, in chunks, beyond which a chunk lengthens the interval only by a quarter as much. The log is in memory,
- * and would otherwise grow as large as the state.
- */
-const LARGE_CHUNKS = 256
 /**
  * Limit on the work of hashing snapshots: on average at most this many chunks of the state per `snapshotEntries` log
  * entries. With the default settings, that amounts to one item of the state per log entry.
@@ -106,7 +102,7 @@ export function proposeMark(s: State, hasShrunk = false): void {
 
 /** Whether the next snapshot is due, given the `entries` and `bytes` committed since the last one. */
 export function isSnapshotDue({ snapshotEntries, snapshotBytes }: Limits, last: LastSnapshot, entries: number, bytes: number): boolean {
-  const counted = Math.min(last.chunks, LARGE_CHUNKS + (last.chunks - LARGE_CHUNKS) / 4)
+  const counted = Math.min(last.chunks, CHEAP_CHUNKS + (last.chunks - CHEAP_CHUNKS) / 4)
   const times = (last.isPending ? PENDING_FACTOR : 1) * (1 + counted / CHEAP_CHUNKS)
   const work = last.chunks + Math.max(0, last.chunks - CACHED_CHUNKS)
   return entries >= Math.max(times, work / CHUNKS_PER_INTERVAL) * snapshotEntries || bytes >= times * snapshotBytes

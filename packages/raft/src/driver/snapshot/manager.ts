@@ -336,6 +336,11 @@ export class SnapshotManager {
     else if (frame.annexOf === this.#annexFetch?.root) this.#annexFetch.fetcher.answer(peer, frame)
   }
 
+  /** Whether a fetch has been requested since the last `reset`. */
+  get hasFetched(): boolean {
+    return this.#requested !== undefined
+  }
+
   tick(now: number): void {
     const { env, incarnation, state } = this.#context
     if (this.#shrinkage.check(now, env.host.bytes) && state?.leading !== undefined) incarnation?.runner.submit({ type: 'state-shrunk' })
