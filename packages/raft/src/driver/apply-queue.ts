@@ -3,8 +3,9 @@ import type { Steps } from '../merging.ts'
 import type { BackgroundQueue } from './background-queue.ts'
 
 /**
- * Number of steps that a long task runs synchronously, before it continues in the background. The number is chosen so
- * that merging a small state from another lineage finishes within these steps, without yielding to the event loop.
+ * Number of steps that a long task runs synchronously, within `STEP_MS`, before it continues in the background. The
+ * number is chosen so that merging a small state from another lineage finishes within these steps, without yielding to
+ * the event loop.
  */
 const SYNCHRONOUS_STEPS = 4
 /** Time after which a step starts no further entry or task, ms. */
@@ -42,7 +43,8 @@ export class ApplyQueue {
     if (this.#busy !== undefined) return this.#waiting.push(task)
     const steps = task()
     if (steps === undefined) return
-    for (let i = 0; i < SYNCHRONOUS_STEPS; i++) if (steps.next().done === true) return
+    const until = this.#clock.monotonic() + STEP_MS
+    for (let i = 0; i < SYNCHRONOUS_STEPS && this.#clock.monotonic() < until; i++) if (steps.next().done === true) return
     const stop = new AbortController()
     const done = this.#drain(steps, stop.signal).catch((error: unknown) => {
       if (!stop.signal.aborted) this.#onFailed(error as Error)
