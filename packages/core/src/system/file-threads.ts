@@ -95,7 +95,7 @@ async function startThread(): Promise<void> {
     await thread.started
     threads.push(thread)
   } catch {
-    canStart = false // as under `--permission` without `--allow-worker`
+    canStart = false // for example at a limit on threads
   }
 }
 
