@@ -26,6 +26,8 @@ export class RecordTree<V> implements StampedTree<V> {
   #newest: RecordSlab | undefined
   /** The slabs that the current write has filled or thinned out. */
   readonly #touched: RecordSlab[] = []
+  /** The last page and the greatest key, while each write has added a new greatest key, as those of a snapshot do. */
+  #end: { page: RecordPage; key: string } | undefined
   #size = 0
   #bytes = 0
 
@@ -49,6 +51,7 @@ export class RecordTree<V> implements StampedTree<V> {
     clone.#size = this.#size
     clone.#bytes = this.#bytes
     this.#owner = {}
+    this.#end = undefined
     return clone
   }
 
@@ -69,8 +72,10 @@ export class RecordTree<V> implements StampedTree<V> {
   }
 
   set(key: string, value: V, stamp: PackedStamp): V | undefined {
-    const page = this.#editable(this.#pageOf(key))
-    const index = page.find(key)
+    const last = this.#end !== undefined && key > this.#end.key ? this.#end.page : undefined
+    const page = last ?? this.#editable(this.#pageOf(key))
+    const index = last === undefined ? page.find(key) : ~page.size
+    this.#end = page.bound === LAST && ~index === page.size && page.size < PAGE_ENTRIES ? { page, key } : undefined
     const slab = this.#slabFor(RecordSlab.roomFor(key, value))
     const offset = slab.append(key, value)
     this.#bytes += slab.used - offset
