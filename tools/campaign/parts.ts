@@ -128,6 +128,7 @@ export const PARTS: readonly Part[] = [
     command: (_, seed) => node('packages/node/test/coordination/main.ts', { part: 'locks', seed }),
     covered: /^(kept .+)$/m,
   },
+  { name: 'memory-cap', least: 120, weight: 0, command: () => node('packages/node/test/memory/cap.ts'), covered: /^(held .+)$/m },
   { name: 'large-merge', least: 90, weight: 0, command: () => node('packages/node/test/large-merge/main.ts'), covered: /^(merged .+)$/m },
   { name: 'suites', least: 300, weight: 0, command: () => vitest('campaign'), covered: TESTS },
   { name: 'full-size', least: 960, weight: 0, command: () => vitest('full-size'), covered: TESTS },

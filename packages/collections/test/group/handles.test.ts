@@ -137,7 +137,8 @@ describe('changes', () => {
 it('closed collections leave no metrics behind', async () => {
   await using world = new CollectionWorld('rooms')
   const [a] = await world.some(1)
-  const namesOf = (): string[] => [...a!.endpoint.metrics.text().matchAll(/^mosaik_(?:collections|groups_raft)\w*\{.*\}/gm)].map(String)
+  const namesOf = (): string[] =>
+    [...a!.endpoint.metrics.text().matchAll(/^mosaik_(?:collections(?!_memory)|groups_raft)\w*\{.*\}/gm)].map(String)
   for (let i = 0; i < 3; i++) {
     const room = a!.collections.writer(defineMap<string, number>(`room ${i}`, undefined, { consensus }))
     await world.run(room.insert('guests', i))
