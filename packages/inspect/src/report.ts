@@ -222,7 +222,7 @@ export interface CollectionReport {
   readonly group: GroupId
   /** Number of entries on this node. */
   readonly size: number
-  /** The memory that the collection takes, as `memoryLimit` counts it. 0 from releases before 0.6. */
+  /** The memory that the collection takes, as `memoryLimit` counts it. It may be missing if it is 0, or before release 0.6. */
   readonly bytes?: number
   readonly version: { readonly lineage: LineageId; readonly index: number }
   /** True if this replica has everything that was committed when it last connected. */

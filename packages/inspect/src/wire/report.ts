@@ -206,6 +206,7 @@ function readCollection(collection: ReportFields): CollectionReport | undefined 
   const { version, capacity, attempts } = definition.scalars('options', MAX_OPTIONS)
   const details = readDetails(collection.record('details'), kind)
   const displaced = collection.record('displaced')
+  const bytes = collection.amount('bytes')
   const count = displaced.amount('count')
   return {
     id,
@@ -213,7 +214,7 @@ function readCollection(collection: ReportFields): CollectionReport | undefined 
     kind,
     group,
     size: collection.amount('size'),
-    bytes: collection.amount('bytes'),
+    ...(bytes > 0 && { bytes }),
     version: { lineage, index: collection.record('version').amount('index') },
     isCurrent: collection.flag('isCurrent'),
     ...(count > 0 && { displaced: { count, latest: displaced.list('latest', MAX_DISPLACED, readDisplaced) } }),
