@@ -6,6 +6,7 @@ import { simWorld } from '../src/testing/index.ts'
 
 const Orders = defineMap('orders')
 const Coupons = defineMap('coupons')
+const Changed = defineMap('coupons', undefined, { consensus: 'fast' })
 
 /** Plays a story of a service with default timings. Each replica has `options`, and a disk if it is given a volume. */
 async function play(options, story) {
@@ -127,8 +128,48 @@ describe('three replicas', () => {
       await ready(raised, 10_000)
       await close(raised)
       await start() // a worker, which does not use the collection
-      const changed = await start({ opens: [Orders, defineMap('coupons', undefined, { consensus: 'fast' })] })
+      const changed = await start({ opens: [Orders, Changed] })
       await expect(ready(changed, 30_000)).rejects.toThrow('not ready')
+    }))
+
+  it('stay ready beside a replica with other settings, which waits only while they run', () =>
+    play({ replicas: 3 }, async ({ world, start, kill, three }) => {
+      await three()
+      const serving = await start({ opens: [Orders, Coupons] })
+      await ready(serving, 10_000)
+      const changed = await start({ opens: [Orders, Changed] })
+      await world.run('15s')
+      expect(serving.node.whyNotReady()).toEqual([])
+      expect(changed.node.whyNotReady().join()).toContain(`${serving.endpoint.id} has it open with other settings`)
+      kill(serving)
+      await ready(changed, 20_000)
+    }))
+
+  it.each(['10s', '1m'])('keep the last copy of a collection whose drop is rolled back after %s', (pause) =>
+    play({ replicas: 3 }, async ({ world, start, kill }) => {
+      const opens = [Orders, Coupons]
+      const all = [await start({ opens }), await start({ opens }), await start({ opens })]
+      await all[0].coupons.insert('kept', 1)
+      await world.run('15s')
+      for (const release of [{}, {}, { opens }, { opens }, { opens }]) {
+        all.push(await start(release))
+        await ready(all.at(-1), 20_000)
+        kill(all.shift())
+        await world.run(pause)
+      }
+      await all[0].coupons.insert('later', 2, { timeout: '1m' })
+      expect(all[0].coupons.get('kept')).toBe(1)
+    }),
+  )
+
+  it('recover() although the dead leader is not missed yet', () =>
+    play({ replicas: 3 }, async ({ world, start, kill, three }) => {
+      const [a, ...lost] = await three(true)
+      await start()
+      await world.run('5s')
+      lost.forEach(kill)
+      await a.orders.group.recover()
+      expect(await write(a)).toBe(true)
     }))
 
   it('forget a recover() that has failed', () =>

@@ -389,7 +389,7 @@ export interface Group<Command, Query, Result, Reply> extends AsyncDisposable {
   transferLeadership(peer?: PeerId): Promise<void>
   /**
    * Lets a group that has lost its majority continue without the missing voters. The call declares that they will not
-   * return, even those with a log on disk. It does nothing while there is a leader. Resolves when a leader is known, or
+   * return, even those with a log on disk. It does nothing while a leader responds. Resolves when a leader is known, or
    * rejects with `ERR_TIMEOUT`.
    *
    * The remaining members start a new history of the group (a child lineage) from the most advanced log among them. A

@@ -23,6 +23,7 @@ const FOLLOWER = {
   unbonded: [],
   isHandingOver: false,
   outsiders: () => 0,
+  misfit: () => undefined,
 }
 
 function stateOf({ leader, term, start, last, applied, peers, refused }) {

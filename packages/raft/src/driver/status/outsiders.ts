@@ -11,12 +11,17 @@ export function countOutsiders({ ready, catalog, groupId }: MemberEnvironment): 
   return outsiders.size
 }
 
-/**
- * Whether a node has the group open only with other settings. A release that has changed them by mistake must not become
- * ready, because its rollout would replace every copy of the data with an empty group.
- */
-export function hasOtherSettings({ ready, catalog, groupId, key }: MemberEnvironment): boolean {
+/** See `Surroundings.misfit`. */
+export function findMisfit({ ready, catalog, groupId, key }: MemberEnvironment): PeerId | undefined {
   const own = Buffer.from(groupHint(key)).toString('hex')
-  const others = [...catalog.value].filter(({ groups }) => !groups.has(groupId))
-  return others.some(({ hints = [] }) => [...hints].some(([id, hint]) => hint === own && !ready.has(id)))
+  const others = [...catalog.value].filter(({ groups, unreachableSince }) => !groups.has(groupId) && unreachableSince === undefined)
+  return others.find(({ hints = [] }) => [...hints].some(([id, hint]) => hint === own && !ready.has(id)))?.peerId
+}
+
+/** Returns what an error adds about the nodes outside a group that has no leader. */
+export function adviceOnOutsiders(env: MemberEnvironment, isExcused: boolean): string {
+  const misfit = findMisfit(env)
+  if (misfit !== undefined) return `; ${misfit} has it open with other settings: give all nodes the same, or raise its version`
+  if (!isExcused || countOutsiders(env) === 0) return ''
+  return '; other replicas do not have it open, or their stores have failed: finish the release, or check their logs'
 }

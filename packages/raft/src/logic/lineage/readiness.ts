@@ -5,6 +5,7 @@ import { isOfLiveLineage, isOfOtherLineage, presentMembers, reachesQuorum } from
 import type { Peer } from '../peer.ts'
 import type { State } from '../state.ts'
 import type { Index, Term } from '../types.ts'
+import { peerAhead } from './recovery.ts'
 
 /**
  * Why a member waits for a peer:
@@ -52,6 +53,8 @@ export interface Surroundings {
   readonly unbonded: readonly { readonly peerId: PeerId; readonly isAdmitted: boolean }[]
   /** Counts the replicas that share a ready group with this node, but do not have this group open. */
   readonly outsiders: () => number
+  /** Returns a reachable node that has this group open only with other settings. */
+  readonly misfit: () => PeerId | undefined
 }
 
 export function advanceReadiness(before: Readiness, s: State, around: Surroundings): Readiness {
@@ -59,7 +62,7 @@ export function advanceReadiness(before: Readiness, s: State, around: Surroundin
   const awaited = awaitedPeers(before, s, around)
   const unmet = wasReady ? [] : unmetPeers(before, s, around)
   if (s.leader === undefined) {
-    const awaitsOutsiders = before.awaitsOutsiders || lacksOutsiders(s, around)
+    const awaitsOutsiders = before.awaitsOutsiders || (lacksOutsiders(s, around) && (wasReady || !endangersData(s, around)))
     return { ...before, phase: 'behind', target: undefined, awaited, unmet, awaitsOutsiders }
   }
   if (before.phase === 'ready') return { ...before, awaited }
@@ -105,6 +108,11 @@ function lacksOutsiders(s: State, around: Surroundings): boolean {
   if (s.refused.size > 0 || around.unbonded.length > 0 || s.peers.values().some(({ introduction }) => introduction?.led !== false))
     return false
   return around.outsiders() >= Math.max(1, quorum - presentMembers(s))
+}
+
+/** Whether a rollout that goes on now could replace the last copy of the group's data with this member. */
+function endangersData(s: State, around: Surroundings): boolean {
+  return around.misfit() !== undefined || (s.options.preference !== 'observer' && peerAhead(s) !== undefined)
 }
 
 function mayJoin(s: State, peer: Peer): boolean {

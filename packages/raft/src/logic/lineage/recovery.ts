@@ -1,6 +1,6 @@
 import { commitTo } from '../commit.ts'
 import { isUpToDate } from '../election.ts'
-import { isOfOtherLineage, reachesEnoughMembers, recoveryQuorum } from '../membership/reachability.ts'
+import { isOfOtherLineage, presentMembers, reachesEnoughMembers, recoveryQuorum } from '../membership/reachability.ts'
 import type { BootstrapResponse, BootstrapRequest } from '../messages.ts'
 import { electionDelayFactor } from '../options.ts'
 import type { Peer } from '../peer.ts'
@@ -42,22 +42,30 @@ export function tickRecovery(s: State): void {
   if (foreigner !== undefined && s.log.lastIndex === 0 && s.now - recovery.since >= electionTimeout) return abandonEmptyLineage(s)
   for (const peer of s.peers.values()) if (followChild(s, peer)) return
   if (tickRejoin(s) || s.options.preference === 'observer') return
-  if (!isRecoveryDue(s, recoveryRank(s))) return learnVoters(s)
   if (recovery.fetching !== undefined) {
     if (s.now - recovery.fetching.at < electionTimeout * 2 ** recovery.lateFetches) return
     recovery.lateFetches = Math.min(recovery.lateFetches + 1, MAX_DOUBLINGS)
     abandonFetch(s)
-  } else if (recovery.ask !== undefined) concludeRecovery(s, s.now - recovery.ask.at >= electionTimeout)
+  } else if (!mayAttempt(s)) catchUp(s)
+  else if (recovery.ask !== undefined) concludeRecovery(s, s.now - recovery.ask.at >= electionTimeout)
   else if (s.now >= recovery.retryAt && !awaitsContact(s)) askSurvivors(s)
 }
 
-/** Fetches newer entries from a peer until this member {@link knowsVoters}. The parent's voters may all have left. */
-function learnVoters(s: State): void {
-  if (knowsVoters(s) || s.log.lastIndex === 0 || s.recovery.fetching !== undefined) return
-  for (const [peerId, { introduction }] of s.peers) {
-    if (introduction === undefined || introduction.lineage !== s.lineage?.id || s.recovery.contradicted.has(peerId)) continue
-    if (!isUpToDate(s.log.last, introduction.last)) return fetchFrom(s, peerId)
-  }
+/** An attempt with too few members would only interrupt their `catchUp`. If nobody has a log, it abandons the lineage. */
+function mayAttempt(s: State): boolean {
+  if (!isRecoveryDue(s, recoveryRank(s))) return false
+  return presentMembers(s) >= recoveryQuorum(s) || (s.log.lastIndex === 0 && peerAhead(s) === undefined)
+}
+
+/** Copies the longest log while the members wait. Its holder may be replaced next, and it may list other voters. */
+function catchUp(s: State): void {
+  const peer = peerAhead(s)
+  if (peer !== undefined && (isLeaderless(s) || (!knowsVoters(s) && s.log.lastIndex > 0))) fetchFrom(s, peer.id.peerId)
+}
+
+/** Returns a peer of this lineage that has entries which this member lacks and can fetch. */
+export function peerAhead(s: State): Peer | undefined {
+  return s.peers.values().find((peer) => hasLongerLog(s, peer) && !s.recovery.contradicted.has(peer.id.peerId))
 }
 
 function resetRecovery(s: State): void {
