@@ -56,6 +56,26 @@ it('one full voter stops the growth of every collection on every member, until d
   }))
 
 it.each([
+  ['Map', defineMap('data'), (map, n) => map.insert(n, text(600))],
+  ['Topic', defineTopic('data'), (topic) => topic.append(text(600))],
+])('a new node cannot add to a full %s before it is online', (_, definition, add) =>
+  play(async ({ node, join }) => {
+    for (const n of [0, 1]) await add(node.collections.writer(definition), n)
+    expect(await outcome(add((await join()).collections.writer(definition), 2))).toBe('ERR_FULL')
+  }),
+)
+
+it('a full node replaces a value only with one that is no larger', () =>
+  play(async ({ node }) => {
+    const topic = node.collections.writer(defineTopic('events', undefined, { retention: { entries: 1 } }))
+    const vec = node.collections.writer(defineVec('list'))
+    await topic.append(text(1))
+    await vec.extend([text(1), text(1_100)])
+    for (const write of [(value) => topic.append(value), (value) => vec.set(0, value)])
+      expect([await outcome(write(text(2))), await outcome(write(text(1)))]).toEqual(['ERR_FULL', 'written'])
+  }))
+
+it.each([
   ['Map', defineMap, (map, n) => map.insert(n, { text: text(400) }), (map) => map.remove(0)],
   ['Set', defineSet, (set, n) => set.insert(text(400, n)), (set) => set.remove(text(400))],
   ['Vec', defineVec, (vec) => vec.pushBack([text(400)]), (vec) => vec.truncate(2)],

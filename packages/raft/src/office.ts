@@ -26,6 +26,8 @@ export interface GroupOffice<Command> {
   setFull(isFull: boolean): void
   /** A connected voter that has reached its memory limit. */
   readonly fullVoter: PeerId | undefined
+  /** Called before each of a new member's first commands is sent, once it has caught up. If it throws, the call rejects. */
+  onFirstSend?(command: Command): void
   /** Sends a note outside the log. It may be lost, and releases up to 0.5 ignore it. */
   send(peer: PeerId, note: Uint8Array): void
   /** Called with each note, whose bytes are valid only during the call. Throws `ERR_PROTOCOL` if it is malformed. */

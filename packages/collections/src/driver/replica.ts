@@ -98,6 +98,8 @@ export class CollectionReplica<State> {
   }
   /** The parts (key, value, priority) for which a schema mismatch has already been logged. */
   readonly #misfits = new Set<Part>()
+  /** The arguments of the writes that were called before this replica knew whether a voter is full. */
+  readonly #early = new WeakSet<object>()
   #ticks = 0
   #isCaughtUp = false
   /**
@@ -124,6 +126,9 @@ export class CollectionReplica<State> {
     this.prng = init.prng
     this.metrics = init.metrics
     init.memory.add(this)
+    init.group.office.onFirstSend = (command) => {
+      if (this.#early.has(command.args)) init.memory.assertRoom(this, command)
+    }
     this.#wakeups = mapWatch(init.group.position, () => ++this.#ticks)
     this.#wakeups.listen(() => this.#onPosition())
     this.#wakeups.until(() => false).catch((error: unknown) => this.#end(error as Error))
@@ -229,6 +234,7 @@ export class CollectionReplica<State> {
 
   /** See `MemoryBudget.assertRoom`. */
   assertRoom(command: CollectionCommand): void {
+    if (!this.#isCaughtUp) this.#early.add(command.args)
     this.#init.memory.assertRoom(this, command)
   }
 

@@ -1,12 +1,15 @@
 import { ReaderPace } from '@mosaik/core/internal'
 import type { CollectionReplica } from '../driver/replica.ts'
 import { isWithin, type KeyInterval } from '../logic/keys/key-range.ts'
-import { ChangeQueue, type EntryChange, type HistoryListener } from '../logic/map/history.ts'
+import { ChangeQueue, EntryChange, type HistoryListener } from '../logic/map/history.ts'
 import type { RecordTree } from '../logic/structures/record-tree.ts'
-import type { Stored } from '../logic/values/stored.ts'
+import { detached, type Stored } from '../logic/values/stored.ts'
 import type { MapEntries } from '../machines/map/entries.ts'
 import { within } from '../machines/map/tree-map.ts'
 import type { MapEvent, Version } from '../types/index.ts'
+
+/** Beyond this many unread writes, a watcher copies their values. Each would otherwise keep a whole slab in memory. */
+const SHARED_WRITES = 16
 
 export interface WatchInit<K, V> {
   readonly replica: CollectionReplica<MapEntries<K, V>>
@@ -74,7 +77,7 @@ export class MapWatcher<K, V> implements AsyncIterableIterator<MapEvent<K, V>>, 
   changed(change: EntryChange<Stored<V>>): void {
     const queue = this.#queue
     if (queue === undefined || !isWithin(this.#init.interval, change.text)) return
-    queue.push(change)
+    queue.push(queue.writes < SHARED_WRITES ? change : detachedChange(change))
     if (queue.isOverfull && queue.writes > 1) this.#queue = undefined // a reader that keeps up gets writes of any size
   }
 
@@ -128,6 +131,10 @@ export class MapWatcher<K, V> implements AsyncIterableIterator<MapEvent<K, V>>, 
     this.#initial = this.#queue = this.#since = undefined
     this.#ended.abort()
   }
+}
+
+function detachedChange<V>({ index, cause, text, value, previous, bytes }: EntryChange<Stored<V>>): EntryChange<Stored<V>> {
+  return Object.assign(new EntryChange<Stored<V>>(index, cause, text, detached(value), detached(previous)), { bytes })
 }
 
 /** Returns the net effect of one write on each key. A write may change a key twice, as `extend` does with equal keys. */

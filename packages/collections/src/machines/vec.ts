@@ -29,7 +29,10 @@ export function vecMachine<T>(options: MachineOptions, type?: Datum<T>): Collect
     entries: mergeableVec(state, element),
     size: () => state.length,
     heapBytes: () => ELEMENT_BYTES * state.length + state.valueBytes,
-    grows: (command) => ['pushBack', 'pushFront', 'extend', 'insert', 'set'].includes(command.method),
+    grows: ({ method: name, args: [index, value] }) =>
+      name === 'set'
+        ? heapSizeOf(value) > heapSizeOf(state.held(index as number))
+        : ['pushBack', 'pushFront', 'extend', 'insert'].includes(name),
     source: () => sourceOf(state.sequence, element),
     receiver: (replaced, misfit, stamps) => receiverOf(state, element, replaced, misfit, stamps),
   })

@@ -13,6 +13,7 @@ export function stubContext<Context extends DriverContext = DriverContext>(
   const common = {
     env: { logger: silentLogger, metrics, groupId, ...env },
     view: new MemberView(env.clock),
+    office: {},
     wake: () => {},
     readiness: { phase: 'ready' },
   }

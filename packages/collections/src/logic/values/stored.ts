@@ -125,10 +125,19 @@ function read(stored: StoredBytes, schema: Schema): unknown {
   if (typeof reading === 'object') return reading.data
   const data = stored.decode()
   if (reading === undefined) {
-    if (schema.view(data) === data) stored.reading = true
-    else if (typeof data === 'object') stored.reading = { data }
+    const view = schema.view(data)
+    if (view === data) stored.reading = true
+    else if (typeof data === 'object' && hasDefaults(view, data)) stored.reading = { data }
   }
   return data
+}
+
+/** Whether a schema has filled in something that `data` lacks. A mere conversion gives the same result at each read. */
+function hasDefaults(view: unknown, data: unknown): boolean {
+  if (data === undefined || data === null) return view !== data
+  if (typeof view !== 'object' || view === null || typeof data !== 'object' || ArrayBuffer.isView(view)) return false
+  if (view instanceof Map || view instanceof Set) return true
+  return Object.entries(view).some(([key, value]) => hasDefaults(value, (data as Record<string, unknown>)[key]))
 }
 
 /** Converts a caller's value to the form in which a replica would keep it. Throws `ERR_INVALID_DATUM`. */
@@ -141,6 +150,7 @@ export function detached<T>(stored: Stored<T>): Stored<T> {
   if (!(stored instanceof StoredBytes)) return stored
   const copy = new StoredBytes(stored.bytes, stored.start, stored.end)
   copy.moveTo(Buffer.allocUnsafeSlow(stored.length), 0)
+  if (stored.reading !== undefined) copy.reading = stored.reading
   return copy
 }
 

@@ -12,7 +12,7 @@ import {
 import { Stamper } from '../../logic/stamps/stamper.ts'
 import { EntryLog } from '../../logic/structures/entry-log.ts'
 import { type Argument, checkedArgument, countArgument, one, textArgument } from '../../logic/values/argument.ts'
-import { type Stored, storedElementOf, storedSizeOf } from '../../logic/values/stored.ts'
+import { type Stored, storedElementOf, StoredBytes, storedSizeOf } from '../../logic/values/stored.ts'
 import { CommandScope } from '../command-scope.ts'
 import { createMachine } from '../machine.ts'
 import { mergeableTopic } from '../merge/topic.ts'
@@ -62,10 +62,11 @@ export function topicMachine<T>(options: MachineOptions, type?: Datum<T>): Colle
   return Object.assign(machine, { fallback })
 }
 
-/** Whether an `append` drops older entries. Lowering the retention is how a program removes a topic's data. */
+/** Whether an `append` drops as much as it adds. Lowering the retention is how a program removes a topic's data. */
 function makesRoom<T>({ log, limits }: TopicState<T>, [value, , , given]: readonly unknown[]): boolean {
   const [entries, bytes, age] = mergedRetention((given as GivenRetention | null) ?? [null, null, null], limits)
-  return log.size >= entries || log.bytes + storedSizeOf(value) > bytes || (log.size > 0 && age < limits[2])
+  const replacesLarger = log.size === entries && (!(value instanceof StoredBytes) || value.length <= log.valueAt(log.start).length)
+  return replacesLarger || log.size > entries || log.bytes + storedSizeOf(value) > bytes || (log.size > 0 && age < limits[2])
 }
 
 function appendMethod<T>(state: TopicState<T>, stamper: Stamper, scope: CommandScope): Method {

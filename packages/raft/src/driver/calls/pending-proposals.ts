@@ -409,6 +409,7 @@ export class PendingProposals {
     // There is usually only one call. The array is created lazily, since `[call]` allocates less than `[]` and `push`.
     let calls: AnyCall[] | undefined
     for (let call = this.#waiting.first; call !== undefined; call = this.#waiting.first) {
+      if (!this.#session.isOpen && !call.sent && !call.isOver) this.#checkFirst(call)
       const isDue = !call.accepted && !call.isOver
       const awaited = isDue ? this.#levels.fit(call) : undefined
       if (awaited !== undefined) {
@@ -424,6 +425,15 @@ export class PendingProposals {
       else calls.push(call)
     }
     if (calls !== undefined) this.#propose(calls, again)
+  }
+
+  #checkFirst(call: AnyCall): void {
+    try {
+      for (const command of call.commands) this.#context.office.onFirstSend?.(command)
+    } catch (error) {
+      this.#forget(call.data.number)
+      this.#reject(call, error)
+    }
   }
 
   /**
