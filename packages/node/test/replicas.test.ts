@@ -14,13 +14,13 @@ async function play(options, story) {
   const running = new Set()
   const warnings = []
   const logger = { debug() {}, info() {}, error() {}, warn: (...parts) => warnings.push(parts.join(' ')) }
-  const start = async ({ volume, opens = [Orders], ...own } = {}) => {
+  const start = async ({ volume, opens = [Orders], open, ...own } = {}) => {
     const endpoint = await world.endpoint('shop', { logger, ...(volume && { secretKey: secretKey(volume) }) })
     const disk = volume && world.disk(volume).mount({ clock: endpoint.clock })
     const discovery = { bootstrap: [...running].map(({ node }) => node.local.addresses[0]) }
     const groups = disk ? { storage: (id) => fileLog(`/${id}`, { disk }) } : {}
     const node = await networkOn(endpoint, { ...options, ...own, discovery, groups })
-    const [orders, coupons] = opens.map((definition) => node.collections.writer(definition))
+    const [orders, coupons] = opens.map((definition) => node.collections.writer(definition, open))
     const replica = { node, endpoint, volume, orders, coupons }
     running.add(replica)
     return replica
@@ -161,6 +161,39 @@ describe('three replicas', () => {
       expect(all[0].coupons.get('kept')).toBe(1)
     }),
   )
+
+  it('copy the whole log of a dropped collection, although its snapshot lists only one voter', () =>
+    play({ replicas: 3 }, async ({ world, start, close }) => {
+      const both = { opens: [Orders, Coupons], open: { retention: { entries: 32 } } }
+      const first = await start({ volume: 'a', ...both, replicas: 1 })
+      for (let i = 0; i < 140; i++) await first.coupons.insert(i, i)
+      const old = [await start({ volume: 'b', ...both }), await start({ volume: 'c', ...both })]
+      await world.run('20s')
+      await close(first)
+      await ready(await start({ volume: 'a', ...both }), 10_000)
+      for (const replica of old) {
+        await ready(await start({ volume: `new ${replica.volume}` }), 10_000)
+        await close(replica)
+        await world.run('20s')
+      }
+      const returned = await start({ volume: 'd', ...both })
+      await world.run('20s')
+      expect(returned.node.whyNotReady()).toEqual([])
+    }))
+
+  it('keep a replica with other settings unready after a partition', () =>
+    play({ replicas: 3 }, async ({ world, start, three, cut }) => {
+      await three()
+      const holder = await start({ opens: [Orders, Coupons] })
+      await ready(holder, 10_000)
+      const changed = await start({ opens: [Orders, Changed] })
+      await world.run('10s')
+      const heal = cut(holder)
+      await world.run('20s')
+      heal()
+      await world.run('40s')
+      expect(changed.node.whyNotReady().join()).toContain('other settings')
+    }))
 
   it('recover() although the dead leader is not missed yet', () =>
     play({ replicas: 3 }, async ({ world, start, kill, three }) => {

@@ -31,6 +31,8 @@ export interface Readiness {
   readonly unmet: readonly PeerId[]
   /** Whether the group has lacked members because of `outsiders`. That lasts through their restarts, until it is ready. */
   readonly awaitsOutsiders: boolean
+  /** Whether a `misfit` was there first. Whenever one is reachable, this member is then not excused. */
+  readonly defersToMisfit: boolean
 }
 
 export const NOT_READY: Readiness = {
@@ -41,6 +43,7 @@ export const NOT_READY: Readiness = {
   awaited: new Map(),
   unmet: [],
   awaitsOutsiders: false,
+  defersToMisfit: false,
 }
 
 /** What readiness depends on besides the core's state. */
@@ -61,10 +64,7 @@ export function advanceReadiness(before: Readiness, s: State, around: Surroundin
   const { wasReady } = before
   const awaited = awaitedPeers(before, s, around)
   const unmet = wasReady ? [] : unmetPeers(before, s, around)
-  if (s.leader === undefined) {
-    const awaitsOutsiders = before.awaitsOutsiders || (lacksOutsiders(s, around) && (wasReady || !endangersData(s, around)))
-    return { ...before, phase: 'behind', target: undefined, awaited, unmet, awaitsOutsiders }
-  }
+  if (s.leader === undefined) return { ...before, phase: 'behind', target: undefined, awaited, unmet, ...excuse(before, s, around) }
   if (before.phase === 'ready') return { ...before, awaited }
 
   const doesLeaderWait = before.founderTerm !== undefined || isFounder(before, s) || s.peers.get(s.leader)?.mayLackWrites === true
@@ -110,9 +110,12 @@ function lacksOutsiders(s: State, around: Surroundings): boolean {
   return around.outsiders() >= Math.max(1, quorum - presentMembers(s))
 }
 
-/** Whether a rollout that goes on now could replace the last copy of the group's data with this member. */
-function endangersData(s: State, around: Surroundings): boolean {
-  return around.misfit() !== undefined || (s.options.preference !== 'observer' && peerAhead(s) !== undefined)
+/** Gives no excuse to a new member that a rollout could put in the place of the last copy of the group's data. */
+function excuse({ wasReady, awaitsOutsiders, defersToMisfit }: Readiness, s: State, around: Surroundings): Partial<Readiness> {
+  if (!awaitsOutsiders && !lacksOutsiders(s, around)) return {}
+  if (wasReady) return { awaitsOutsiders: true }
+  if ((defersToMisfit || !awaitsOutsiders) && around.misfit() !== undefined) return { awaitsOutsiders: false, defersToMisfit: true }
+  return { awaitsOutsiders: awaitsOutsiders || s.options.preference === 'observer' || peerAhead(s) === undefined }
 }
 
 function mayJoin(s: State, peer: Peer): boolean {

@@ -5,7 +5,7 @@ import type { BootstrapResponse, BootstrapRequest } from '../messages.ts'
 import { electionDelayFactor } from '../options.ts'
 import type { Peer } from '../peer.ts'
 import { becomeFollower } from '../role.ts'
-import { committedCursor, type State } from '../state.ts'
+import { committedCursor, standingOf, type State } from '../state.ts'
 import type { Cursor } from '../types.ts'
 import { awaitsContact, newLineageId, createLineage } from './bootstrap.ts'
 import { followChild, abandonEmptyLineage } from './join.ts'
@@ -31,7 +31,7 @@ const MAX_DOUBLINGS = 6
  */
 export function tickRecovery(s: State): void {
   const { recovery } = s
-  if (!needsRecovery(s)) return resetRecovery(s)
+  if (!needsRecovery(s)) return isHalfCopied(s) ? catchUp(s) : resetRecovery(s)
   recovery.since ??= s.now
   // An override that cannot succeed lapses. It would otherwise fork the group in another incident, hours later.
   recovery.isForced &&= reachesEnoughMembers(s) && isLeaderless(s)
@@ -42,11 +42,7 @@ export function tickRecovery(s: State): void {
   if (foreigner !== undefined && s.log.lastIndex === 0 && s.now - recovery.since >= electionTimeout) return abandonEmptyLineage(s)
   for (const peer of s.peers.values()) if (followChild(s, peer)) return
   if (tickRejoin(s) || s.options.preference === 'observer') return
-  if (recovery.fetching !== undefined) {
-    if (s.now - recovery.fetching.at < electionTimeout * 2 ** recovery.lateFetches) return
-    recovery.lateFetches = Math.min(recovery.lateFetches + 1, MAX_DOUBLINGS)
-    abandonFetch(s)
-  } else if (!mayAttempt(s)) catchUp(s)
+  if (recovery.fetching !== undefined || !mayAttempt(s)) catchUp(s)
   else if (recovery.ask !== undefined) concludeRecovery(s, s.now - recovery.ask.at >= electionTimeout)
   else if (s.now >= recovery.retryAt && !awaitsContact(s)) askSurvivors(s)
 }
@@ -59,8 +55,20 @@ function mayAttempt(s: State): boolean {
 
 /** Copies the longest log while the members wait. Its holder may be replaced next, and it may list other voters. */
 function catchUp(s: State): void {
-  const peer = peerAhead(s)
+  const { recovery } = s
+  if (recovery.fetching !== undefined) {
+    if (s.now - recovery.fetching.at < s.options.timing.electionTimeout * 2 ** recovery.lateFetches) return
+    recovery.lateFetches = Math.min(recovery.lateFetches + 1, MAX_DOUBLINGS)
+    return abandonFetch(s)
+  }
+  const peer = s.installing === undefined ? peerAhead(s) : undefined
   if (peer !== undefined && (isLeaderless(s) || (!knowsVoters(s) && s.log.lastIndex > 0))) fetchFrom(s, peer.id.peerId)
+}
+
+/** Whether a newcomer has copied part of a log. The voters of that part may be present, but they elect nobody. */
+function isHalfCopied(s: State): boolean {
+  if (s.recovery.since === undefined || s.leader !== undefined || s.ended !== undefined) return false
+  return standingOf(s) === 'learner' && isLeaderless(s) && peerAhead(s) !== undefined
 }
 
 /** Returns a peer of this lineage that has entries which this member lacks and can fetch. */
