@@ -113,12 +113,12 @@ class BondedGroupTransport implements GroupTransport {
     return this.#node.knownMembers.admits(this.#group, entry)
   }
 
-  setStatus(status: Uint8Array): void {
+  setStatus(status: Uint8Array, isUrgent: boolean = false): void {
     if (status.length > MAX_STATUS_BYTES) {
       throw new MosaikError('ERR_TOO_LARGE', `the group's heartbeat status has ${status.length} bytes; the limit is ${MAX_STATUS_BYTES}`)
     }
     this.#group.status = new Uint8Array(status)
-    for (const { peerId } of this.#group.bonds.value) this.#node.findPeer(peerId)?.bond?.status(this.#group)
+    for (const { peerId } of this.#group.bonds.value) this.#node.findPeer(peerId)?.bond?.status(this.#group, isUrgent)
   }
 
   leave(reason: CloseReason = GroupCloseReasons.Departed): Promise<void> {

@@ -141,8 +141,9 @@ export interface GroupTransport {
   /**
    * Sets the group's status, a short message that the next heartbeat carries to every connected (bonded) peer. It
    * replaces any status that has not been sent yet. Throws `ERR_TOO_LARGE` if it is longer than 64 bytes.
+   * If it `isUrgent`, that heartbeat is sent now.
    */
-  setStatus(status: Uint8Array): void
+  setStatus(status: Uint8Array, isUrgent?: boolean): void
   /**
    * Leaves the group, and removes it from this node's catalog entry. No callback is called afterwards. Idempotent.
    *

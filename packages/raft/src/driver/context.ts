@@ -93,7 +93,7 @@ export interface Incarnation {
    */
   report(holdings: Holdings, mayLackWrites: boolean): void
   /** Sends this member's status to its peers. */
-  announce(): void
+  announce(isUrgent?: boolean): void
   /** The bonded peers whose status says that they are full. */
   readonly fullPeers: ReadonlySet<PeerId>
   /** Sets how willing this member is to vote and to lead. Callers only ever make it more willing. */

@@ -168,7 +168,7 @@ class RunningIncarnation implements Incarnation {
     if (before?.hasStamps !== holdings.hasStamps) this.announce()
   }
 
-  announce(): void {
+  announce(isUrgent?: boolean): void {
     const { processes, settings } = this.#context.env
     const status = encodeStatus({
       version: versionOfLevel(settings.maxLevel),
@@ -179,7 +179,7 @@ class RunningIncarnation implements Incarnation {
       quorum: this.#isObserver ? 0 : settings.quorum,
       process: processes?.self,
     })
-    this.membership.setStatus(status)
+    this.membership.setStatus(status, isUrgent)
   }
 
   close(force: boolean): void {

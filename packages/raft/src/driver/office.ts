@@ -33,7 +33,7 @@ export class MemberOffice implements GroupOffice<unknown> {
   setFull(isFull: boolean): void {
     if (isFull === this.isFull) return
     this.isFull = isFull
-    this.#context.incarnation?.announce()
+    this.#context.incarnation?.announce(true)
   }
 
   get fullVoter(): PeerId | undefined {

@@ -131,9 +131,9 @@ export class PeerBond implements HeartbeatHost, ChannelOpenerHost {
     if (group.observer && channel.peerObserves) this.drop(channel, GroupCloseReasons.BothObserve)
   }
 
-  status(group: LocalGroup): void {
+  status(group: LocalGroup, isUrgent: boolean): void {
     const channel = this.#channels.of(group)
-    if (channel?.isUp === true) this.#heartbeat.status(channel)
+    if (channel?.isUp === true) this.#heartbeat.status(channel, isUrgent)
   }
 
   /** Checks the peer's tickets again, because they may have changed. */

@@ -56,8 +56,9 @@ export class Heartbeat {
     this.retime()
   }
 
-  status(channel: GroupChannel): void {
+  status(channel: GroupChannel, isUrgent: boolean): void {
     this.#pendingStatuses.add(channel)
+    if (isUrgent) this.#due()
   }
 
   retime(): void {
