@@ -7,12 +7,14 @@ const KEYS = 1_000
 const LEAD_IN_MS = 80
 /** A timer is up to this late by itself. Further lateness counts as latency, so that a stalled caller hides nothing. */
 const TIMER_MS = 2
-/** Length of a turn of a busy application's event loop. The other replicas respond within one. */
+/** Length of a turn of a busy application's event loop. */
 const BUSY_MS = 5
+/** A busy application makes one call in this many turns. */
+const CALL_TURNS = 16
 
 export type Operation = 'insert' | 'increment' | 'read'
-/** Calls in flight, calls per second at random times, or single calls on a busy event loop. */
-export type ServiceLoad = { readonly inFlight: number } | { readonly perSecond: number } | 'busy'
+/** Calls in flight, calls per second at random times, or a busy event loop with single calls or with none. */
+export type ServiceLoad = { readonly inFlight: number } | { readonly perSecond: number } | 'busy' | 'bystander'
 
 export interface ServiceOptions {
   readonly system: 'mosaik' | 'etcd' | 'redis'
@@ -37,7 +39,11 @@ export async function run(options: ServiceOptions): Promise<void> {
     const { operation, load, ms } = await told<{ operation: Operation; load: ServiceLoad; ms: number }>('serve')
     const call = (): unknown => calls[operation]?.(`order-${Math.floor(Math.random() * KEYS)}`)
     const served =
-      load === 'busy' ? whileBusy(call) : 'inFlight' in load ? closedLoop(call, load.inFlight, ms) : openLoop(call, load.perSecond, ms)
+      typeof load === 'string'
+        ? whileBusy(load === 'busy' ? call : undefined, ms)
+        : 'inFlight' in load
+          ? closedLoop(call, load.inFlight, ms)
+          : openLoop(call, load.perSecond, ms)
     tell({ type: 'served', ...(await served) })
   }
 }
@@ -114,17 +120,15 @@ async function openLoop(call: () => unknown, rate: number, ms: number): Promise<
   return { rate, latencies: await Promise.all(calls) }
 }
 
-async function whileBusy(call: () => unknown): Promise<Served> {
+async function whileBusy(call: (() => unknown) | undefined, ms: number): Promise<Served> {
   const cell = new Int32Array(new SharedArrayBuffer(4))
   const latencies: number[] = []
-  for (let n = 0; n < 5; n++) {
-    await delay(20)
-    let turns = 0
-    void Promise.resolve(call()).then(() => latencies.push(turns))
-    for (; latencies.length === n; await nextTurn()) {
-      Atomics.wait(cell, 0, 0, BUSY_MS)
-      turns++
-    }
+  let turns = 0
+  for (const end = now() + ms; now() < end; await nextTurn()) {
+    const began = turns
+    if (call !== undefined && turns % CALL_TURNS === 1) void Promise.resolve(call()).then(() => latencies.push(turns - began))
+    Atomics.wait(cell, 0, 0, BUSY_MS * (0.9 + Math.random() / 5)) // the replicas' turns must not stay in step
+    turns++
   }
-  return { rate: 0, latencies }
+  return { rate: 0, latencies: [...latencies] }
 }

@@ -26,9 +26,9 @@ class Service {
   readonly apps: Child[] = []
   follower: Child | undefined
 
-  async serve(operation: Operation, loadOf: (n: number) => ServiceLoad, ms: number, apps: readonly Child[] = this.apps): Promise<Served[]> {
-    apps.forEach((app, n) => app.tell({ type: 'serve', operation, load: loadOf(n), ms }))
-    return await Promise.all(apps.map((app) => app.next<Served>('served')))
+  async serve(operation: Operation, loadOf: (n: number) => ServiceLoad, ms: number): Promise<Served[]> {
+    this.apps.forEach((app, n) => app.tell({ type: 'serve', operation, load: loadOf(n), ms }))
+    return await Promise.all(this.apps.map((app) => app.next<Served>('served')))
   }
 
   async rate(operation: Operation, inFlight: number, ms: number): Promise<number> {
@@ -45,8 +45,8 @@ class Service {
   }
 
   async turns(operation: Operation): Promise<number> {
-    const [served] = await this.serve(operation, () => 'busy', 0, [this.follower as Child])
-    return median(served?.latencies ?? [])
+    const all = await this.serve(operation, (n) => (this.apps[n] === this.follower ? 'busy' : 'bystander'), 500)
+    return median(all.flatMap(({ latencies }) => latencies))
   }
 
   #cpuUs(): number {

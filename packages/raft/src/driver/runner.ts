@@ -42,6 +42,7 @@ export interface SteppedCore {
  * append.
  */
 export interface OwnCalls {
+  readonly size: number
   /** Whether new calls are queued, and a task has been scheduled that will propose them. */
   readonly isFlushDue: boolean
 }
@@ -326,6 +327,7 @@ export class CommitNotifier {
     if (message.type !== 'heartbeat') return false
     this.#held.delete(to)
     if (message.answer || !message.leading) return false
+    if (this.#calls.size === 0) return false // the caller is on a follower, and waits for this message
     if (this.#held.size === 0) this.#flushAfter(NOTIFY_ITERATIONS)
     this.#held.set(to, effect)
     return true

@@ -1,6 +1,6 @@
 import type { PeerId } from '@mosaik/core'
 import { isVoter, majorityOf } from './configuration.ts'
-import type { ReadResponse, ReadRequest } from './messages.ts'
+import type { Message, ReadResponse, ReadRequest } from './messages.ts'
 import type { Peer } from './peer.ts'
 import { unquiesce } from './quiescence.ts'
 import { hasQuorumOf, isVoterPeer, type RemoteRead, type State } from './state.ts'
@@ -119,11 +119,23 @@ function settleRound(s: State): void {
   beginRound(s)
 }
 
-export function onReadRequest(s: State, peer: Peer, m: ReadRequest): void {
+export function onReadRequest(s: State, peer: Peer, m: Message & ReadRequest): void {
   if (s.leading === undefined || s.reads.waitingRemote.length >= s.options.limits.reads) {
     return s.out.send(peer.id.peerId, { type: 'read-answer', ticket: m.ticket, index: undefined })
   }
-  s.reads.waitingRemote.push({ peerId: peer.id.peerId, ticket: m.ticket })
+  if (m.term === s.term && confirmsAlone(s, peer)) s.out.send(peer.id.peerId, { type: 'read-answer', ticket: m.ticket, index: s.commit })
+  else s.reads.waitingRemote.push({ peerId: peer.id.peerId, ticket: m.ticket })
+}
+
+/**
+ * Whether a peer's reads need no round. Its request shows that it was in this term after they began, as a heartbeat's
+ * response would. If it is a majority with this leader, no later leader can have committed before them.
+ */
+function confirmsAlone(s: State, peer: Peer): boolean {
+  const { leading, log, options } = s
+  if (leading === undefined || leading.isClosed === true || s.commit < leading.start || peer.progress === undefined) return false
+  const isMajority = majorityOf(log.configuration) <= 2 && isVoter(log.configuration, options.me) && isVoterPeer(s, peer)
+  return isMajority && hasQuorumOf(s, (each) => each === peer)
 }
 
 export function onReadResponse(s: State, m: ReadResponse): void {

@@ -19,7 +19,7 @@ function rig() {
   const turns: (() => void)[] = []
   const sent: SendEffect[] = []
   const clock = { turn: (task: () => void) => void turns.push(task) } as Clock
-  const calls = { size: 0, isFlushDue: false }
+  const calls = { size: 1, isFlushDue: false }
   return {
     held: new CommitNotifier(clock, (effect) => sent.push(effect), calls),
     calls,
@@ -43,6 +43,12 @@ describe('a commit notification', () => {
     expect(held.takes(news(a, 3))).toBe(true)
     turn(3)
     expect(sent.at(-1)).toEqual(news(a, 3))
+  })
+
+  it('is not delayed while the leader has no call of its own', () => {
+    const { held, calls } = rig()
+    calls.size = 0
+    expect(held.takes(news(a, 1))).toBe(false)
   })
 
   it('waits for as long as calls wait for their turn, and then three iterations', () => {
