@@ -33,12 +33,13 @@ async function holder(build: Build, options: LargeStateOptions): Promise<Holder>
   }
 }
 
-/** Fills a Map of each release, lets them take turns at the figures `repeated`, and then adds the figures of `once`. */
+/** Fills a Map of each release, lets them take turns at the figures `repeated`, and then `runs` turns at those of `last`. */
 async function compare(
   context: Context,
   isLarge: boolean,
   repeated: readonly string[],
-  once: (holder: Holder) => Promise<Record<string, number>>,
+  runs: number,
+  last: (holder: Holder) => Promise<Record<string, number>>,
 ): Promise<Figures> {
   await using stack = new AsyncDisposableStack()
   const { path } = stack.use(await mkdtempDisposable(join(roomFor('disk'), 'bench-state-')))
@@ -48,8 +49,10 @@ async function compare(
   await Promise.all(sides.map(([, each]) => each.measure('fill', isLarge ? MILLION / 10 : MILLION)))
   const trials = repeated.flatMap((figure) => sides.map(([side, each]) => [`${side} ${figure}`, () => each.measure(figure)]))
   const figures = new Map(await alternate('large state', context.runs, Object.fromEntries(trials)))
-  for (const [side, each] of sides)
-    for (const [figure, value] of Object.entries(await once(each))) figures.set(`${side} ${figure}`, [value])
+  for (const [side, each] of Array.from({ length: runs }, () => sides).flat()) {
+    for (const [figure, value] of Object.entries(await last(each)))
+      figures.set(`${side} ${figure}`, [...(figures.get(`${side} ${figure}`) ?? []), value])
+  }
   return figures
 }
 
@@ -73,7 +76,7 @@ const largeValues: Section = {
     ratio('resident memory for 500 MB', 'resident', 'MiB'),
   ],
   run: (context) =>
-    compare(context, true, ['get'], async ({ measure }) => {
+    compare(context, true, ['get'], 1, async ({ measure }) => {
       const heap = await measure('heap')
       await measure('fill', MILLION / 2)
       return { heap, resident: await measure('resident'), json: await measure('json') }
@@ -90,7 +93,7 @@ const smallValues: Section = {
     { name: 'longest stall in a catch-up', ours: 'current joinStall', unit: 'ms', floor: 200, goal: 50 },
   ],
   run: (context) =>
-    compare(context, false, ['get', 'collection'], async (first) => {
+    compare(context, false, ['get', 'collection'], context.runs, async (first) => {
       await first.measure('close')
       await using restarted = await first.another()
       await using joined = await first.another({ dataDir: false, bootstrap: restarted.online.addresses })

@@ -29,8 +29,8 @@ const PENDING_FACTOR = 8
  * less often keeps snapshots at a fixed share of the total work.
  *
  * The interval between snapshots is multiplied by `1 + chunks / CHEAP_CHUNKS`, where `chunks` is the size of the last
- * snapshot. For a state of exactly this size, the interval doubles. Further chunks count only a quarter, because the log
- * is in memory and a restart replays it.
+ * snapshot. For a state of exactly this size, the interval doubles. A larger state counts a quarter of its chunks,
+ * or this many, because the log is in memory and a restart replays it.
  */
 const CHEAP_CHUNKS = 64
 /**
@@ -102,7 +102,7 @@ export function proposeMark(s: State, hasShrunk = false): void {
 
 /** Whether the next snapshot is due, given the `entries` and `bytes` committed since the last one. */
 export function isSnapshotDue({ snapshotEntries, snapshotBytes }: Limits, last: LastSnapshot, entries: number, bytes: number): boolean {
-  const counted = Math.min(last.chunks, CHEAP_CHUNKS + (last.chunks - CHEAP_CHUNKS) / 4)
+  const counted = Math.min(last.chunks, Math.max(CHEAP_CHUNKS, last.chunks / 4))
   const times = (last.isPending ? PENDING_FACTOR : 1) * (1 + counted / CHEAP_CHUNKS)
   const work = last.chunks + Math.max(0, last.chunks - CACHED_CHUNKS)
   return entries >= Math.max(times, work / CHUNKS_PER_INTERVAL) * snapshotEntries || bytes >= times * snapshotBytes

@@ -9,7 +9,7 @@ test.each([
   { chunks: 4, isPending: false, entries: 8_704, bytes: 17 * MIB },
   { chunks: 16, isPending: false, entries: 32_768, bytes: 20 * MIB },
   { chunks: 64, isPending: false, entries: 229_376, bytes: 32 * MIB },
-  { chunks: 512, isPending: false, entries: 2_064_384, bytes: 60 * MIB },
+  { chunks: 512, isPending: false, entries: 2_064_384, bytes: 48 * MIB },
   { chunks: 16, isPending: true, entries: 81_920, bytes: 160 * MIB },
 ])('after $chunks chunks (pending: $isPending) a snapshot is due at $entries entries or $bytes bytes', ({ entries, bytes, ...last }) => {
   expect(isSnapshotDue(DEFAULT_LIMITS, last, entries - 1, bytes - 1)).toBe(false)

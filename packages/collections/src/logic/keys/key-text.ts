@@ -1,4 +1,5 @@
 import { canonical, decodeCanonical } from '@mosaik/core'
+import { MAX_SHORT_TEXT, shortText } from '@mosaik/core/internal'
 import type { CanonicalValue } from '@mosaik/core'
 import type { Element } from '../values/element.ts'
 import { invalidDatum } from '../invalid.ts'
@@ -76,7 +77,9 @@ export function writeKeyText(text: string, target: Uint8Array, offset: number): 
  * where the bytes would.
  */
 export function keyTextOfBytes(bytes: Uint8Array): string {
-  return keyTextAt(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length), 0, bytes.length)
+  const isShort = bytes[0] === TEXT_BYTE && (bytes[1] ?? MARK_BYTE) !== MARK_BYTE && bytes.length <= MAX_SHORT_TEXT
+  const text = isShort ? shortText(bytes, 1, bytes.length) : undefined
+  return text ?? keyTextAt(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length), 0, bytes.length)
 }
 
 /** Like `keyTextOfBytes`, for a part of a buffer. */
