@@ -195,6 +195,18 @@ describe('three replicas', () => {
       expect(changed.node.whyNotReady().join()).toContain('other settings')
     }))
 
+  it.each([0, 1, 2])('move to new volumes at full pace, although the old ones are killed: from %i', (first) =>
+    play({ replicas: 3 }, async ({ start, kill, three }) => {
+      const all = await three(true)
+      for (const i of [0, 1, 2]) {
+        all.push(await start({ volume: `new ${i}` }))
+        await ready(all.at(-1), 10_000)
+        kill(all[(first + i) % 3])
+      }
+      expect(await write(all.at(-1), '15s')).toBe(true)
+    }),
+  )
+
   it('recover() although the dead leader is not missed yet', () =>
     play({ replicas: 3 }, async ({ world, start, kill, three }) => {
       const [a, ...lost] = await three(true)

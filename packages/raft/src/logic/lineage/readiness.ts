@@ -1,9 +1,10 @@
 import type { PeerId } from '@mosaik/core'
 import { applyPositionOf } from '../apply-position.ts'
+import { countDurable } from '../configuration.ts'
 import { explainRefusal } from '../level.ts'
-import { isOfLiveLineage, isOfOtherLineage, presentMembers, reachesQuorum } from '../membership/reachability.ts'
+import { isOfLiveLineage, isOfOtherLineage, missingVoters, presentMembers, reachesQuorum } from '../membership/reachability.ts'
 import type { Peer } from '../peer.ts'
-import type { State } from '../state.ts'
+import { standingOf, type State } from '../state.ts'
 import type { Index, Term } from '../types.ts'
 import { peerAhead } from './recovery.ts'
 
@@ -17,7 +18,7 @@ type Reason = 'joining' | 'unmerged' | 'elected'
 
 /** How far an incarnation is from having the group's current state. Only {@link advanceReadiness} makes a new value. */
 export interface Readiness {
-  /** A member is `behind` until it has caught up with a leader, and then `merging` until no writes are outstanding. */
+  /** A member is `behind` until it has caught up with a leader, and then `merging` until no writes or seats are outstanding. */
   readonly phase: 'behind' | 'merging' | 'ready'
   /** The index that the member must apply. Ordinary writes do not raise it, so a busy group's members become ready too. */
   readonly target: Index | undefined
@@ -76,13 +77,14 @@ export function advanceReadiness(before: Readiness, s: State, around: Surroundin
   const wasMerging = before.phase === 'merging' && before.awaited.size > 0
   const target = wasMerging ? reached : Math.min(before.target ?? reached, reached)
   if (s.applied < target) return { ...next, target }
-  const isMerging = !wasReady && (awaited.size > 0 || unmet.length > 0 || around.isHandingOver)
+  const isMerging = !wasReady && (awaited.size > 0 || unmet.length > 0 || around.isHandingOver || awaitsSeat(s))
   return isMerging ? { ...next, target, phase: 'merging' } : { ...next, target, phase: 'ready', wasReady: true, awaitsOutsiders: false }
 }
 
 /** Returns why a member that has a leader may lack the group's current state, or undefined if it is ready. */
 export function whyNotReady({ phase, awaited, unmet }: Readiness, s: State): string | undefined {
   if (phase === 'ready') return undefined
+  if (phase === 'merging' && awaitsSeat(s)) return 'waiting until the seat of a missing voter has passed to another member on disk'
   if (phase === 'behind' || (unmet.length === 0 && awaited.size === 0))
     return `this member has applied ${s.applied} of ${applyPositionOf(s).reached} log entries`
   if (unmet.length > 0) return explainRefusal(s.refused) ?? `this member is waiting to connect or merge with ${unmet.join(', ')}`
@@ -99,6 +101,13 @@ export function foundsBesideOthers(readiness: Readiness, s: State): boolean {
 export function expectsJoiners({ awaited }: Readiness, s: State): boolean {
   if (s.leading === undefined) return false
   return s.peers.values().some((peer) => mayJoin(s, peer)) || awaited.values().some(({ reason }) => reason === 'joining')
+}
+
+/** Whether a new learner finds only two voters on disk. A rollout that killed one of them now would stop the group. */
+function awaitsSeat(s: State): boolean {
+  const { durable, quorum, timing } = s.options
+  if (!durable || quorum === 1 || s.now >= timing.memberGrace || standingOf(s) !== 'learner') return false
+  return countDurable(s.log.configuration) - missingVoters(s).filter((voter) => voter.durable).length === 2
 }
 
 function lacksOutsiders(s: State, around: Surroundings): boolean {
