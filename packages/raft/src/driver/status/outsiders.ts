@@ -19,8 +19,8 @@ export function findMisfit({ ready, catalog, groupId, key }: MemberEnvironment):
 }
 
 /** Returns what an error adds about the nodes outside a group that has no leader. */
-export function adviceOnOutsiders(env: MemberEnvironment, isExcused: boolean): string {
-  const misfit = findMisfit(env)
+export function adviceOnOutsiders(env: MemberEnvironment, isExcused: boolean, defersToMisfit: boolean): string {
+  const misfit = defersToMisfit ? findMisfit(env) : undefined
   if (misfit !== undefined) return `; ${misfit} has it open with other settings: give all nodes the same, or raise its version`
   if (!isExcused || countOutsiders(env) === 0) return ''
   return '; other replicas do not have it open, or their stores have failed: finish the release, or check their logs'

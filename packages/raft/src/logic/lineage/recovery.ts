@@ -61,6 +61,7 @@ function catchUp(s: State): void {
     recovery.lateFetches = Math.min(recovery.lateFetches + 1, MAX_DOUBLINGS)
     return abandonFetch(s)
   }
+  if (s.log.lastIndex === 0 && !isRecoveryDue(s, 0)) return // it may still choose a longer lineage
   const peer = s.installing === undefined ? peerAhead(s) : undefined
   if (peer !== undefined && (isLeaderless(s) || (!knowsVoters(s) && s.log.lastIndex > 0))) fetchFrom(s, peer.id.peerId)
 }
